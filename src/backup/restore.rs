@@ -8,6 +8,7 @@ use super::log::{follow_chain, gaps, missing};
 use super::point::{Point, intact_until, select};
 use super::segment::{Base, Record};
 use super::{Archive, ArchiveError, Rollback, Target, Time, base};
+use crate::client::ServerKind;
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use crate::mvcc::snapshot::UNKNOWN_LEASE_SECONDS;
@@ -280,8 +281,10 @@ pub(super) fn rebuild(
 ) -> Result<usize> {
     let bar = progress::sized("copying the base");
     bar.set_length(base.bytes);
-    let is_kine = point.timeline.cluster == 0;
-    let mut output = Extension::new(snapshot, file, is_kine, move |bytes| bar.inc(bytes))?;
+    let source_kind = ServerKind::from_cluster_id(point.timeline.cluster);
+    let has_sparse_history = source_kind == Some(ServerKind::Kine);
+    let advance = move |bytes: u64| bar.inc(bytes);
+    let mut output = Extension::new(snapshot, file, has_sparse_history, advance)?;
 
     let bar = progress::counted("applying", "segments");
     bar.set_length((point.last_segment + 1).saturating_sub(base.first_segment));

@@ -8,6 +8,7 @@ use super::point::Point;
 use super::restore::rebuild;
 use super::segment::{Base, Cause, Segment};
 use super::{Archive, ArchiveError, Target, base};
+use crate::client::ServerKind;
 use crate::input::TemporaryFile;
 use crate::mvcc::check::quoted;
 use crate::mvcc::keyspace::KeyRange;
@@ -164,8 +165,9 @@ impl Verified {
                 let point = Handle::current().block_on(point);
                 let rebuilt = point.and_then(|point| build((older_base, older_snapshot), &point));
 
-                let is_kine = period.end.timeline.cluster == 0;
-                let compared = rebuilt.and_then(|copy| compare(base, &snapshot, &copy, is_kine));
+                let source_kind = ServerKind::from_cluster_id(period.end.timeline.cluster);
+                let compared =
+                    rebuilt.and_then(|copy| compare(base, &snapshot, &copy, source_kind));
                 if self.record(compared)?.is_some() {
                     self.rebuilt_bases += 1;
                 }
@@ -185,7 +187,7 @@ fn compare(
     base: &Base,
     stored: &SnapshotReader,
     rebuilt: &SnapshotReader,
-    is_kine: bool,
+    source_kind: Option<ServerKind>,
 ) -> Result<()> {
     let all = KeyRange::Span("\0".into(), None);
     let indexed = |reader| SnapshotReader::index(reader, &all, 0).map(|index| (reader, index));
@@ -198,7 +200,7 @@ fn compare(
         });
         let mut pair = [a?, b?];
         // A listing of kine has no versions.
-        if is_kine {
+        if source_kind == Some(ServerKind::Kine) {
             for kv in pair.iter_mut().flatten() {
                 kv.version = 0;
             }

@@ -10,7 +10,7 @@
 //! - There are no snapshots, hashes or alarms.
 
 use super::scan::KeyRange;
-use super::{Client, header};
+use super::{Client, ServerKind, header};
 use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
@@ -43,11 +43,14 @@ pub(crate) struct Kine {
 }
 
 impl Kine {
-    /// Returns `None` if the server is not kine, which alone has no cluster ID. Fails if the server
-    /// is unavailable.
+    /// Returns `None` if the server is not kine. Fails if the server is unavailable.
     pub(crate) async fn detect(client: &mut Client) -> Result<Option<Self>, Status> {
         let revision = match header(client, HEALTH_KEY).await {
-            Ok(header) if header.cluster_id == 0 => header.revision,
+            Ok(header)
+                if ServerKind::from_cluster_id(header.cluster_id) == Some(ServerKind::Kine) =>
+            {
+                header.revision
+            }
             Err(status) if is_transient(&status) => return Err(status),
             // kine has no users, so it would not have denied the request.
             _ => return Ok(None),

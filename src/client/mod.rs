@@ -11,6 +11,7 @@
 // - `login`: obtains tokens, and shares them between connections.
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
+// - `server_kind`: tells kvtool, etcd and kine apart.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
 // - `shard`: a shard keyspace accessed over gRPC.
@@ -30,6 +31,7 @@ mod login;
 pub(crate) mod metrics;
 #[cfg_attr(doc, doc(hidden))]
 pub mod scan;
+mod server_kind;
 pub(crate) mod shard;
 pub mod sharded;
 pub(crate) mod survey;
@@ -40,6 +42,7 @@ mod tls_files;
 pub(crate) mod watch;
 
 pub use builder::{ClientBuilder, DialError};
+pub(crate) use server_kind::ServerKind;
 
 use crate::api::origin::TENANT;
 use crate::error::Error;
@@ -164,8 +167,9 @@ impl Client {
         &self.endpoint
     }
 
-    /// Returns whether the server lacks kvtool's own services, as etcd and kine do.
-    pub(crate) async fn is_etcd(&self) -> bool {
+    /// Returns whether the server lacks kvtool's own services, as etcd and kine do. It is `false`
+    /// if the request fails for another reason.
+    pub(crate) async fn lacks_kvtool_services(&self) -> bool {
         matches!(self.standby_status().await, Ok(None))
     }
 

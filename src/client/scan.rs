@@ -1,5 +1,6 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
 
+use super::ServerKind;
 use super::errors::status_message;
 use super::kine::{self, Kine};
 use super::{Client, ConnectError, Dialer, header};
@@ -156,8 +157,9 @@ impl<'a> Scan<'a> {
         })
     }
 
-    pub(crate) fn is_kine(&self) -> bool {
-        self.kine.is_some()
+    /// Recognizes kine. Returns `None` for etcd and kvtool, which a scan does not tell apart.
+    pub(crate) fn known_kind(&self) -> Option<ServerKind> {
+        self.kine.as_ref().map(|_| ServerKind::Kine)
     }
 
     /// Returns whether the server is a kine that cannot list some keys of the range.

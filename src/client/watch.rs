@@ -66,7 +66,7 @@ impl RangeWatch {
             Some(_) => bail!(kine::no_history()),
         };
 
-        let wants_fragments = !client.is_etcd().await;
+        let wants_fragments = !client.lacks_kvtool_services().await;
         let mut client = client.watch.clone();
         let (requests, responses) =
             create(&mut client, &range, start, prev_kv, wants_fragments).await?;

@@ -17,6 +17,7 @@ pub(crate) mod store;
 pub(crate) use args::{EndpointsFlag, Location, SourceArgs};
 pub(crate) use records::{Head, Query, Records, Values};
 
+use crate::client::ServerKind;
 use crate::error::UsageError;
 use crate::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
@@ -118,11 +119,11 @@ impl Source {
         }
     }
 
-    /// Returns whether the source is a kine server.
-    pub(crate) async fn is_kine(&self) -> Result<bool> {
+    /// Recognizes a kine server. Returns `None` for every other source.
+    pub(crate) async fn known_kind(&self) -> Result<Option<ServerKind>> {
         match self {
-            Self::Server(server) => server.is_kine().await,
-            _ => Ok(false),
+            Self::Server(server) => server.known_kind().await,
+            _ => Ok(None),
         }
     }
 

@@ -7,7 +7,7 @@ use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
 use crate::client::scan::{Scan, ScanRequest};
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer, LEASES_AT_ONCE};
+use crate::client::{Client, Dialer, LEASES_AT_ONCE, ServerKind};
 use crate::output::progress;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
@@ -29,7 +29,7 @@ pub(crate) struct Server {
     pub(crate) args: ClientArgs,
     /// The connection for looking up leases.
     client: Mutex<Option<Client>>,
-    is_kine: OnceCell<bool>,
+    known_kind: OnceCell<Option<ServerKind>>,
     denies_snapshots: OnceCell<()>,
     /// The URL of the endpoint that responded last.
     pub(super) url: parking_lot::Mutex<String>,
@@ -51,7 +51,7 @@ impl Server {
             dialer: Dialer::new(args)?,
             args: args.clone(),
             client: Mutex::default(),
-            is_kine: OnceCell::new(),
+            known_kind: OnceCell::new(),
             denies_snapshots: OnceCell::new(),
             url: parking_lot::Mutex::default(),
         })
@@ -64,20 +64,21 @@ impl Server {
         Ok(client)
     }
 
-    pub(super) async fn is_kine(&self) -> Result<bool> {
+    /// Recognizes kine. Returns `None` for etcd and kvtool.
+    pub(super) async fn known_kind(&self) -> Result<Option<ServerKind>> {
         let detect = async || {
             // A server that is unavailable is reported by the request that needs it.
             let detected = Kine::detect(&mut self.dialer.connect().await?).await;
-            anyhow::Ok(matches!(detected, Ok(Some(_))))
+            anyhow::Ok(detected.ok().flatten().map(|_| ServerKind::Kine))
         };
-        self.is_kine.get_or_try_init(detect).await.copied()
+        self.known_kind.get_or_try_init(detect).await.copied()
     }
 
     pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         let mut scan = Scan::open(&self.dialer, scan_request(query)).await?;
         *self.url.lock() = scan.url().to_owned();
         // An earlier request may have set the cell already.
-        let _ = self.is_kine.set(scan.is_kine());
+        let _ = self.known_kind.set(scan.known_kind());
         if scan.may_omit_keys() {
             progress::warn(kine::ONLY_SLASH_KEYS);
         }
@@ -109,13 +110,13 @@ impl Server {
 
         let mut client = self.connect().await?;
         // After this linearizable read, the member's snapshot has every acknowledged write.
-        let is_kine = Kine::detect(&mut client).await?.is_some();
+        let kine = Kine::detect(&mut client).await?;
         let size = client
             .status()
             .await
             .map(|(status, _)| status.db_size_in_use);
         let is_small = size.is_ok_and(|bytes| bytes <= WATCHED_BYTES_MAX);
-        if is_kine || is_small || !client.is_etcd().await {
+        if kine.is_some() || is_small || !client.lacks_kvtool_services().await {
             return Ok(None);
         }
 
@@ -141,7 +142,7 @@ impl Server {
     }
 
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
-        if self.is_kine().await? {
+        if self.known_kind().await? == Some(ServerKind::Kine) {
             bail!(kine::no_history());
         }
         let (revision, newest) = self.newest_change(query).await?;
@@ -205,7 +206,7 @@ impl Server {
     }
 
     pub(super) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
-        if self.is_kine().await? {
+        if self.known_kind().await? == Some(ServerKind::Kine) {
             return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));
         }
 

@@ -15,7 +15,7 @@ use crate::client::endpoint::Endpoint;
 use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
 use crate::client::metrics::Metrics;
 use crate::client::scan::KeyRange;
-use crate::client::{Client, Dialer};
+use crate::client::{Client, Dialer, ServerKind};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::request_op::Request;
@@ -65,7 +65,7 @@ pub(super) async fn check<'a>(
     check_lag(standby, &mut source).await?;
 
     let warnings = &mut response.warnings;
-    if source.is_kine() {
+    if source.known_kind() == Some(ServerKind::Kine) {
         ensure!(
             request.allow_unfenced,
             "kine cannot be fenced, so its direct clients could go on writing to it: stop \
@@ -249,7 +249,7 @@ async fn compare_once(
     let state = instance.state();
     let revision = state.revision;
     // etcd has no hash for the revision at which it has compacted.
-    if !source.is_kine() && state.compacted < revision {
+    if source.known_kind() != Some(ServerKind::Kine) && state.compacted < revision {
         // This read makes sure that the member has the revision.
         source.revision().await?;
         let theirs = source

@@ -3,10 +3,10 @@
 
 use super::context::Standby;
 use crate::api::transport::listener::ListenAddress;
-use crate::client::Client;
 use crate::client::endpoint::Endpoint;
 use crate::client::host_url::HostUrl;
 use crate::client::survey::{Reached, list};
+use crate::client::{Client, ServerKind};
 use crate::mvcc::instance::standby::Update;
 use crate::pb::etcdserverpb::Member;
 use crate::upstream::{Result, SourceError, Upstream, is_unsupported};
@@ -32,7 +32,7 @@ pub(super) struct Survey {
 pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Result<()> {
     let instance = &standby.instance;
     let mut updates = Vec::new();
-    if !source.is_kine() {
+    if source.known_kind() != Some(ServerKind::Kine) {
         let members = members_of(&source.client).await?;
         let used = source.client.url();
         let urls = urls_of(&members, used, standby.options.dialer.is_given(used));

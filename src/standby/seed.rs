@@ -2,6 +2,7 @@
 
 use super::problem::is_outage;
 use super::{Options, describe};
+use crate::client::ServerKind;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, clock, identity};
@@ -109,7 +110,7 @@ pub(super) async fn download(
     compresses: bool,
 ) -> Result<StandbyRecord> {
     ensure!(
-        source.auth_state().await?.is_some() || source.is_kine(),
+        source.auth_state().await?.is_some() || source.known_kind() == Some(ServerKind::Kine),
         "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
     );
 

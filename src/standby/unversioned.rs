@@ -1,6 +1,7 @@
 //! Copies what watch events do not carry: leases, compactions, users and roles.
 
 use super::revisions::lease_updates;
+use crate::client::ServerKind;
 use crate::mvcc::Instance;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::instance::standby::Update;
@@ -13,7 +14,7 @@ use anyhow::{Context, anyhow};
 
 /// Adds the source's new leases, and removes those that have ended.
 pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
-    if source.is_kine() {
+    if source.known_kind() == Some(ServerKind::Kine) {
         return Ok(());
     }
 

@@ -1,8 +1,8 @@
 //! Reads whole revisions from the source. A deletion is a key with the version 0.
 
 use super::{Result, SourceError, Upstream};
-use crate::client::kine;
 use crate::client::watch::{RangeWatch, Step};
+use crate::client::{ServerKind, kine};
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::mvccpb::event::EventType;
 use crate::pb::mvccpb::{Event, KeyValue};
@@ -25,7 +25,7 @@ pub struct Changes {
     /// Each step, and whether more events of its last revision may follow.
     steps: LocalBoxStream<'static, (anyhow::Result<Step>, bool)>,
     is_fragment: bool,
-    is_kine: bool,
+    source_kind: Option<ServerKind>,
     /// The last revision that the caller has.
     revision: i64,
     /// Changes that have not been returned yet.
@@ -52,7 +52,10 @@ impl Changes {
         source.check_continues(revision, auth).await?;
 
         let mut start = (revision - overlap).max(1);
-        if start < revision && (source.is_kine() || source.has_compacted(start).await?) {
+        if start < revision
+            && (source.known_kind() == Some(ServerKind::Kine)
+                || source.has_compacted(start).await?)
+        {
             start = revision;
         }
         let range = source.range.clone();
@@ -76,7 +79,7 @@ impl Changes {
         Ok(Self {
             steps: steps.boxed_local(),
             is_fragment: false,
-            is_kine: source.is_kine(),
+            source_kind: source.known_kind(),
             revision,
             received: VecDeque::new(),
             partial_bytes: 0,
@@ -123,7 +126,7 @@ impl Changes {
     async fn take_revision(&mut self, batch: &mut Vec<KeyValue>) -> Result<usize> {
         let revision = self.receive(0).await?;
         // An old etcd can skip changes during a compaction.
-        if revision > self.revision + 1 && !self.is_kine {
+        if revision > self.revision + 1 && self.source_kind != Some(ServerKind::Kine) {
             return Err(SourceError::HistoryGone(self.revision));
         }
 
@@ -173,7 +176,7 @@ impl Changes {
                 Step::Events(events) => {
                     let changes = events
                         .into_iter()
-                        .filter_map(|event| change(event, self.is_kine));
+                        .filter_map(|event| change(event, self.source_kind));
                     for kv in changes {
                         let last = self.received.back().map(|last| last.mod_revision);
                         if last != Some(kv.mod_revision) && kv.mod_revision > self.revision {
@@ -204,10 +207,10 @@ fn size_bytes(kv: &KeyValue) -> usize {
     size_of_val(kv) + kv.key.len() + kv.value.len()
 }
 
-fn change(event: Event, is_kine: bool) -> Option<KeyValue> {
+fn change(event: Event, source_kind: Option<ServerKind>) -> Option<KeyValue> {
     let kind = event.r#type();
     let mut kv = event.kv?;
-    if is_kine {
+    if source_kind == Some(ServerKind::Kine) {
         kv.version = kine::least_version(&kv);
     }
     Some(match kind {

@@ -4,6 +4,7 @@
 //! starts again. `changes` and `verify` compare the history and the keys in addition.
 
 use super::{Result, SourceError, Upstream, if_supported, logged_in, newest};
+use crate::client::ServerKind;
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType, StatusRequest};
 use std::fmt;
@@ -52,7 +53,7 @@ pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
 impl Upstream<'_> {
     /// Fails if the source's Raft log is shorter than it was, and advances [`seen`](Self::seen).
     pub(crate) async fn check_log(&mut self) -> Result<()> {
-        if self.is_kine() {
+        if self.known_kind() == Some(ServerKind::Kine) {
             return Ok(());
         }
 
@@ -98,8 +99,9 @@ impl Upstream<'_> {
 
         let revision = self.revision().await?;
         self.check_log().await?;
-        let is_kvtool = self.client.standby_status().await?.is_some();
-        let per_entry = if is_kvtool {
+        let standby = self.client.standby_status().await?;
+        let server_kind = ServerKind::from_standby_status(standby.as_ref());
+        let per_entry = if server_kind == Some(ServerKind::Kvtool) {
             KVTOOL_REVISIONS_PER_ENTRY
         } else {
             1
@@ -107,7 +109,8 @@ impl Upstream<'_> {
 
         let entries = self.seen.raft_index.saturating_sub(earlier.raft_index);
         let gained = revision.abs_diff(earlier.revision);
-        if !self.is_kine() && gained > entries.saturating_mul(per_entry) {
+        if self.known_kind() != Some(ServerKind::Kine) && gained > entries.saturating_mul(per_entry)
+        {
             let text = format!("{gained} revisions have taken only {entries} Raft entries");
             return Err(Mismatch::Restored.because(text));
         }
@@ -119,7 +122,8 @@ impl Upstream<'_> {
     pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
         logged_in(self, async |source| {
             source.check_log().await?;
-            if source.is_kine() || source.revision().await? > revision {
+            if source.known_kind() == Some(ServerKind::Kine) || source.revision().await? > revision
+            {
                 return Ok(());
             }
             check_not_fenced(&source.alarms().await?)

@@ -3,6 +3,7 @@
 use super::changes::Changes;
 use super::replica::Replica;
 use super::{Result, Upstream, kine, verify};
+use crate::client::ServerKind;
 use crate::client::kine::COMPACTION_KEY;
 use crate::error::Error;
 use crate::pb::mvccpb::KeyValue;
@@ -100,7 +101,7 @@ impl Feed {
 
         // kine's progress notifications are unreliable, so only its keys can show that no event is
         // missing.
-        if source.is_kine() && self.silence >= self.kine_silence {
+        if source.known_kind() == Some(ServerKind::Kine) && self.silence >= self.kine_silence {
             let begun = Instant::now();
             match verify::first_difference(source, replica, wanted).await? {
                 Some(_) => self.kine_silence = 2 * (self.silence + begun.elapsed()),
@@ -121,7 +122,7 @@ async fn check(
     changes: Vec<KeyValue>,
 ) -> Result<()> {
     let mut last = BTreeMap::from_iter(changes.into_iter().map(|kv| (kv.key.clone(), kv)));
-    if source.is_kine() {
+    if source.known_kind() == Some(ServerKind::Kine) {
         last.remove(COMPACTION_KEY);
     }
 
@@ -157,7 +158,7 @@ async fn apply(
             .await?;
     }
 
-    if source.is_kine() {
+    if source.known_kind() == Some(ServerKind::Kine) {
         return kine::append(replica, changes).await;
     }
     Ok(replica.append(changes).await?)

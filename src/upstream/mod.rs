@@ -25,7 +25,7 @@ pub(crate) use error::{Result, SourceError};
 use crate::bolt::Database;
 use crate::client::kine::{HEALTH_KEY, Kine, least_version};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::{Client, Dialer, header, is_compacted};
+use crate::client::{Client, Dialer, ServerKind, header, is_compacted};
 use crate::mvcc::snapshot::Listing;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, RangeRequest, ResponseHeader};
@@ -84,9 +84,9 @@ impl<'a> Upstream<'a> {
         Ok(source)
     }
 
-    /// Returns whether the source is kine, which has no cluster ID.
-    pub fn is_kine(&self) -> bool {
-        self.cluster == 0
+    /// Recognizes kine. Returns `None` for etcd and kvtool, which only a request would tell apart.
+    pub(crate) fn known_kind(&self) -> Option<ServerKind> {
+        ServerKind::from_cluster_id(self.cluster)
     }
 
     /// Reconnects after a slow step, because the login may have expired.

@@ -4,7 +4,7 @@ use super::continuity::Mismatch;
 use super::{Result, SourceError, Upstream, if_supported, is_unsupported, logged_in};
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
-use crate::client::{LEASES_AT_ONCE, is_too_many};
+use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many};
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, UNKNOWN_LEASE_SECONDS};
 use crate::pb::etcdserverpb::{AuthStatusRequest, LeaseLeasesRequest};
@@ -39,7 +39,7 @@ impl Upstream<'_> {
     /// Returns the auth state, or `None` if the source cannot report it, like etcd before 3.5.
     pub(crate) async fn auth_state(&mut self) -> Result<Option<AuthState>> {
         // kine logs an error for each such request.
-        if self.is_kine() {
+        if self.known_kind() == Some(ServerKind::Kine) {
             return Ok(None);
         }
         let status = logged_in(self, async |source| {
@@ -91,7 +91,7 @@ impl Upstream<'_> {
 
     /// Returns the lease IDs, or `None` if the source cannot list them.
     pub(crate) async fn lease_ids(&mut self) -> Result<Option<HashSet<i64>>> {
-        if self.is_kine() {
+        if self.known_kind() == Some(ServerKind::Kine) {
             return Ok(None);
         }
         logged_in(self, async |source| {
@@ -135,7 +135,7 @@ impl Upstream<'_> {
 
     /// Returns those leases that still exist, as far as the source can tell.
     pub(crate) async fn live_leases(&mut self, ids: &[i64]) -> Result<Vec<Lease>> {
-        if self.is_kine() || ids.is_empty() {
+        if self.known_kind() == Some(ServerKind::Kine) || ids.is_empty() {
             return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
         }
 
@@ -169,7 +169,7 @@ impl Upstream<'_> {
 
     /// Returns the function that gives the TTL of a lease without asking the source.
     pub(super) fn assumed_ttl(&self) -> fn(i64) -> i64 {
-        if self.is_kine() {
+        if self.known_kind() == Some(ServerKind::Kine) {
             ttl_of
         } else {
             |_| UNKNOWN_LEASE_SECONDS

@@ -2,13 +2,14 @@
 
 use super::replica::Replica;
 use super::{Result, Upstream};
+use crate::client::ServerKind;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
 
 /// Returns whether a key of the source equals its copy. kine's keys have no version.
 pub fn is_same(source: &Upstream<'_>, mut theirs: KeyValue, ours: &KeyValue) -> bool {
-    if source.is_kine() {
+    if source.known_kind() == Some(ServerKind::Kine) {
         theirs.version = ours.version;
     }
     theirs == *ours

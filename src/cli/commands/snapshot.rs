@@ -7,7 +7,7 @@ use super::restore_target::{Target, TargetArgs};
 use crate::bolt::{BoltError, Database};
 use crate::cli::{interrupted, interruptible};
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, Dialer, survey, tenant};
+use crate::client::{Client, Dialer, ServerKind, survey, tenant};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
 use crate::mvcc::keyspace::clock::now_ms;
@@ -319,7 +319,7 @@ async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
         // A scheduled job stays silent, unless etcd could not take the data with the same quota.
         let bytes = file.metadata()?.len();
         let exceeds_quota = (1..bytes as i64).contains(&server.status.db_size_quota);
-        if exceeds_quota && !server.client.is_etcd().await {
+        if exceeds_quota && !server.client.lacks_kvtool_services().await {
             note_quota(etcd_quota(bytes));
         }
 
@@ -363,8 +363,8 @@ async fn warn_if_outdated(
 
 /// Returns why the data of a server that has sent no warning may be old.
 async fn why_outdated(server: &survey::Reached) -> Option<&'static str> {
-    // kine, which has no cluster ID, needs no leader.
-    if server.role() == survey::Role::Leaderless && server.id.cluster != 0 {
+    let needs_leader = ServerKind::from_cluster_id(server.id.cluster) != Some(ServerKind::Kine);
+    if needs_leader && server.role() == survey::Role::Leaderless {
         return Some("the member has no leader");
     }
     if server.alarms().any(|alarm| alarm == "CORRUPT") {

@@ -5,7 +5,7 @@ use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
 use crate::client::survey::{self, Identity, Problem};
-use crate::client::{Client, ConnectError, Dialer, foundationdb, kine};
+use crate::client::{Client, ConnectError, Dialer, ServerKind, foundationdb, kine};
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, Member, MemberListResponse};
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
@@ -506,8 +506,8 @@ async fn fetch_status(
 
     // Only kvtool reports on standbys, so no other server gets a further request.
     let mut standby = client.standby_status().await.ok().flatten();
-    let is_kvtool = standby.is_some();
-    *foundationdb = if is_kvtool {
+    let server_kind = ServerKind::from_standby_status(standby.as_ref());
+    *foundationdb = if server_kind == Some(ServerKind::Kvtool) {
         FoundationDb::fetch(&client).await
     } else {
         None
@@ -521,7 +521,7 @@ async fn fetch_status(
 
     let is_readable =
         status.leader != 0 && foundationdb.as_ref().is_none_or(|store| store.available);
-    let compression = if is_kvtool && is_readable {
+    let compression = if server_kind == Some(ServerKind::Kvtool) && is_readable {
         Compression::fetch(&client).await
     } else {
         None

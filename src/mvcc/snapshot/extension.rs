@@ -103,8 +103,8 @@ fn records(database: &Database, name: &str) -> Result<Records> {
 pub(crate) struct Extension<'a> {
     base: &'a Database,
     out: Writer<BufWriter<SpaceCheckedFile>>,
-    /// kine's changes have no versions, and its revisions have gaps (ADR 36).
-    is_kine: bool,
+    /// Whether the changes have no versions and the revisions have gaps, as with kine (ADR 36).
+    has_sparse_history: bool,
     last: Revision,
     /// The lease and version of each live key that has a lease, and of every live key of a kine.
     keys: HashMap<Box<[u8]>, (i64, i64)>,
@@ -120,7 +120,7 @@ impl<'a> Extension<'a> {
     pub(crate) fn new(
         base: &'a SnapshotReader,
         file: File,
-        is_kine: bool,
+        has_sparse_history: bool,
         progress: impl Fn(u64),
     ) -> Result<Self> {
         let mut out = Writer::new(buffered(file)).map_err(|error| failed(&error))?;
@@ -129,7 +129,7 @@ impl<'a> Extension<'a> {
         let mut this = Self {
             base: &base.database,
             out,
-            is_kine,
+            has_sparse_history,
             last: Revision::first_of(0),
             keys: HashMap::new(),
             leases: ttls.keys().copied().collect(),
@@ -147,7 +147,7 @@ impl<'a> Extension<'a> {
             let kv = kv.map_err(|_| corrupt_file("invalid key-value record"))?;
 
             // A listing marks its revision with an empty key, and `finish` writes a newer mark.
-            if is_kine && kv.key.is_empty() {
+            if has_sparse_history && kv.key.is_empty() {
                 return Ok(());
             }
             this.track(&kv, is_deletion);
@@ -161,7 +161,7 @@ impl<'a> Extension<'a> {
     pub(crate) fn change(&mut self, mut kv: KeyValue) -> Result<()> {
         let at = self.next(kv.mod_revision)?;
         let is_deletion = kv.version == 0;
-        if self.is_kine {
+        if self.has_sparse_history {
             match self.keys.get(&kv.key[..]) {
                 Some((_, version)) => kv.version = version + 1,
                 // kine fills a gap in its revisions with the deletion of a key that never existed.
@@ -190,7 +190,7 @@ impl<'a> Extension<'a> {
     }
 
     fn track(&mut self, kv: &KeyValue, is_deletion: bool) {
-        let is_tracked = !is_deletion && (self.is_kine || kv.lease != 0);
+        let is_tracked = !is_deletion && (self.has_sparse_history || kv.lease != 0);
         if is_tracked {
             self.keys.insert(kv.key[..].into(), (kv.lease, kv.version));
         } else {
@@ -207,7 +207,7 @@ impl<'a> Extension<'a> {
     /// Completes the snapshot at `revision`, without a hash at its end. Returns the number of
     /// leases that got a placeholder, because their TTL is unknown.
     pub(crate) fn finish(mut self, revision: i64) -> Result<usize> {
-        if self.is_kine && self.last.main < revision {
+        if self.has_sparse_history && self.last.main < revision {
             self.write(Revision::first_of(revision), false, Vec::new())?;
         }
 
@@ -222,7 +222,7 @@ impl<'a> Extension<'a> {
                 (_, None) => records(self.base, &name)?,
             };
             // Every retained revision of a kvtool keyspace must have a change (ADR 4).
-            if self.is_kine && name == bucket::META {
+            if self.has_sparse_history && name == bucket::META {
                 records.insert(
                     SCHEDULED_COMPACTION.into(),
                     revision_key(revision, 0, false),

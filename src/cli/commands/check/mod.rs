@@ -11,7 +11,7 @@ mod replay;
 
 use super::all_tenants::{self, AllTenantsArgs, Reported};
 use crate::client::errors::error_message;
-use crate::client::{ConnectError, kine};
+use crate::client::{ConnectError, ServerKind, kine};
 use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
 use crate::output::encoding::printable;
@@ -173,7 +173,7 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             }
         }
         Source::Server(server) => {
-            if source.is_kine().await? {
+            if source.known_kind().await? == Some(ServerKind::Kine) {
                 bail!(kine::refusal(
                     "the server is kine, which has no hashes and no complete history to verify: \
                      use the tools of its database"

@@ -76,7 +76,7 @@ pub async fn estimate(
 
 /// Downloads a snapshot of a large etcd, which would load its whole history for each sample.
 async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
-    if in_use <= SAMPLED_BYTES_MAX || !client.is_etcd().await {
+    if in_use <= SAMPLED_BYTES_MAX || !client.lacks_kvtool_services().await {
         return Ok(None);
     }
     match Snapshot::download(client).await {

@@ -531,7 +531,7 @@ async fn defragment(
     let url = endpoint.url();
     let mut client = dialer.connect_to(endpoint).await?;
     let before = server_state(&mut client).await?.size;
-    if client.is_etcd().await
+    if client.lacks_kvtool_services().await
         && let Err(error) = steps::prepare(dialer, &client).await
     {
         let cause = error_message(&error);

@@ -104,7 +104,7 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     }
 
     Ok(Member {
-        is_leader: server.role() == Role::Leader && client.is_etcd().await,
+        is_leader: server.role() == Role::Leader && client.lacks_kvtool_services().await,
         size: status.db_size.max(0) as u64,
         in_use: status.db_size_in_use.max(0) as u64,
         // A negative quota means that there is no limit.

@@ -12,8 +12,8 @@ use super::decryption::{Decryption, DecryptionArgs};
 use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::cli::exit::exit_code;
 use crate::client::errors::error_message;
-use crate::client::kine;
 use crate::client::scan::KeyRange;
+use crate::client::{ServerKind, kine};
 use crate::error::{EXIT_FAILURE, UsageError};
 use crate::input::STDIN;
 use crate::mvcc::check::quoted;
@@ -172,7 +172,8 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     let objects = (!args.keys_only).then_some(args.objects);
     let mut comparison = Comparison {
         report: Report::begin(args.output.format, objects, &origins)?,
-        has_kine: source_a.is_kine().await? || source_b.is_kine().await?,
+        has_kine: source_a.known_kind().await? == Some(ServerKind::Kine)
+            || source_b.known_kind().await? == Some(ServerKind::Kine),
         namespace,
         decryption,
         is_empty: true,

@@ -2,6 +2,7 @@
 
 use crate::cli::commands::top::member::milliseconds;
 use crate::cli::commands::top::requests;
+use crate::client::ServerKind;
 use crate::client::metrics::Metrics;
 use serde::Serialize;
 use std::time::{Duration, UNIX_EPOCH};
@@ -154,7 +155,8 @@ fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
                 && growth.sum("etcd_server_proposals_failed_total") > Some(0.0)
         }
     };
-    let syncs_as_etcd = all.sum("kvtool_build_info").is_none() && all.sum(SYNCS) > Some(0.0);
+    let syncs_as_etcd =
+        ServerKind::from_metrics(all) != Some(ServerKind::Kvtool) && all.sum(SYNCS) > Some(0.0);
     has_work && syncs_as_etcd && growth.sum(SYNCS) == Some(0.0)
 }
 

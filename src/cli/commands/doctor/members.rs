@@ -10,7 +10,7 @@ use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{Problem, Reached, Role, Survey, Target};
-use crate::client::{Client, Dialer};
+use crate::client::{Client, Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::output::{progress, round};
 use crate::pem;
@@ -388,7 +388,7 @@ impl Report {
         let measured = metrics.and_then(Metrics::quota_bytes);
 
         let mut database = Database::default();
-        let is_quota_unknown = if member.probes.is_kvtool {
+        let is_quota_unknown = if member.probes.server_kind == Some(ServerKind::Kvtool) {
             // kvtool returns free space by itself, and does not count it against its quota.
             database.size_bytes = used;
             // Only the status has the quota of a tenant. But it also shows the default if there is
@@ -403,7 +403,9 @@ impl Report {
         } else {
             database.size_bytes = status.db_size.max(0) as u64;
             database.quota_bytes = measured.or(reported);
-            metrics.is_none() && status.db_size_quota == 0 && server.id.cluster != 0
+            metrics.is_none()
+                && status.db_size_quota == 0
+                && ServerKind::from_cluster_id(server.id.cluster) != Some(ServerKind::Kine)
         };
 
         if is_quota_unknown {

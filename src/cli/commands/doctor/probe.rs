@@ -6,7 +6,7 @@ use crate::client::foundationdb::State;
 use crate::client::kine::HEALTH_KEY;
 use crate::client::metrics::{self, Metrics};
 use crate::client::survey::{Reached, Role, Target};
-use crate::client::{Client, Dialer, header, is_learner};
+use crate::client::{Client, Dialer, ServerKind, header, is_learner};
 use crate::pb::etcdserverpb::AlarmRequest;
 use anyhow::Result;
 use hyper::StatusCode;
@@ -56,9 +56,9 @@ impl Sample {
     }
 }
 
-/// kine, which has no cluster ID, serves without electing a leader.
+/// kine serves without electing a leader.
 pub fn role(server: &Reached) -> Role {
-    if server.id.cluster == 0 {
+    if ServerKind::from_cluster_id(server.id.cluster) == Some(ServerKind::Kine) {
         Role::Leader
     } else {
         server.role()
@@ -126,7 +126,8 @@ pub struct Probes {
     pub writes: Requests,
     /// The failing checks of `/readyz`.
     pub unready: Option<String>,
-    pub is_kvtool: bool,
+    /// The likely kind of the server, or `None` if there is no connection to it.
+    pub server_kind: Option<ServerKind>,
     pub standby_errors: Vec<String>,
     pub warnings: Vec<String>,
     pub foundationdb: Option<State>,
@@ -140,10 +141,17 @@ impl Probes {
         };
 
         let standby = timeout(STEP_TIMEOUT, client.standby_status()).await;
-        found.is_kvtool = match &first.metrics {
-            Some(page) => page.sum("kvtool_build_info").is_some(),
-            None => !matches!(standby, Ok(Ok(None))),
+        let recognized = match &first.metrics {
+            Some(page) => ServerKind::from_metrics(page),
+            None if matches!(standby, Ok(Ok(None))) => None,
+            // Without metrics, a server counts as kvtool unless it says that it lacks the service.
+            None => Some(ServerKind::Kvtool),
         };
+        let server_kind = recognized
+            .or_else(|| ServerKind::from_cluster_id(target.id?.cluster))
+            .unwrap_or(ServerKind::Etcd);
+        found.server_kind = Some(server_kind);
+
         if let Ok(Ok(Some(standby))) = standby {
             found.standby_errors = standby.errors;
         }
@@ -160,9 +168,8 @@ impl Probes {
                     .alarm(AlarmRequest::default())
                     .await
             };
-            let is_etcd = !found.is_kvtool && target.id.is_none_or(|id| id.cluster != 0);
             let writes = async {
-                if is_etcd {
+                if server_kind == ServerKind::Etcd {
                     found.writes = Requests::repeat(interval, 1, write).await;
                 }
             };

@@ -2,8 +2,8 @@
 
 use super::DoctorArgs;
 use crate::cli::commands::inspect::prefixes::{Naming, size};
-use crate::client::Client;
 use crate::client::scan::KeyRange;
+use crate::client::{Client, ServerKind};
 use crate::error::Error;
 use crate::kubernetes::{self, Decoded};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
@@ -257,16 +257,18 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         keys: Vec::new(),
     };
     let query = Query::new(KeyRange::prefix(b""), args.rev, Values::Whole);
-    // A request for the status needs no quorum, and only kine has no cluster ID.
-    let is_kine = async |client: &Client| {
-        let status = client.status().await;
-        status.is_ok_and(|(status, _)| status.header.unwrap_or_default().cluster_id == 0)
+    // A request for the status needs no quorum.
+    let known_kind = async |client: &Client| {
+        let (status, _) = client.status().await.ok()?;
+        ServerKind::from_cluster_id(status.header.unwrap_or_default().cluster_id)
     };
 
     let mut records = match (source, client) {
         (Source::Snapshot(snapshot), _) => return tally.read_snapshot(snapshot),
-        (_, Some(client)) if is_kine(client).await => source.keys(query).await?,
-        (_, Some(client)) if client.is_etcd().await => {
+        (_, Some(client)) if known_kind(client).await == Some(ServerKind::Kine) => {
+            source.keys(query).await?
+        }
+        (_, Some(client)) if client.lacks_kvtool_services().await => {
             return tally.read_snapshot(&Snapshot::download(client).await?);
         }
         _ => source.history(query).await?,

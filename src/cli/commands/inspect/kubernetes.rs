@@ -2,6 +2,7 @@
 
 use super::prefixes::{Largest, size};
 use super::{InspectArgs, Large, Reader, Sort};
+use crate::client::ServerKind;
 use crate::kubernetes::key;
 use crate::output::encoding::{NAME_CHARS_MAX, Name, printable};
 use crate::output::{bytes, progress, table};
@@ -102,7 +103,7 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         versions: 1,
         ..Sums::default()
     };
-    let history_from = if source.is_kine().await? {
+    let history_from = if source.known_kind().await? == Some(ServerKind::Kine) {
         // The history of kine cannot be read, so only the live versions are counted.
         for sums in pairs.values_mut() {
             sums.versions = sums.objects;

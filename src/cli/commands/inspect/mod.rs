@@ -5,9 +5,9 @@ pub(super) mod prefixes;
 mod raw;
 
 use super::keyspace_page::KeyspacePage;
-use crate::client::Client;
 use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
+use crate::client::{Client, ServerKind};
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::{Name, printable};
 use crate::output::{OutputArgs, bytes, progress, table};
@@ -319,7 +319,7 @@ impl Reader<'_> {
         }
         bar.finish_and_clear();
 
-        if source.is_kine().await? {
+        if source.known_kind().await? == Some(ServerKind::Kine) {
             progress::warn("kine does not count writes, so WRITES counts at most two for each key");
         }
         Ok(records.head)

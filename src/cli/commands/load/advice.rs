@@ -1,5 +1,6 @@
 //! Builds the commands that `load` and `undelete` propose, so that they reach the same servers.
 
+use crate::client::ServerKind;
 use crate::client::endpoint::ClientArgs;
 use crate::output::encoding::{shell_bytes, shell_word};
 use crate::source::SourceArgs;
@@ -25,9 +26,13 @@ pub(super) fn pipeline(dump: &str, load: &str) -> String {
 }
 
 /// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
-pub(super) fn undo(changes: &[Change], connection: &[String], is_kine: bool) -> String {
+pub(super) fn undo(
+    changes: &[Change],
+    connection: &[String],
+    server_kind: Option<ServerKind>,
+) -> String {
     let mut lines = Vec::new();
-    if !is_kine {
+    if server_kind != Some(ServerKind::Kine) {
         let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let file = format!("before-undo-{now}.db");
         lines.push(command("snapshot save", connection, &file));

@@ -2,7 +2,7 @@
 
 use crate::cli::commands::refusal;
 use crate::client::scan::KeyRange;
-use crate::client::{Client, header};
+use crate::client::{Client, ServerKind, header};
 use crate::error::Error;
 use crate::mvcc::keyspace::successor;
 use crate::output::progress;
@@ -49,7 +49,7 @@ pub(super) async fn find(
         Source::Server(server) => {
             let client = server.connect().await?;
             // kine has no transactions with several reads.
-            let batch = if source.is_kine().await? {
+            let batch = if source.known_kind().await? == Some(ServerKind::Kine) {
                 1
             } else {
                 BATCH_MAX

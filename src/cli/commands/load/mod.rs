@@ -21,8 +21,8 @@ pub(crate) mod undelete;
 mod writer;
 
 use super::decryption::{Decryption, DecryptionArgs};
-use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
+use crate::client::{Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
@@ -152,7 +152,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         rewrites: args.rewrite_prefix.clone(),
         is_forced: args.force,
         has_leases: !args.no_leases,
-        batch_keys: if writer.is_kine {
+        batch_keys: if writer.known_kind == Some(ServerKind::Kine) {
             1
         } else {
             args.batch_size.into()

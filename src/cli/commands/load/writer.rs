@@ -7,7 +7,7 @@
 use super::input::Entry;
 use crate::cli::commands::refusal;
 use crate::client::kine::{self, Kine};
-use crate::client::{Client, ConnectError, Dialer, header};
+use crate::client::{Client, ConnectError, Dialer, ServerKind, header};
 use crate::error::Error;
 use crate::mvcc::check::quoted;
 use crate::output::encoding::Name;
@@ -76,8 +76,8 @@ pub(super) struct Writer {
     client: RefCell<Client>,
     pub(super) existing: Existing,
     pub(super) is_dry_run: bool,
-    /// Whether the server is kine, for which each batch must have one key.
-    pub(super) is_kine: bool,
+    /// Only kine is recognized, for which each batch must have one key.
+    pub(super) known_kind: Option<ServerKind>,
     counts: RefCell<Counts>,
     /// The number of listed writes that are in their final order.
     sorted: Cell<usize>,
@@ -151,7 +151,10 @@ impl Writer {
         warn_of_own_only(&dialer, &client).await;
         Ok(Self {
             // A server that is unavailable is retried with the first batch.
-            is_kine: matches!(Kine::detect(&mut client).await, Ok(Some(_))),
+            known_kind: match Kine::detect(&mut client).await {
+                Ok(Some(_)) => Some(ServerKind::Kine),
+                Ok(None) | Err(_) => None,
+            },
             sorted: Cell::new(0),
             client: RefCell::new(client),
             dialer,
@@ -232,7 +235,7 @@ impl Writer {
         let count = batch.len();
         batch.retain(|entry| entry.lease_ttl != Some(0));
         self.counts.borrow_mut().expired += (count - batch.len()) as u64;
-        if self.is_kine {
+        if self.known_kind == Some(ServerKind::Kine) {
             self.adapt_to_kine(&mut batch)?;
         }
 
@@ -303,7 +306,7 @@ impl Writer {
     /// Tries to write the entries, and removes those that are done.
     async fn attempt(&self, entries: &mut Vec<Entry>) -> Result<()> {
         let sent = match &entries[..] {
-            [entry] if self.is_kine => self.read_and_put(entry).await,
+            [entry] if self.known_kind == Some(ServerKind::Kine) => self.read_and_put(entry).await,
             entries => match self.transaction(entries).await {
                 Err(status) if is_too_large(&status) && entries.len() == 1 => {
                     self.read_and_put(&entries[0]).await
@@ -398,7 +401,7 @@ impl Writer {
         }
 
         let mut client = self.client();
-        if self.is_kine {
+        if self.known_kind == Some(ServerKind::Kine) {
             let modified = found.as_ref().map_or(0, |kv| kv.mod_revision);
             let is_written = kine::put_if(&mut client, put(entry), modified).await?;
             return Ok(if is_written { None } else { Some(vec![found]) });

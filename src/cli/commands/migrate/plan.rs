@@ -1,6 +1,7 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
 use crate::cli::commands::restore_target::Target;
+use crate::client::ServerKind;
 use crate::mvcc::snapshot::copied_revision;
 use crate::output::{bytes, or_dash, table};
 use crate::pb::etcdserverpb::StatusRequest;
@@ -46,7 +47,7 @@ pub async fn make(
     let revision = existing_copy(source, backend, instance).await?;
     let source_revision = source.revision().await?;
 
-    let first_method = if source.is_kine() {
+    let first_method = if source.known_kind() == Some(ServerKind::Kine) {
         Method::Listing
     } else {
         Method::Snapshot

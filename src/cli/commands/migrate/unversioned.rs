@@ -1,6 +1,7 @@
 //! Copies what watch events do not carry: leases, alarms, users and roles.
 
 use crate::cli::commands::restore_target::Target;
+use crate::client::ServerKind;
 use crate::mvcc::snapshot::Mirror;
 use crate::upstream::continuity::check_not_fenced;
 use crate::upstream::unversioned::Users;
@@ -34,7 +35,9 @@ pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> 
     Ok(Leases {
         is_corrupt: check_not_fenced(&alarms).is_err(),
         count: leases.len(),
-        are_guessed: !is_listed && !source.is_kine() && !leases.is_empty(),
+        are_guessed: !is_listed
+            && source.known_kind() != Some(ServerKind::Kine)
+            && !leases.is_empty(),
     })
 }
 

@@ -8,7 +8,7 @@ use crate::client::errors::error_message;
 use crate::client::foundationdb::State;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{self, Identity, Problem, Reached, Survey, Target};
-use crate::client::{Client, Dialer, header};
+use crate::client::{Client, Dialer, ServerKind, header};
 use crate::output::round;
 use crate::pb::kvtool::admin::v1::{ListClientsRequest, Tenant};
 use anyhow::Result;
@@ -197,12 +197,12 @@ impl<'a> Poller<'a> {
                 .map(|alarm| format!("{url}: {alarm}")),
         );
 
-        let mut is_kvtool = false;
+        let mut server_kind = None;
         let mut metrics_problem = None;
         match in_time(Metrics::of_member(&self.target.metrics_url, id.member)).await {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
-                is_kvtool = metrics.sum("kvtool_build_info").is_some();
+                server_kind = ServerKind::from_metrics(&metrics);
                 if let Some((before, at)) = previous {
                     let growth = metrics.since(&before);
                     poll.member.set_rates(&growth, at.elapsed());
@@ -219,7 +219,7 @@ impl<'a> Poller<'a> {
 
         // Other servers would count the request as an error. Without metrics, the kind of server is
         // unknown.
-        if is_kvtool || self.previous.is_none() {
+        if server_kind == Some(ServerKind::Kvtool) || self.previous.is_none() {
             let is_denied = self
                 .poll_clients(&mut client, previous_clients, &mut poll)
                 .await;

@@ -267,7 +267,7 @@ impl Report {
             progress::note(format_args!(
                 "check at once that kubectl can get these objects. If it cannot, the following \
                  commands undo their writes, and discard any later changes to them:\n{}",
-                advice::undo(&self.doubtful, connection, cluster.writer.is_kine)
+                advice::undo(&self.doubtful, connection, cluster.writer.known_kind)
             ));
         }
     }
