@@ -8,7 +8,7 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::authpb::{Permission, permission::Type};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
-use crate::store::View;
+use crate::store::{Consistency, View};
 use bytes::Bytes;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -205,8 +205,12 @@ impl Instance {
             return Ok(rules);
         }
         // A Raft member's local data is just as recent, and can be read without a quorum.
-        let is_member = self.inner.store.member().is_some();
-        let (view, state) = self.view(is_member).await?;
+        let consistency = if self.inner.store.member().is_some() {
+            Consistency::Serializable
+        } else {
+            Consistency::Linearizable
+        };
+        let (view, state) = self.view(consistency).await?;
         publisher
             .rules
             .load(state.auth, &view, &self.inner.layout)
@@ -521,7 +525,7 @@ impl Instance {
         self.check_rate(0)?;
         self.check_token()?;
         if self.proxy().is_some() {
-            self.wait_for_source(false).await?;
+            self.wait_for_source(Consistency::Linearizable).await?;
         }
         self.newest_rules_unchecked().await
     }

@@ -6,7 +6,7 @@ use crate::mvcc::keyspace::{COMPRESSED_FORMAT, changes};
 use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::format;
 use crate::pb::kvtool::admin::v1::Compression;
-use crate::store::Replica;
+use crate::store::{Consistency, Replica};
 
 impl Instance {
     /// Raises the keyspace to the format with compressed values, unless `is_dry_run`. Each tenant
@@ -17,7 +17,7 @@ impl Instance {
             return Err(Error::TenantDenied);
         }
 
-        let (view, state) = self.view(false).await?;
+        let (view, state) = self.view(Consistency::Linearizable).await?;
         if !state.compresses() {
             format::check_servers(&self.inner.registration.job, &view, COMPRESSED_FORMAT).await?;
             if !is_dry_run {

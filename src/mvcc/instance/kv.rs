@@ -268,7 +268,7 @@ impl Instance {
         let cache = &self.inner.publisher.cache;
         let is_cached = cache.is_enabled() || read::items_wanted(request) == 0;
         if is_cached && self.is_newest(request) {
-            Admitted::Cached(self.known_state(request.serializable))
+            Admitted::Cached(self.known_state(consistency_of(request)))
         } else {
             Admitted::Stored
         }
@@ -281,7 +281,7 @@ impl Instance {
         request: &RangeRequest,
     ) -> Result<(Cursor<'static>, i64)> {
         if let Admitted::Standby = admitted {
-            self.wait_for_source(request.serializable).await?;
+            self.wait_for_source(consistency_of(request)).await?;
             admitted = self.source_of(request);
         }
         let rules = self.authorize_cached_read(admitted, request).await?;
@@ -422,10 +422,10 @@ impl Instance {
         };
 
         let (view, state) = if request.range_end.is_empty() {
-            self.view(request.serializable).await?
+            self.view(consistency_of(request)).await?
         } else {
             let near = self.inner.store.reading(Replica::Near);
-            self.view_in(&near, request.serializable).await?
+            self.view_in(&near, consistency_of(request)).await?
         };
         if let Some(rules) = self.rules_at(&view, &state).await? {
             rules.check(&self.caller, Need::Read, &request.key, &request.range_end)?;
@@ -477,7 +477,7 @@ impl Instance {
 
         let resources = &self.inner.resources;
         let mut memory = Reservation::new(&resources.memory, slots);
-        self.wait_for_source(request.serializable).await?;
+        self.wait_for_source(consistency_of(&request)).await?;
         memory.wait_for(STREAM_BYTES).await?;
 
         let admitted = self.source_of(&request);
@@ -581,7 +581,12 @@ impl Instance {
         self.check_rate(0)?;
 
         let is_serializable = txn::is_serializable(&request);
-        self.wait_for_source(is_serializable).await?;
+        let consistency = if is_serializable {
+            Consistency::Serializable
+        } else {
+            Consistency::Linearizable
+        };
+        self.wait_for_source(consistency).await?;
         let has_revision = txn::max_read_revision(&request) > 0;
         let mut is_cached = publisher.cache.is_enabled();
         if is_serializable {
@@ -612,7 +617,7 @@ impl Instance {
         }
 
         loop {
-            let (view, state) = self.view(is_serializable).await?;
+            let (view, state) = self.view(consistency).await?;
             let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
             let overlay = Overlay::new(base, state);
             match self.run_read_txn(overlay, &request, &mut attempts).await {
@@ -675,6 +680,14 @@ impl Instance {
         Ok(CompactionResponse {
             header: Some(self.header_at(newest)),
         })
+    }
+}
+
+fn consistency_of(request: &RangeRequest) -> Consistency {
+    if request.serializable {
+        Consistency::Serializable
+    } else {
+        Consistency::Linearizable
     }
 }
 

@@ -10,7 +10,7 @@ use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::mvcc::write::request::{Call, Request, Response};
 use crate::mvcc::{lease, overlay};
 use crate::pb::etcdserverpb::*;
-use crate::store::{Direction, PageLimit, View};
+use crate::store::{Consistency, Direction, PageLimit, View};
 use bytes::Bytes;
 use std::time::Duration;
 use tokio::task::coop::unconstrained;
@@ -140,14 +140,14 @@ impl Instance {
         // Only the source knows how much time is left.
         let mut of_source = None;
         if let Some(source) = self.proxy() {
-            self.wait_for_source(false).await?;
+            self.wait_for_source(Consistency::Linearizable).await?;
             of_source = Some(source.lease(request.id).await);
         }
 
         let (view, state) = if request.keys {
             self.view_of_attachments().await?
         } else {
-            self.view(false).await?
+            self.view(Consistency::Linearizable).await?
         };
         let layout = &self.inner.layout;
         let rules = self.rules_at(&view, &state).await?;
@@ -242,11 +242,11 @@ impl Instance {
         self.check_rate(0)?;
         let mut of_source = None;
         if let Some(source) = self.proxy() {
-            self.wait_for_source(false).await?;
+            self.wait_for_source(Consistency::Linearizable).await?;
             of_source = Some(source.leases().await);
         }
 
-        let (view, state) = self.view(false).await?;
+        let (view, state) = self.view(Consistency::Linearizable).await?;
         let layout = &self.inner.layout;
         let primary = self.primary(&view).await?;
         let mut memory = Reservation::new(&self.inner.resources.memory, None);
@@ -346,7 +346,7 @@ impl Instance {
     async fn view_of_attachments(&self) -> Result<(View, State)> {
         let mut states = self.inner.publisher.states();
         loop {
-            let (view, state) = self.view(false).await?;
+            let (view, state) = self.view(Consistency::Linearizable).await?;
             if !state.is_partial() {
                 return Ok((view, state));
             }

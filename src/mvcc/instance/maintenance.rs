@@ -73,7 +73,7 @@ impl Instance {
         if request.action == AlarmAction::Get as i32 {
             self.check_rate(0)?;
             self.check_known().await?;
-            let (view, state) = self.view(false).await?;
+            let (view, state) = self.view(Consistency::Linearizable).await?;
             let alarms = self.alarms(&view).await?;
             return Ok(AlarmResponse {
                 header: Some(self.header_at(state.revision)),
@@ -217,8 +217,11 @@ impl Instance {
 
     /// Waits until this server's own copy has every acknowledged write.
     async fn newest_own_view(&self) -> Result<(View, State)> {
-        self.view_in(&self.inner.store.reading(Replica::Own), false)
-            .await
+        self.view_in(
+            &self.inner.store.reading(Replica::Own),
+            Consistency::Linearizable,
+        )
+        .await
     }
 
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {

@@ -163,7 +163,7 @@ impl Instance {
     /// A Raft member that has lost its quorum may never receive them. If there is no leader for too
     /// long, it continues with the state it has.
     async fn catch_up(&self) -> Result<State> {
-        if let Some(state) = self.known_state(true) {
+        if let Some(state) = self.known_state(Consistency::Serializable) {
             return Ok(state);
         }
         let Inner {
@@ -194,38 +194,39 @@ impl Instance {
 
     /// Returns the state that a read must see, if this server knows it without a round trip. It is
     /// never newer than the published state.
-    fn known_state(&self, serializable: bool) -> Option<State> {
+    fn known_state(&self, consistency: Consistency) -> Option<State> {
         let Inner {
             publisher,
             sequencer,
             read_index,
             ..
         } = &*self.inner;
-        match serializable {
-            true => {
+        match consistency {
+            Consistency::Serializable => {
                 let published = publisher.state();
                 (sequencer.newest_seen(published) == published).then_some(published)
             }
-            false => read_index.known(),
+            Consistency::Linearizable => read_index.known(),
         }
     }
 
-    async fn view(&self, serializable: bool) -> Result<(View, State)> {
-        self.view_in(&self.inner.store, serializable).await
+    async fn view(&self, consistency: Consistency) -> Result<(View, State)> {
+        self.view_in(&self.inner.store, consistency).await
     }
 
     /// Opens a serializable view of `replica`, which may be older than the published state.
     async fn view_of(&self, replica: Replica) -> Result<(View, State)> {
-        self.view_in(&self.inner.store.reading(replica), true).await
+        self.view_in(
+            &self.inner.store.reading(replica),
+            Consistency::Serializable,
+        )
+        .await
     }
 
-    async fn view_in(&self, store: &Store, serializable: bool) -> Result<(View, State)> {
-        let consistency = if serializable {
+    async fn view_in(&self, store: &Store, consistency: Consistency) -> Result<(View, State)> {
+        if consistency == Consistency::Serializable {
             self.catch_up().await?;
-            Consistency::Serializable
-        } else {
-            Consistency::Linearizable
-        };
+        }
         let (view, state) = lookup::open_view(store, &self.inner.layout, consistency).await?;
         self.inner.sequencer.see(state);
         self.inner.read_index.wait_published(&state).await;
@@ -272,7 +273,7 @@ impl Instance {
             async move {
                 // A watcher without a start revision must begin after every revision that its
                 // client has seen. If the store is unavailable, it begins slightly earlier.
-                let copied = instance.wait_for_source(true).await;
+                let copied = instance.wait_for_source(Consistency::Serializable).await;
                 if let Err(error) = copied.and(instance.catch_up().await) {
                     tracing::debug!(%error, "could not catch up; the watcher may receive events that its client \
                          has already seen");

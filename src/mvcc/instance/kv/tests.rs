@@ -111,7 +111,7 @@ async fn older_revision_is_the_same_from_any_snapshot_of_the_cache() {
         change().await;
         let older = publisher.cache.snapshot(&range, cached).unwrap();
         change().await;
-        let (view, state) = instance.view(false).await.unwrap();
+        let (view, state) = instance.view(Consistency::Linearizable).await.unwrap();
         change().await;
         for snapshot in [older, publisher.cache.snapshot(&range, cached).unwrap()] {
             let cursor = Cursor::in_view(
@@ -287,10 +287,13 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
         ..RangeRequest::default()
     };
     // The member waits at first, since an election could still deliver that state.
-    assert_eq!(instance.known_state(true), None);
+    assert_eq!(instance.known_state(Consistency::Serializable), None);
     let found = instance.range(get.clone()).await.unwrap();
     assert_eq!(found.kvs[0].value, put.value);
-    assert_eq!(instance.known_state(true), Some(publisher.state()));
+    assert_eq!(
+        instance.known_state(Consistency::Serializable),
+        Some(publisher.state())
+    );
     instance.status().await.unwrap();
     let request = TxnRequest {
         success: vec![RequestOp {

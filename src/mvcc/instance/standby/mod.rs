@@ -249,21 +249,21 @@ impl Instance {
 
     /// Returns the stored client URLs of the source's members, one per line.
     pub(crate) async fn source_members(&self) -> Result<Bytes> {
-        let (view, _) = self.view(true).await?;
+        let (view, _) = self.view(Consistency::Serializable).await?;
         let stored = view.get(&self.inner.layout.meta(META_MEMBERS)).await?;
         Ok(stored.unwrap_or_default())
     }
 
     /// Returns the revision to which the promotion must rise because of a recovery, or 0.
     pub(crate) async fn pending_floor(&self) -> Result<i64> {
-        let (view, state) = self.view(false).await?;
+        let (view, state) = self.view(Consistency::Linearizable).await?;
         let floor = identity::floor(view.get(&self.inner.layout.meta(META_FLOOR)).await?)?;
         Ok(if floor > state.revision { floor } else { 0 })
     }
 
     /// Returns the users and roles of the keyspace itself.
     pub(crate) async fn copied_rules(&self) -> Result<Arc<Rules>> {
-        let (view, state) = self.view(false).await?;
+        let (view, state) = self.view(Consistency::Linearizable).await?;
         let rules = &self.inner.publisher.rules;
         rules.load(state.auth, &view, &self.inner.layout).await
     }
@@ -282,13 +282,22 @@ impl Instance {
     }
 
     async fn lease_records(&self) -> Result<Vec<(i64, LeaseRecord)>> {
-        lease::all(&self.view(false).await?.0, &self.inner.layout).await
+        lease::all(
+            &self.view(Consistency::Linearizable).await?.0,
+            &self.inner.layout,
+        )
+        .await
     }
 
     /// Returns those `ids` for which the keyspace has no lease.
     pub(crate) async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
         let keys = Vec::from_iter(ids.iter().map(|id| self.inner.layout.lease(*id)));
-        let found = self.view(true).await?.0.get_many(&keys).await?;
+        let found = self
+            .view(Consistency::Serializable)
+            .await?
+            .0
+            .get_many(&keys)
+            .await?;
         let missing = ids
             .into_iter()
             .zip(found)

@@ -10,6 +10,7 @@ use crate::mvcc::overlay::Overlay;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Call, Request, Response};
+use crate::store::Consistency;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
@@ -37,19 +38,20 @@ impl Instance {
     /// the source knows nothing of the writes after a promotion.
     pub(in super::super) fn wait_for_source(
         &self,
-        serializable: bool,
+        consistency: Consistency,
     ) -> BoxFuture<'_, Result<()>> {
         Box::pin(async move {
             let Some(standby) = self.standby() else {
                 return Ok(());
             };
+            let is_serializable = consistency == Consistency::Serializable;
             let is_proxy = self.proxy().is_some();
             // A standby stays ready when its source is lost, unless it is a proxy.
-            if self.caller == Caller::Server && (serializable || !is_proxy) {
+            if self.caller == Caller::Server && (is_serializable || !is_proxy) {
                 return Ok(());
             }
 
-            if serializable {
+            if is_serializable {
                 let shown = standby.shown.load(Ordering::Acquire);
                 let copied = self.wait_for_copy(standby, |state| state.revision >= shown);
                 let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
@@ -253,7 +255,7 @@ impl Instance {
     }
 
     async fn authorize(&self, call: &Call) -> Result<()> {
-        let (view, state) = self.view(false).await?;
+        let (view, state) = self.view(Consistency::Linearizable).await?;
         let publisher = self.inner.publisher.clone();
         let layout = self.inner.layout.clone();
         let mut overlay = Overlay::new(Base::from_view(view, publisher, layout, state), state);
