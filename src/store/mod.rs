@@ -47,6 +47,7 @@ pub use batch::{ApplyError, Batch, BatchId, Guard, Limits, Op};
 use bytes::Bytes;
 pub use directory::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, STATE_KEY, check_name, is_bulk};
 use futures_util::future::BoxFuture;
+pub(crate) use local::Urgency;
 use notifier::ChangeNotifier;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -488,11 +489,11 @@ impl Store {
         }
     }
 
-    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. Unless
-    /// `is_urgent` is set, this returns early if the last measurement was only just taken.
-    pub(crate) async fn measure(&self, is_urgent: bool) {
+    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. A routine
+    /// request returns early if the last measurement was only just taken.
+    pub(crate) async fn measure(&self, urgency: Urgency) {
         if let Some(store) = self.local() {
-            store.measure(is_urgent).await;
+            store.measure(urgency).await;
         }
     }
 

@@ -12,7 +12,7 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType};
 use crate::store::disk::spare_bytes;
 use crate::store::raft::Raft;
-use crate::store::{Consistency, StoreError, Usage};
+use crate::store::{Consistency, StoreError, Urgency, Usage};
 use crate::timers;
 use futures_util::FutureExt;
 use futures_util::future::Either;
@@ -275,7 +275,7 @@ impl Instance {
             }
             if !self.leaves_quota_to_peers() {
                 // The size may still include what the last compaction has deleted.
-                store.measure(true).await;
+                store.measure(Urgency::Urgent).await;
                 is_exact = true;
             }
         }

@@ -57,6 +57,7 @@ pub(super) use data_dir::{has_only_corrupt_state, sync_directory};
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use reads::Reads;
 use reclaimer::Reclaimer;
+pub(crate) use reclaimer::Urgency;
 pub(super) use staging::Staged;
 use std::path::Path;
 use std::sync::Arc;
@@ -495,9 +496,9 @@ impl Local {
         self.shared.reclaimer.announce();
     }
 
-    /// Waits until the size in use leaves out the data whose deletion was announced. Unless
-    /// `is_urgent` is set, this returns early if the last measurement was only just taken.
-    pub(crate) async fn measure(&self, is_urgent: bool) {
+    /// Waits until the size in use leaves out the data whose deletion was announced. A routine
+    /// request returns early if the last measurement was only just taken.
+    pub(crate) async fn measure(&self, urgency: Urgency) {
         let reclaimer = &self.shared.reclaimer;
         let is_outdated = || self.shared.read(|engine| Ok(reclaimer.is_outdated(engine)));
         if is_outdated() != Ok(true) {
@@ -508,7 +509,7 @@ impl Local {
             let shared = self.shared.clone();
             // A panic has been logged, and leaves the size as it was.
             let _ = crate::task::spawn_blocking(move || {
-                shared.measure(is_urgent);
+                shared.measure(urgency);
                 drop(caller);
             })
             .await;

@@ -21,6 +21,15 @@ const MEASUREMENT_SHARE: u32 = 20;
 const TOMBSTONES_MIN: u64 = 256;
 const TOMBSTONE_DIVISOR: u64 = 16;
 
+/// How soon a caller needs a new measurement of the size in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Urgency {
+    /// The measurement is skipped if the last one was only just taken.
+    Routine,
+    /// A write is waiting for the result, so the pause between measurements does not apply.
+    Urgent,
+}
+
 /// The last measurement of an engine, and what has been written since.
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -115,9 +124,9 @@ impl Reclaimer {
 }
 
 impl Shared {
-    /// Takes a measurement if the last one is outdated. Unless `is_urgent` is set, this does
-    /// nothing shortly after a measurement.
-    pub(super) fn measure(&self, is_urgent: bool) {
+    /// Takes a measurement if the last one is outdated. A routine request does nothing
+    /// shortly after a measurement.
+    pub(super) fn measure(&self, urgency: Urgency) {
         let reclaimer = &self.reclaimer;
         let mut next_measurement = reclaimer.next_measurement.lock();
         let Ok(engine) = self.engine() else { return };
@@ -128,7 +137,7 @@ impl Shared {
         } = &engine.ledger;
 
         let begun = Instant::now();
-        if !is_urgent && next_measurement.is_some_and(|at| begun < at) {
+        if urgency == Urgency::Routine && next_measurement.is_some_and(|at| begun < at) {
             return;
         }
 
@@ -212,7 +221,7 @@ fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
         && let Some(shared) = shared.upgrade()
     {
         let is_full = shared.is_nearly_full();
-        shared.measure(false);
+        shared.measure(Urgency::Routine);
         shared.release_old_versions();
 
         let may_shrink =
