@@ -489,8 +489,8 @@ impl Store {
         }
     }
 
-    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. A routine
-    /// request returns early if the last measurement was only just taken.
+    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. A
+    /// routine request returns early if the last measurement was only just taken.
     pub(crate) async fn measure(&self, urgency: Urgency) {
         if let Some(store) = self.local() {
             store.measure(urgency).await;

@@ -217,11 +217,8 @@ impl Instance {
 
     /// Waits until this server's own copy has every acknowledged write.
     async fn newest_own_view(&self) -> Result<(View, State)> {
-        self.view_in(
-            &self.inner.store.reading(Replica::Own),
-            Consistency::Linearizable,
-        )
-        .await
+        let store = self.inner.store.reading(Replica::Own);
+        self.view_in(&store, Consistency::Linearizable).await
     }
 
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {

@@ -216,11 +216,8 @@ impl Instance {
 
     /// Opens a serializable view of `replica`, which may be older than the published state.
     async fn view_of(&self, replica: Replica) -> Result<(View, State)> {
-        self.view_in(
-            &self.inner.store.reading(replica),
-            Consistency::Serializable,
-        )
-        .await
+        let store = self.inner.store.reading(replica);
+        self.view_in(&store, Consistency::Serializable).await
     }
 
     async fn view_in(&self, store: &Store, consistency: Consistency) -> Result<(View, State)> {

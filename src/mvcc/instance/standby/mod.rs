@@ -282,22 +282,15 @@ impl Instance {
     }
 
     async fn lease_records(&self) -> Result<Vec<(i64, LeaseRecord)>> {
-        lease::all(
-            &self.view(Consistency::Linearizable).await?.0,
-            &self.inner.layout,
-        )
-        .await
+        let (view, _) = self.view(Consistency::Linearizable).await?;
+        lease::all(&view, &self.inner.layout).await
     }
 
     /// Returns those `ids` for which the keyspace has no lease.
     pub(crate) async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
         let keys = Vec::from_iter(ids.iter().map(|id| self.inner.layout.lease(*id)));
-        let found = self
-            .view(Consistency::Serializable)
-            .await?
-            .0
-            .get_many(&keys)
-            .await?;
+        let (view, _) = self.view(Consistency::Serializable).await?;
+        let found = view.get_many(&keys).await?;
         let missing = ids
             .into_iter()
             .zip(found)
