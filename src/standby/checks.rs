@@ -65,7 +65,7 @@ pub(super) async fn check<'a>(
     check_lag(standby, &mut source).await?;
 
     let warnings = &mut response.warnings;
-    if source.known_kind() == Some(ServerKind::Kine) {
+    if source.is_known_as(ServerKind::Kine) {
         ensure!(
             request.allow_unfenced,
             "kine cannot be fenced, so its direct clients could go on writing to it: stop \
@@ -249,7 +249,7 @@ async fn compare_once(
     let state = instance.state();
     let revision = state.revision;
     // etcd has no hash for the revision at which it has compacted.
-    if source.known_kind() != Some(ServerKind::Kine) && state.compacted < revision {
+    if !source.is_known_as(ServerKind::Kine) && state.compacted < revision {
         // This read makes sure that the member has the revision.
         source.revision().await?;
         let theirs = source

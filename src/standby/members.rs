@@ -32,7 +32,7 @@ pub(super) struct Survey {
 pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Result<()> {
     let instance = &standby.instance;
     let mut updates = Vec::new();
-    if source.known_kind() != Some(ServerKind::Kine) {
+    if !source.is_known_as(ServerKind::Kine) {
         let members = members_of(&source.client).await?;
         let used = source.client.url();
         let urls = urls_of(&members, used, standby.options.dialer.is_given(used));

@@ -110,7 +110,7 @@ pub(super) async fn download(
     compresses: bool,
 ) -> Result<StandbyRecord> {
     ensure!(
-        source.auth_state().await?.is_some() || source.known_kind() == Some(ServerKind::Kine),
+        source.auth_state().await?.is_some() || source.is_known_as(ServerKind::Kine),
         "a standby needs etcd 3.5 or later: upgrade the source, or use `kvtool migrate`"
     );
 

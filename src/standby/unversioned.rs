@@ -14,7 +14,7 @@ use anyhow::{Context, anyhow};
 
 /// Adds the source's new leases, and removes those that have ended.
 pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
-    if source.known_kind() == Some(ServerKind::Kine) {
+    if source.is_known_as(ServerKind::Kine) {
         return Ok(());
     }
 

@@ -53,8 +53,7 @@ impl Changes {
 
         let mut start = (revision - overlap).max(1);
         if start < revision
-            && (source.known_kind() == Some(ServerKind::Kine)
-                || source.has_compacted(start).await?)
+            && (source.is_known_as(ServerKind::Kine) || source.has_compacted(start).await?)
         {
             start = revision;
         }

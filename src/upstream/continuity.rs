@@ -53,7 +53,7 @@ pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
 impl Upstream<'_> {
     /// Fails if the source's Raft log is shorter than it was, and advances [`seen`](Self::seen).
     pub(crate) async fn check_log(&mut self) -> Result<()> {
-        if self.known_kind() == Some(ServerKind::Kine) {
+        if self.is_known_as(ServerKind::Kine) {
             return Ok(());
         }
 
@@ -109,8 +109,7 @@ impl Upstream<'_> {
 
         let entries = self.seen.raft_index.saturating_sub(earlier.raft_index);
         let gained = revision.abs_diff(earlier.revision);
-        if self.known_kind() != Some(ServerKind::Kine) && gained > entries.saturating_mul(per_entry)
-        {
+        if !self.is_known_as(ServerKind::Kine) && gained > entries.saturating_mul(per_entry) {
             let text = format!("{gained} revisions have taken only {entries} Raft entries");
             return Err(Mismatch::Restored.because(text));
         }
@@ -122,8 +121,7 @@ impl Upstream<'_> {
     pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
         logged_in(self, async |source| {
             source.check_log().await?;
-            if source.known_kind() == Some(ServerKind::Kine) || source.revision().await? > revision
-            {
+            if source.is_known_as(ServerKind::Kine) || source.revision().await? > revision {
                 return Ok(());
             }
             check_not_fenced(&source.alarms().await?)

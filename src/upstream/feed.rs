@@ -101,7 +101,7 @@ impl Feed {
 
         // kine's progress notifications are unreliable, so only its keys can show that no event is
         // missing.
-        if source.known_kind() == Some(ServerKind::Kine) && self.silence >= self.kine_silence {
+        if source.is_known_as(ServerKind::Kine) && self.silence >= self.kine_silence {
             let begun = Instant::now();
             match verify::first_difference(source, replica, wanted).await? {
                 Some(_) => self.kine_silence = 2 * (self.silence + begun.elapsed()),
@@ -122,7 +122,7 @@ async fn check(
     changes: Vec<KeyValue>,
 ) -> Result<()> {
     let mut last = BTreeMap::from_iter(changes.into_iter().map(|kv| (kv.key.clone(), kv)));
-    if source.known_kind() == Some(ServerKind::Kine) {
+    if source.is_known_as(ServerKind::Kine) {
         last.remove(COMPACTION_KEY);
     }
 
@@ -158,7 +158,7 @@ async fn apply(
             .await?;
     }
 
-    if source.known_kind() == Some(ServerKind::Kine) {
+    if source.is_known_as(ServerKind::Kine) {
         return kine::append(replica, changes).await;
     }
     Ok(replica.append(changes).await?)

@@ -89,6 +89,10 @@ impl<'a> Upstream<'a> {
         ServerKind::from_cluster_id(self.cluster)
     }
 
+    pub(crate) fn is_known_as(&self, kind: ServerKind) -> bool {
+        self.known_kind() == Some(kind)
+    }
+
     /// Reconnects after a slow step, because the login may have expired.
     pub async fn reconnect(&mut self) -> Result<()> {
         self.client = self.dialer.connect_again(&self.client).await?;

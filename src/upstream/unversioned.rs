@@ -39,7 +39,7 @@ impl Upstream<'_> {
     /// Returns the auth state, or `None` if the source cannot report it, like etcd before 3.5.
     pub(crate) async fn auth_state(&mut self) -> Result<Option<AuthState>> {
         // kine logs an error for each such request.
-        if self.known_kind() == Some(ServerKind::Kine) {
+        if self.is_known_as(ServerKind::Kine) {
             return Ok(None);
         }
         let status = logged_in(self, async |source| {
@@ -91,7 +91,7 @@ impl Upstream<'_> {
 
     /// Returns the lease IDs, or `None` if the source cannot list them.
     pub(crate) async fn lease_ids(&mut self) -> Result<Option<HashSet<i64>>> {
-        if self.known_kind() == Some(ServerKind::Kine) {
+        if self.is_known_as(ServerKind::Kine) {
             return Ok(None);
         }
         logged_in(self, async |source| {
@@ -135,7 +135,7 @@ impl Upstream<'_> {
 
     /// Returns those leases that still exist, as far as the source can tell.
     pub(crate) async fn live_leases(&mut self, ids: &[i64]) -> Result<Vec<Lease>> {
-        if self.known_kind() == Some(ServerKind::Kine) || ids.is_empty() {
+        if self.is_known_as(ServerKind::Kine) || ids.is_empty() {
             return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
         }
 
@@ -169,7 +169,7 @@ impl Upstream<'_> {
 
     /// Returns the function that gives the TTL of a lease without asking the source.
     pub(super) fn assumed_ttl(&self) -> fn(i64) -> i64 {
-        if self.known_kind() == Some(ServerKind::Kine) {
+        if self.is_known_as(ServerKind::Kine) {
             ttl_of
         } else {
             |_| UNKNOWN_LEASE_SECONDS

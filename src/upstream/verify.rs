@@ -9,7 +9,7 @@ use crate::pb::mvccpb::KeyValue;
 
 /// Returns whether a key of the source equals its copy. kine's keys have no version.
 pub fn is_same(source: &Upstream<'_>, mut theirs: KeyValue, ours: &KeyValue) -> bool {
-    if source.known_kind() == Some(ServerKind::Kine) {
+    if source.is_known_as(ServerKind::Kine) {
         theirs.version = ours.version;
     }
     theirs == *ours

@@ -55,7 +55,7 @@ impl Reader<'_> {
         let mut cleared_at = Instant::now();
         loop {
             let mut changes = watch.next().await?;
-            if source.known_kind() == Some(ServerKind::Kine) {
+            if source.is_known_as(ServerKind::Kine) {
                 changes.retain(|kv| kv.key != kine::COMPACTION_KEY);
             }
             if changes.is_empty() {
@@ -97,7 +97,7 @@ impl Reader<'_> {
             let mut revision =
                 logged_in(&mut source, async |source| source.revision().await).await?;
             let time = Time::now();
-            if revision < received && source.known_kind() != Some(ServerKind::Kine) {
+            if revision < received && !source.is_known_as(ServerKind::Kine) {
                 return Err(anyhow!("the revision of the source went back").into());
             }
 
@@ -113,7 +113,7 @@ impl Reader<'_> {
                 stop_at.get_or_insert(revision);
             }
             let is_silent =
-                source.known_kind() == Some(ServerKind::Kine) && heard_at.elapsed() > KINE_SILENCE;
+                source.is_known_as(ServerKind::Kine) && heard_at.elapsed() > KINE_SILENCE;
             let is_done = stop_at.is_some_and(|wanted| received >= wanted || is_silent);
             if is_silent {
                 // The writer stores a mark only after the events of its revision, and this one has
@@ -156,7 +156,7 @@ impl Reader<'_> {
         mut read: impl AsyncFnMut() -> Result<Option<Record>>,
     ) -> Result<()> {
         // kine supports neither lease lists nor auth, and logs an error for each such request.
-        while self.source.known_kind() != Some(ServerKind::Kine) {
+        while !self.source.is_known_as(ServerKind::Kine) {
             let started = Instant::now();
             let is_last = self.backup.stop.initialized();
             let failed = |error: BackupError| error.context(format!("cannot read the {what}"));
