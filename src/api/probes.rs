@@ -46,12 +46,12 @@ pub fn router(
     metrics: Arc<Metrics>,
     is_tenant: bool,
 ) -> Router {
-    let (state, asked) = (instance.clone(), instance.anonymous());
+    let (state, anonymous) = (instance.clone(), instance.anonymous());
     let version = get(move || version_body(version, state.clone()));
     let router = endpoints(instance, metrics, None, !is_tenant);
     let router = router.route("/version", only_get(version));
     match is_tenant {
-        true => router.route_layer(from_fn_with_state(asked, limit_rate)),
+        true => router.route_layer(from_fn_with_state(anonymous, limit_rate)),
         false => router,
     }
 }
@@ -105,7 +105,7 @@ impl Starting {
     }
 
     fn has_leader(&self) -> bool {
-        (self.leadership.as_ref()).is_some_and(|it| it.borrow().is_known())
+        (self.leadership.as_ref()).is_some_and(|leadership| leadership.borrow().is_known())
     }
 
     pub(super) fn router(self) -> Router {
@@ -119,9 +119,11 @@ impl Starting {
             };
             async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
         };
+
         let health = async |State(subject): State<Subject>, Query(query): Pairs| {
             health_response(healthy(&subject, &query).await)
         };
+
         checks_router()
             .route("/health", only_get(get(health)))
             .route("/metrics", any(metrics))
@@ -285,6 +287,7 @@ async fn variables(State(probe): State<ProbeState>) -> Response {
         _ if leadership.leads() => ("StateLeader", own),
         Leadership { leader, .. } => ("StateFollower", leader.unwrap_or(0)),
     };
+
     let body = serde_json::json!({
         "file_descriptor_limit": descriptors_max(),
         "raft.status": {
@@ -341,16 +344,19 @@ async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), St
             return Err(format!("ALARM {}", alarm.as_str_name()));
         }
     }
+
     let is_serializable = has_pair(query, "serializable", "true");
     // Liveness probes ask for a serializable read, and a restart would not repair the data.
     let ignores_corruption = is_serializable || has_pair(query, "exclude", "CORRUPT");
     if let Some(corruption) = subject.corruption().filter(|_| !ignores_corruption) {
         return Err(corruption);
     }
+
     // Without a leader, the read would only fail after its timeout.
     if !is_serializable && subject.lacks_leader() {
         return Err("RAFT NO LEADER".to_owned());
     }
+
     match subject.read(is_serializable).await {
         Err(Error::NoLeader) => Err("RAFT NO LEADER".to_owned()),
         outcome => outcome.map_err(failed),
@@ -411,7 +417,8 @@ impl Subject {
                 _ => Vec::new(),
             },
         };
-        let is_source_full = matches!(self, Self::Serving(it) if it.is_source_full());
+
+        let is_source_full = matches!(self, Self::Serving(instance) if instance.is_source_full());
         let own = raised.iter().map(|member| member.alarm());
         Ok(own
             .chain(is_source_full.then_some(AlarmType::Nospace))
@@ -427,7 +434,13 @@ impl Subject {
             serializable,
             ..RangeRequest::default()
         };
-        let is_hung = |it: &Instance| it.store().member().is_some_and(|raft| raft.is_disk_hung());
+
+        let is_hung = |instance: &Instance| {
+            instance
+                .store()
+                .member()
+                .is_some_and(|raft| raft.is_disk_hung())
+        };
         match self {
             // The read could succeed without the disk, but no other member may be stopped now.
             Self::Serving(instance) if !serializable && is_hung(instance) => Err(
@@ -437,7 +450,8 @@ impl Subject {
             Self::Serving(instance) if !serializable && instance.is_cut_off() => {
                 Err(Error::NoLeader)
             }
-            // A restart would not help such a member, and would keep its copy from its operator.
+            // This member's copy lags, so the read could fail. The liveness probe reads only the
+            // alarms, because a restart would not help, and would keep the operator from that copy.
             Self::Serving(instance) if serializable && instance.store().is_own_copy_behind() => {
                 self.alarms().await.map(drop)
             }
@@ -502,6 +516,7 @@ impl Check {
         if let (Self::DataCorruption, Some(corruption)) = (self, subject.corruption()) {
             return Err(corruption);
         }
+
         match self {
             Self::DataCorruption => match subject.alarms().await {
                 Ok(raised) if raised.contains(&AlarmType::Corrupt) => {
@@ -534,6 +549,7 @@ async fn report(subject: &Subject, checks: &[Check], query: &[(String, String)])
             }
         };
     }
+
     let verbose = query.iter().any(|(name, _)| name == "verbose");
     text(
         status,

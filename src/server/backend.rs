@@ -67,7 +67,7 @@ impl Opener<'_> {
             (_, Some(cluster)) => {
                 let dialer = self
                     .manager
-                    .map_or_else(|| member::dialer(cluster), |it| it.dialer());
+                    .map_or_else(|| member::dialer(cluster), |manager| manager.dialer());
                 let opening = self.open_member(cluster, dialer.clone(), peers);
                 let (raft, port) = tokio::select! {
                     opened = extend_start(opening) => opened?,
@@ -124,8 +124,10 @@ impl Opener<'_> {
         while problem.lock().is_none() {
             tokio::time::sleep(PROBLEM_POLL_INTERVAL).await;
         }
+
         let problem = problem.clone();
         let reason = move || problem.lock().clone().unwrap_or_default();
+
         let listeners = [&ports.clients, &ports.http, &ports.watched]
             .into_iter()
             .flatten();

@@ -85,6 +85,7 @@ impl Serving<'_> {
             let Some(instance) = started else {
                 return Ok(());
             };
+
             let following = match standby::start(self.standby.as_deref(), &instance).await {
                 Ok(following) => following,
                 Err(error) => {
@@ -92,6 +93,7 @@ impl Serving<'_> {
                     return Err(error);
                 }
             };
+
             let served = self.serve(
                 instance,
                 options.clone(),
@@ -130,6 +132,7 @@ impl Serving<'_> {
             ),
             None => (ports, None),
         };
+
         if let Some(port) = &self.peer_port {
             port.accept_forwarded(&instance);
         }
@@ -139,9 +142,11 @@ impl Serving<'_> {
             // Runbooks and supervisors move files around, so the log shows which state has resulted.
             tracing::info!(revision = instance.state().revision, "opened the keyspace");
         }
+
         log_ready(&ports);
-        let node = node.map(|it| it.start(&instance, &options.advertised.client_urls, &limits));
+        let node = node.map(|node| node.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);
+
         let (mut failure, wish) = (None, self.wish(&options));
         let shutdown = async {
             tokio::select! {
@@ -154,6 +159,7 @@ impl Serving<'_> {
                 reason = tenancy_record::changed(&instance, &wish) => failure = Some(anyhow!("{reason}")),
                 () = &mut stop => {}
             }
+
             if bound.is_some() && instance.is_replaced().await {
                 return;
             }
@@ -171,6 +177,7 @@ impl Serving<'_> {
                 node.stop();
             }
         };
+
         let metrics = self.metrics();
         let surroundings = |shard, kamaji| Surroundings {
             shard,
@@ -210,11 +217,13 @@ impl Serving<'_> {
             }
         }
         drop(node);
+
         if bound.is_some() && failure.is_some() {
             self.witness.forget();
             instance.close().await;
             return Ok(bound);
         }
+
         self.shut_down(&instance).await;
         self.witness.note(&instance, 0);
         failure.map_or(Ok(None), Err)
@@ -245,6 +254,7 @@ impl Serving<'_> {
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => return Ok(None),
         };
+
         if let (Some(manager), Some(raft)) = (self.manager, self.store.member()) {
             let interrupted = tokio::select! {
                 biased;
@@ -258,6 +268,7 @@ impl Serving<'_> {
                 return outcome;
             }
         }
+
         let wish = self.wish(options);
         let agreeing = async {
             self.agree_on_tenants(&instance, &wish).await?;
@@ -272,6 +283,7 @@ impl Serving<'_> {
             instance.close().await;
             return agreed.map(|_| None);
         }
+
         if let (Some(cluster), Some(others)) = (&self.settings.group, &self.others)
             && cluster.audit.at_start
         {
@@ -305,7 +317,7 @@ impl Serving<'_> {
     fn wish(&self, options: &Options) -> Wish {
         let mut urls = options.advertised.client_urls.iter();
         Wish {
-            rule: self.settings.tenants.map(|it| it.rule),
+            rule: self.settings.tenants.map(|tenants| tenants.rule),
             is_kamaji: self.access.is_kamaji,
             change: self.tenancy_change,
             has_tls: urls.any(|url| url.starts_with("https:") || url.starts_with("unixs:")),
@@ -318,7 +330,7 @@ impl Serving<'_> {
         let mut logged = None;
         loop {
             let member = self.store.member();
-            let has_peers = member.is_some_and(|it| it.members().borrow().members.len() > 1);
+            let has_peers = member.is_some_and(|raft| raft.members().borrow().members.len() > 1);
             match tenancy_record::check(own, wish).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(reason)) if !has_peers => return Err(UsageError::new(reason).into()),
@@ -330,7 +342,7 @@ impl Serving<'_> {
                 Err(error) if error.is_transient() => {}
                 // The failed read has started a repair.
                 Err(Error::Store(StoreError::Unreadable(_)))
-                    if member.is_some_and(|it| it.can_repair()) => {}
+                    if member.is_some_and(|raft| raft.can_repair()) => {}
                 Err(error) => {
                     return Err(error).context("cannot read whether the cluster has tenants");
                 }
@@ -368,7 +380,11 @@ impl Serving<'_> {
     fn metrics(&self) -> Metrics {
         let (version, slow_after) = (self.settings.version, self.settings.slow_after);
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
-        let of_peers = self.settings.group.as_ref().and_then(|it| it.tls.as_ref());
+        let of_peers = self
+            .settings
+            .group
+            .as_ref()
+            .and_then(|cluster| cluster.tls.as_ref());
         Metrics::new(version, slow_after, traffic.unwrap_or_default())
             .with_certificates(self.settings.tls.iter().chain(of_peers).cloned().collect())
             .with_disk_cache(self.cache.clone())
@@ -402,7 +418,7 @@ impl Serving<'_> {
         let (mut has_warned, mut retries) = (false, 0);
         loop {
             let store = self.store.clone();
-            let corrupt_reads = self.store.member().map(|it| it.corrupt_reads());
+            let corrupt_reads = self.store.member().map(|raft| raft.corrupt_reads());
             let (name, resources) = (&self.settings.instance, self.resources.clone());
             match Instance::open_if(
                 store,
@@ -432,8 +448,8 @@ impl Serving<'_> {
                 }
                 // The failed read has started a repair.
                 Err(Error::Store(StoreError::Unreadable(_)))
-                    if self.store.member().map(|it| it.corrupt_reads()) != corrupt_reads
-                        && self.store.member().is_some_and(|it| it.can_repair()) =>
+                    if self.store.member().map(|raft| raft.corrupt_reads()) != corrupt_reads
+                        && self.store.member().is_some_and(|raft| raft.can_repair()) =>
                 {
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }

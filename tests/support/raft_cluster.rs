@@ -54,6 +54,7 @@ impl RaftCluster {
     pub fn at(hosts: Vec<Host>, scheme: &str, flags: &[&str]) -> Self {
         super::permits::take(hosts.len());
         let root = tempfile::tempdir().expect("a temporary directory");
+
         let member = |(number, host): (usize, Host)| {
             let [client, peer] = host.addresses;
             let peer = match (scheme, peer.is_loopback()) {
@@ -68,6 +69,7 @@ impl RaftCluster {
                 peer_url: format!("{scheme}://{peer}"),
             }
         };
+
         let members: Vec<_> = hosts.into_iter().enumerate().map(member).collect();
         Self {
             servers: members.iter().map(|_| None).collect(),
@@ -123,6 +125,7 @@ impl RaftCluster {
             client,
             peer_url,
         } = &self.members[number];
+
         let program = [super::KVTOOL.to_owned()];
         let mut words = launcher.iter().chain(&program);
         let mut command = super::clean(words.next().expect("at least the program"));
@@ -150,11 +153,14 @@ impl RaftCluster {
         let leader = self.leader(&others).await;
         let mut cluster = self.client(leader).await.cluster;
         let url = self.peer_url(number).to_owned();
+
         let changed = async {
             loop {
                 let list = cluster.member_list(MemberListRequest::default()).await;
                 let members = list.map_or_else(|_| Vec::new(), |list| list.into_inner().members);
-                let old = members.iter().find(|one| one.peer_ur_ls == [url.clone()]);
+                let old = members
+                    .iter()
+                    .find(|member| member.peer_ur_ls == [url.clone()]);
                 let done = match old {
                     // A member without a name has never started, so an earlier attempt added it.
                     Some(old) if old.name.is_empty() => return,
@@ -176,6 +182,7 @@ impl RaftCluster {
                 }
             }
         };
+
         let changed = tokio::time::timeout(TIMEOUT, changed).await;
         changed.expect("the members change");
     }
@@ -242,6 +249,7 @@ impl RaftCluster {
                 tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
+
         let led = tokio::time::timeout(TIMEOUT, lead).await;
         led.expect("a leader is elected")
     }

@@ -118,9 +118,9 @@ impl Middleware {
 
     /// Returns the services of `instance` and caches them for the next call.
     fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
-        let opening = services_key(&instance);
+        let key = services_key(&instance);
         match &self.last {
-            Some(last) if services_key(&last.instance) == opening => last.clone(),
+            Some(last) if services_key(&last.instance) == key => last.clone(),
             _ => self.last.insert(self.shared.tenant(instance)).clone(),
         }
     }
@@ -134,6 +134,7 @@ impl Middleware {
         {
             return true;
         }
+
         let Ok(Some(instance)) = tenancy.instance(origin) else {
             return false;
         };
@@ -149,11 +150,15 @@ impl Middleware {
         let (tenancy, token) = (&self.shared.tenancy, forward::token(request.headers()));
         let mut open = tenancy.open_instances().await;
         open.extend(tenancy.of_operators());
-        let Some(instance) = open.into_iter().find(|it| Some(it.open_id()) == token) else {
+        let Some(instance) = open
+            .into_iter()
+            .find(|instance| Some(instance.open_id()) == token)
+        else {
             let mut refusal = Response::new(Body::empty());
             *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
             return Ok(call_metrics::count_response(refusal, None));
         };
+
         self.dispatch(Ok(instance), request).await
     }
 
@@ -185,6 +190,7 @@ impl Middleware {
         let origin = request.extensions().get::<Arc<Origin>>();
         let mut call = self.shared.calls.begin_from(origin, &request);
         call.iter_mut().for_each(Call::keep_request_start);
+
         let checked = instance.and_then(|instance| {
             let tenant = self.tenant(instance);
             // `call` is `None` for plain HTTP and for unknown methods.
@@ -194,6 +200,7 @@ impl Middleware {
             }
             Ok(tenant)
         });
+
         match checked {
             Err(error) => {
                 let refusal = match call.is_some() || is_grpc(request.headers()) {
@@ -256,29 +263,31 @@ impl Shared {
 
     /// Returns the services of `instance`, building them on first use.
     fn tenant(&self, instance: Instance) -> Arc<Tenant> {
-        let opening = services_key(&instance);
-        if let Some(tenant) = self.tenants.read().get(&opening) {
+        let key = services_key(&instance);
+        if let Some(tenant) = self.tenants.read().get(&key) {
             return tenant.clone();
         }
+
         let services = (self.maker)(&instance);
-        let made = Arc::new(Tenant { services, instance });
+        let built = Arc::new(Tenant { services, instance });
+
         let mut tenants = self.tenants.write();
         // Do not cache a closed instance: its only close notification may already have been
         // handled.
-        if made.instance.is_closed() {
-            return made;
+        if built.instance.is_closed() {
+            return built;
         }
-        tenants.entry(opening).or_insert(made).clone()
+        tenants.entry(key).or_insert(built).clone()
     }
 }
 
 /// Drops closed instances. While a reference remains, the server stays a candidate in the
 /// instance's election and its cache uses memory.
-async fn forget_closed(front: Weak<Shared>, mut closed: watch::Receiver<()>) {
+async fn forget_closed(shared: Weak<Shared>, mut closed: watch::Receiver<()>) {
     while closed.changed().await.is_ok()
-        && let Some(front) = front.upgrade()
+        && let Some(shared) = shared.upgrade()
     {
-        let mut tenants = front.tenants.write();
+        let mut tenants = shared.tenants.write();
         tenants.retain(|_, tenant| !tenant.instance.is_closed());
     }
 }
@@ -312,6 +321,7 @@ impl ConnectionService for Middleware {
         if origin.select(request.headers()).is_err() || !self.is_bound(origin) {
             return Either::Right(request);
         }
+
         let last = self
             .last
             .as_ref()
@@ -320,6 +330,7 @@ impl ConnectionService for Middleware {
         let (Some(method), Some((tenant, keys))) = (Method::of(&request), keys) else {
             return Either::Right(request);
         };
+
         let path = request.uri().path();
         let call = self.shared.calls.begin_from(Some(origin), &request);
         Either::Left(match tenant.check(call.as_ref(), path, request.headers()) {
@@ -383,6 +394,7 @@ impl Service<Request<Body>> for Middleware {
             let instance = self.shared.tenancy.instance(origin)?;
             Ok((instance, origin.clone()))
         });
+
         match known {
             Ok((Some(instance), _)) => {
                 let call = || CallFacts::of(request.uri().path(), request.headers());
@@ -405,6 +417,7 @@ impl Service<Request<Body>> for Middleware {
     }
 }
 
+/// Gives a service's response etcd's status, and counts it for its call.
 fn end((response, call): (ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody> {
     response.map(|response| call_metrics::count_response(rewrite_status(response), call))
 }
@@ -417,6 +430,7 @@ fn rewrite_status(response: Response<Body>) -> Response<Body> {
     if !code.is_some_and(|code| candidates.contains(&Code::from_bytes(code.as_bytes()))) {
         return response;
     }
+
     match Status::from_header_map(response.headers()) {
         Some(status) => to_etcd_status(status).into_http(),
         None => response,

@@ -128,6 +128,7 @@ impl KvHandler for Kv {
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
         let refusal = self.refusal(RANGE, &context, request.serializable);
+
         match self
             .authenticator
             .anonymous()
@@ -214,6 +215,7 @@ impl KvHandler for Kv {
         request: TxnRequest,
     ) -> impl Future<Output = Result<Reply<TxnResponse>, Status>> + Send {
         let refusal = self.refusal(TXN, &context, is_serializable(&request));
+
         match self.authenticator.anonymous_writer() {
             Some(instance) if refusal.is_none() && !is_long_txn(&request) => {
                 Either::Left(txn(instance, request, None).map_err(Status::from))
@@ -222,11 +224,13 @@ impl KvHandler for Kv {
                 if let Some(error) = refusal {
                     return Err(error.into());
                 }
+
                 if Instance::is_read_only(&request) {
                     let slots = context.origin.read_slots();
                     let read = move |instance| read_txn(instance, request.clone(), slots.clone());
                     return self.authenticator.read_for(context, read).await;
                 }
+
                 // The sequencer evaluates a write, however long its reads are.
                 let instance = self.authenticator.open_in(context).await?;
                 Ok(txn(&instance, request, None).await?)
@@ -258,6 +262,7 @@ impl kv_server::Kv for Kv {
         if let Some(error) = self.refusal(RANGE_STREAM, &context, request.serializable) {
             return Err(error.into());
         }
+
         let slots = context.origin.read_slots();
         let chunks = self.authenticator.read_for(context, move |instance| {
             let (request, slots) = (request.clone(), Some(slots.clone()));

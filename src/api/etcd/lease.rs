@@ -71,12 +71,14 @@ impl lease_server::Lease for Lease {
         let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
         let call = CallFacts::of(RENEWALS, request.metadata().as_ref());
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
+
         let responses = request.into_inner().map(move |request| {
             let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
             async move {
                 let request = request.map_err(to_etcd_status)?;
                 // Authenticate each request, since a token may expire before the stream ends.
                 let instance = authenticator.open_for(&credentials).await?;
+
                 let begin = Instant::now();
                 loop {
                     match instance.lease_keep_alive(request).await {
@@ -95,8 +97,10 @@ impl lease_server::Lease for Lease {
                 }
             }
         });
+
         // Responses are sent in request order.
         let responses = responses.buffered(RENEWALS_MAX);
+
         let refusal = refusal_when_cut_off(self.authenticator.clone(), call);
         let end = async move {
             tokio::select! {

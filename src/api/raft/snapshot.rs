@@ -88,6 +88,7 @@ pub(super) async fn send(
                 }
             }
         }
+
         tokio::select! {
             () = tokio::time::sleep(ATTEMPT_PAUSE) => {}
             moved = urls.changed() => if moved.is_err() {
@@ -107,6 +108,7 @@ async fn send_to(
     check_disk_space(state)?;
     let channel = dialer.open(url).await.map_err(Status::unavailable)?;
     let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
+
     let (chunks, outgoing) = mpsc::channel(CHUNKS_WAITING);
     let message = state.message().write_to_bytes();
     let message = message.expect("a message without required fields always serializes");
@@ -115,10 +117,12 @@ async fn send_to(
         items: Vec::new(),
     };
     let _ = chunks.send(first).await;
+
     let mut request = Request::new(ReceiverStream::new(outgoing));
     route.write(request.metadata_mut());
     let wanted = tokio::time::timeout(dialer.timeout(), client.install(request)).await;
     let mut wanted = wanted.map_err(|_| timed_out())??.into_inner();
+
     let mut after = match while_disk_has_space(state, wanted.message()).await?? {
         Some(Wanted {
             after,
@@ -138,6 +142,7 @@ async fn send_to(
             message: Bytes::new(),
             items: items.into_iter().map(item).collect(),
         };
+
         // The response also reports a broken connection, after which nothing reads the chunks.
         let sent = tokio::select! {
             sent = while_disk_has_space(state, chunks.send(chunk)) => sent?,
@@ -196,16 +201,19 @@ pub(super) async fn receive(
     mut chunks: Streaming<Chunk>,
     wanted: mpsc::Sender<Result<Wanted, Status>>,
 ) {
-    let taken = receive_chunks(&raft, route, &mut chunks, &wanted).await;
-    if let Err(status) = &taken {
+    let received = receive_chunks(&raft, route, &mut chunks, &wanted).await;
+    if let Err(status) = &received {
         let from = format!("{:x}", route.from);
         tracing::warn!(from, error = status.message(), "failed to receive snapshot");
     }
+
     if let Some(management) = raft.management() {
-        let no_space = (taken.as_ref().err()).filter(|it| it.code() == Code::ResourceExhausted);
-        *management.no_space.lock() = no_space.map(|it| it.message().to_owned());
+        let no_space =
+            (received.as_ref().err()).filter(|status| status.code() == Code::ResourceExhausted);
+        *management.no_space.lock() = no_space.map(|status| status.message().to_owned());
     }
-    let done = taken.map(|()| Wanted {
+
+    let done = received.map(|()| Wanted {
         after: Bytes::new(),
         is_done: true,
     });
@@ -225,18 +233,22 @@ async fn receive_chunks(
         error => failed(error),
     };
     let malformed = || Status::invalid_argument("what was sent is no state");
+
     let first = next(chunks).await?;
     let message = message_of(route, &first.message).ok_or_else(malformed)?;
+
     // The sender missed the response to its previous attempt.
     if raft.has_state(&message) {
         return Ok(());
     }
-    let overtaken = || Status::aborted("the leader has changed");
+
+    let leader_changed = || Status::aborted("the leader has changed");
     let mut leadership = raft.leadership();
-    let is_over = |now: &Leadership| message.term < now.term;
-    if is_over(&leadership.borrow()) {
-        return Err(overtaken());
+    let is_later_term = |now: &Leadership| message.term < now.term;
+    if is_later_term(&leadership.borrow()) {
+        return Err(leader_changed());
     }
+
     let Some(mut stage) = raft.stage(&message).map_err(failed)? else {
         return Err(Status::unavailable("another state is coming in"));
     };
@@ -245,16 +257,19 @@ async fn receive_chunks(
         is_done: false,
     };
     let _ = wanted.send(Ok(begin)).await;
+
     loop {
         let Chunk { items, .. } = tokio::select! {
             chunk = next(chunks) => chunk?,
             // Stop when the term changes, because the new leader cannot send a snapshot until this
             // transfer ends.
-            _ = leadership.wait_for(is_over) => return Err(overtaken()),
+            _ = leadership.wait_for(is_later_term) => return Err(leader_changed()),
         };
+
         let is_end = items.is_empty();
         let items = items.into_iter().map(|item| (item.key, item.value));
         let items = items.collect();
+
         // Both adding and syncing block on the disk.
         let added = crate::task::spawn_blocking(move || {
             let Some(state) = stage.state() else {
@@ -272,11 +287,13 @@ async fn receive_chunks(
                 }
             }
         });
+
         let added = added.await.map_err(|_| malformed())?;
         let (kept, is_taken) = added.map_err(not_staged)?;
         if !is_taken {
             return Err(malformed());
         }
+
         stage = kept;
         if is_end {
             return raft.install(message, stage).await.map_err(failed);

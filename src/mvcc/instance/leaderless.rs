@@ -29,8 +29,10 @@ impl Instance {
         let Some(prefix) = copy.find_instance(name).await? else {
             return Ok(None);
         };
+
         let layout = KeyspaceReader::open(copy.clone(), prefix).await?.layout;
         let loaded = start::load(&copy, &layout, &options, resources).await?;
+
         let identity = Identity {
             cluster_id: raft.cluster_id(),
             member_id: raft.id(),
@@ -52,10 +54,12 @@ impl Instance {
                 peer_urls: Vec::new(),
             },
         };
+
         let (mut inner, _) = Inner::new(name, options, identity, registration, loaded);
         inner.is_leaderless = true;
         inner.closing.send_replace(true);
         inner.hub.close(Error::NoLeader);
+
         Ok(Some(Self {
             inner: Arc::new(inner),
             caller: Caller::Server,

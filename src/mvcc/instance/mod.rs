@@ -166,6 +166,7 @@ impl Instance {
         if let Some(state) = self.known_state(Consistency::Serializable) {
             return Ok(state);
         }
+
         let Inner {
             store,
             publisher,
@@ -176,11 +177,11 @@ impl Instance {
         if store.member().is_some() {
             let newest_seen = sequencer.newest_seen(publisher.state());
             let (mut states, mut leadership) = (publisher.states(), self.leadership());
-            let is_there =
+            let has_caught_up =
                 |published: &State| published.batch.sequence >= newest_seen.batch.sequence;
             tokio::select! {
                 biased;
-                Ok(published) = states.wait_for(is_there) => return Ok(*published),
+                Ok(published) = states.wait_for(has_caught_up) => return Ok(*published),
                 Ok(_) = leadership.wait_for(Leadership::is_known) => {}
                 () = tokio::time::sleep(ELECTION_GRACE) => {
                     let published = publisher.state();
@@ -189,6 +190,7 @@ impl Instance {
                 }
             }
         }
+
         read_index.newest().await
     }
 
@@ -224,6 +226,7 @@ impl Instance {
         if consistency == Consistency::Serializable {
             self.catch_up().await?;
         }
+
         let (view, state) = lookup::open_view(store, &self.inner.layout, consistency).await?;
         self.inner.sequencer.see(state);
         self.inner.read_index.wait_published(&state).await;
@@ -263,6 +266,7 @@ impl Instance {
             progress_interval: inner.options.watch_progress_interval,
             max_response_bytes: inner.options.max_request_bytes + GRPC_OVERHEAD_BYTES,
         };
+
         let instance = self.clone();
         let credentials = Arc::new(credentials);
         let requests = requests.then(move |request| {
@@ -275,6 +279,7 @@ impl Instance {
                     tracing::debug!(%error, "could not catch up; the watcher may receive events that its client \
                          has already seen");
                 }
+
                 let permitted = match credentials.as_ref() {
                     Some(credentials) => instance.may_watch(credentials, &request).await,
                     None => Ok(()),
@@ -345,7 +350,12 @@ impl Instance {
     /// Completes when the instance begins to close.
     pub(crate) async fn closing(&self) {
         // This cannot fail, since `self` holds the sender.
-        let _ = self.inner.closing.subscribe().wait_for(|it| *it).await;
+        let _ = self
+            .inner
+            .closing
+            .subscribe()
+            .wait_for(|is_closing| *is_closing)
+            .await;
     }
 
     /// Returns whether the instance can no longer serve, because it is closed or deleted or its
@@ -378,6 +388,7 @@ impl Instance {
         if let Some(id) = call.asks_time_left() {
             return Taken::Later(ready(Some(self.report_time_left(id))).boxed());
         }
+
         *self.inner.forwarded_at.lock() = Some(call.since);
         (self.inner.renewer).accept_forwarded(&self.inner.sequencer, call, id, slots)
     }
@@ -398,8 +409,8 @@ impl Instance {
     /// Subscribes to the batches that this server commits, on behalf of another server on the same
     /// store. Returns `None` with Raft, where the log delivers every batch to each member.
     pub fn relayed(&self) -> Option<broadcast::Receiver<Arc<Report>>> {
-        let is_same = self.inner.store.member().is_none();
-        is_same.then(|| self.inner.relay.listen())
+        let needs_relay = self.inner.store.member().is_none();
+        needs_relay.then(|| self.inner.relay.listen())
     }
 
     /// Returns whether this server is the leader and `token` matches its registry record, which is
@@ -408,8 +419,9 @@ impl Instance {
         token == self.inner.registration.record.token && self.accepts_forwarded()
     }
 
-    /// A Raft leader's deadline passes during every slow sync. If it refused requests then, the
-    /// followers would write the renewals that it has in memory.
+    /// Returns whether this server executes the requests that others forward. A Raft leader does so
+    /// even after its leadership's deadline, which passes during every slow sync. If it refused
+    /// requests then, the followers would have to write the renewals that it keeps in memory.
     fn accepts_forwarded(&self) -> bool {
         let leadership = *self.inner.leadership.borrow();
         leadership.leads() || (leadership.is_leader && self.inner.store.member().is_some())
@@ -491,8 +503,10 @@ impl Instance {
                 tracing::warn!("could not write all lease deadlines; those leases will end late");
             }
         }
+
         self.inner.closing.send_replace(true);
         self.inner.hub.close(self.end_of_watches());
+
         let mut tasks = std::mem::take(&mut *self.inner.tasks.lock()).into_iter();
         if let Some(mut sequencer) = tasks.next() {
             match tokio::time::timeout(LAST_BATCH_TIMEOUT, &mut sequencer).await {
@@ -507,12 +521,14 @@ impl Instance {
         for task in tasks {
             task.abort();
         }
+
         // Free the cache now, because an idle connection can keep the instance alive indefinitely.
         self.inner.publisher.cache.clear_items();
         if self.inner.failed.borrow().is_some() {
             // Write nothing more: the store has failed, or the instance has been deleted.
             return;
         }
+
         if let Err(error) = with_shutdown_timeout(self.inner.count_loader.save()).await {
             tracing::debug!(%error, "could not save key counts; they will be recomputed");
         }
@@ -522,6 +538,7 @@ impl Instance {
         {
             tracing::debug!(%error, "could not save the instance size; it will be measured again");
         }
+
         if self.inner.store.is_shared() {
             self.inner.registration.withdraw().await;
         }

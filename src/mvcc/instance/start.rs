@@ -129,6 +129,7 @@ impl Instance {
             instance.close().await;
             return Err(error);
         }
+
         let inner = &instance.inner;
         let job = inner.registration.job.clone();
         inner.spawn(expire_forever(
@@ -171,6 +172,7 @@ impl Instance {
             load_as_writer(&store, &layout, &options, resources).boxed(),
         )?;
         let floor = loaded.floor.take();
+
         let host = loaded.resources.host.as_ref();
         let leadership = match host {
             Some(host) => host.leadership.clone(),
@@ -183,9 +185,11 @@ impl Instance {
             layout,
             writer,
         };
+
         let registration = register(job, identity.member_id, &options, registered).await?;
         let (inner, channels) = Inner::new(name, options, identity, registration, loaded);
         inner.start_tasks(channels);
+
         let instance = Self {
             inner: Arc::new(inner),
             caller: Caller::Server,
@@ -193,6 +197,7 @@ impl Instance {
             is_for_operators: false,
             remote: None,
         };
+
         let inner = &instance.inner;
         if inner.quota.is_some() && inner.store.member().is_some() {
             inner.spawn(instance.clone().watch_space());
@@ -224,6 +229,7 @@ impl Inner {
         let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
         let tailer = job.store.is_shared().then(tailer);
         let count_loader = CountLoader::new(job.clone(), publisher.clone(), tailer.clone());
+
         let (link, linked) = watch::channel(None);
         let (state, timeout) = (publisher.state(), options.request_timeout);
         let totals = (loaded.resources.host.as_ref()).map_or(&stats, |host| &host.stats);
@@ -233,6 +239,7 @@ impl Inner {
         let sequencer =
             sequencer.compressing(loaded.resources.compresses.then(|| publisher.clone()));
         let (renewer, keep_alives) = Renewer::open(publisher.clone());
+
         let channels = TaskChannels {
             queue,
             keep_alives,
@@ -241,10 +248,12 @@ impl Inner {
             deletion: watch::Sender::new(loaded.deletion),
             failed: watch::Sender::new(None),
         };
+
         // The key prefix identifies the tenant: it is never reused, even after deletion.
         let tenant = options
             .is_tenant
             .then(|| format!("{:x}", job.layout.prefix()));
+
         let inner = Self {
             registration,
             leadership: job.leadership,
@@ -311,6 +320,7 @@ impl Inner {
         };
         let closing = self.closing.subscribe();
         self.spawn(sequencer::run(context, channels.queue, closing));
+
         let (publisher, stats) = (self.publisher.clone(), self.stats.clone());
         self.spawn(renew::run(
             job.clone(),
@@ -318,6 +328,7 @@ impl Inner {
             stats,
             channels.keep_alives,
         ));
+
         self.spawn_reading(compaction::delete_forever(
             job.clone(),
             self.hub.clone(),
@@ -333,6 +344,7 @@ impl Inner {
         // A standby applies only the compactions of its source.
         let promoted = OptionFuture::from(self.standby.as_ref().map(Standby::promoted));
         self.spawn(promoted.then(|_| compacting));
+
         let activity = self.publisher.activity(job);
         self.spawn(gc::collect_forever(
             job.clone(),
@@ -349,6 +361,7 @@ impl Inner {
             options.allowance,
             channels.limits,
         ));
+
         if let Some(tailer) = &self.tailer {
             self.start_peer_tasks(tailer, channels.link, channels.failed);
         }
@@ -368,6 +381,7 @@ impl Inner {
             // The sequencer would only notice on the next write, which may never come.
             failed.send_replace(Some(reason));
         });
+
         self.spawn(cut_off::check_forever(
             job.store.clone(),
             self.read_index.clone(),
@@ -375,12 +389,14 @@ impl Inner {
             options.request_timeout,
             self.is_stuck.clone(),
         ));
+
         let activity = self.publisher.activity(job);
         self.spawn(self.registration.clone().renew_forever(activity));
         let (publisher, sequencer) = (self.publisher.clone(), self.sequencer.clone());
         self.spawn(sync_clock_forever(job.clone(), publisher, sequencer));
         let (name, urls) = (options.name.clone(), options.advertised.client_urls.clone());
         self.spawn(members::publish(job.store.clone(), name, urls));
+
         if let Some(peers) = options.peers.clone() {
             if let Some(host) = &self.resources.host {
                 self.spawn(forward::ask_for_leader_forever(
@@ -390,6 +406,7 @@ impl Inner {
                     self.publisher.clone(),
                 ));
             }
+
             let session = self.sequencer.session.clone();
             self.spawn(session.keep_open(job.clone(), link.subscribe()));
             let (id, tailer) = (self.member_id, tailer.clone());
@@ -438,6 +455,7 @@ pub(super) async fn load(
     resources: Resources,
 ) -> Result<Loaded> {
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
+
     let floor_key = [layout.prefix(), FLOOR_KEY].concat();
     let standby = async {
         if !state.may_be_standby() {
@@ -453,6 +471,7 @@ pub(super) async fn load(
         standby,
         view.get(&floor_key).map_err(Error::from),
     )?;
+
     let hub = Arc::new(Hub::of(state, store, layout, &resources));
     let cache = resources.caches.open(options.cache_bytes, state.revision);
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
@@ -463,6 +482,7 @@ pub(super) async fn load(
             publisher.lease_clock.resume(&last);
         }
     }
+
     Ok(Loaded {
         hub,
         publisher,

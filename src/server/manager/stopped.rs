@@ -38,6 +38,7 @@ impl Manager {
             // Opening the member reports the error, or repairs the state. A marker still stops it.
             return Ok(Some(Identity::default()));
         };
+
         self.check_owner(&facts.members, facts.id)?;
         let described = watch::Sender::new(Described::of_member(facts.clone(), &self.path));
         tokio::select! {
@@ -63,6 +64,7 @@ impl Manager {
                 self.respond_while_stopped(&facts, pending).await;
                 return Ok(None);
             }
+
             let described = self.describe(Subject::Stopped(&facts)).await?;
             let mut survey = Survey::new(&self.server, &described, &replies);
             match review(&survey, self.is_complete(&survey)) {
@@ -79,6 +81,7 @@ impl Manager {
                 }
                 verdict => self.mark(&mut facts, verdict),
             }
+
             announced.send_replace(Described::of_member(facts.clone(), &self.path));
             self.probe(&mut survey).await;
             let problem = diagnose(&survey);
@@ -91,7 +94,7 @@ impl Manager {
     /// A sole voter may have no server to ask whether its directory is an old copy.
     async fn is_behind_archive(&self, survey: &Survey<'_>, facts: &Facts) -> bool {
         let archived = self.compare_archive(Subject::Stopped(facts), ARCHIVE_WAIT, None);
-        facts.members.voters().map(|it| it.id).eq([facts.id])
+        facts.members.voters().map(|voter| voter.id).eq([facts.id])
             && is_rolled_back(survey.own, &archived.await)
     }
 
@@ -106,7 +109,8 @@ impl Manager {
         now.is_ok_and(|now| now.history != facts.history)
     }
 
-    /// Makes a verdict last, because the server that has caused it may be silent at the next start.
+    /// Records a verdict in a marker file, because the server that has caused it may be silent at the
+    /// next start.
     fn mark(&self, facts: &mut Facts, verdict: Verdict) {
         let (is_marked, file, text) = match verdict {
             Verdict::Forked => (&mut facts.is_forked, marker::FORKED, FORKED),

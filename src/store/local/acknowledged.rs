@@ -71,6 +71,7 @@ impl Acknowledged {
         let read = file
             .seek(SeekFrom::Start(LOG_END_AT))
             .and_then(|_| file.read_exact(&mut record));
+
         let mut fields = record.as_slice();
         read.is_ok()
             && (fields.get_u64(), fields.get_u64()) != expected

@@ -87,8 +87,8 @@ pub(crate) fn kept(path: &Path) -> Vec<PathBuf> {
 pub(super) fn is_kept(name: &str) -> bool {
     let number = name
         .strip_prefix(REPLACED)
-        .and_then(|it| it.strip_prefix('-'));
-    name == REPLACED || number.is_some_and(|it| it.parse::<u64>().is_ok())
+        .and_then(|suffix| suffix.strip_prefix('-'));
+    name == REPLACED || number.is_some_and(|number| number.parse::<u64>().is_ok())
 }
 
 /// Deletes `store` in such a way that a crash leaves no part of it under its name.
@@ -123,7 +123,7 @@ pub(crate) fn finish_restore(path: &Path) -> Result<bool, StoreError> {
 pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
     let restored = path.join(RESTORE_DONE);
     let leftovers = [RESTORE_DONE, RESTORE_NEW, REMOVING].map(|name| path.join(name));
-    if !leftovers.iter().any(|it| it.exists()) {
+    if !leftovers.iter().any(|leftover| leftover.exists()) {
         return Ok(false);
     }
 
@@ -134,13 +134,16 @@ pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
             move_store(&restored, path)?;
         }
 
-        // A rest of the restored store must never be taken for the whole.
+        // What remains of the restored store must never be taken for a whole one, so it is renamed
+        // before it is deleted.
         if restored.exists() {
             remove_tree(&path.join(REMOVING))?;
             fs::rename(&restored, path.join(REMOVING))?;
             sync_directory(path)?;
         }
-        leftovers.iter().try_for_each(|it| remove_tree(it))?;
+        leftovers
+            .iter()
+            .try_for_each(|leftover| remove_tree(leftover))?;
         Ok(is_moved)
     };
     finish().map_err(fatal(path, MOVING))

@@ -182,6 +182,7 @@ impl DataDir {
         make_directory(path)?;
         // Check before writing, so that a foreign or newer directory is never modified.
         format(path)?;
+
         let lock = OpenOptions::new()
             .create(true)
             .truncate(false)
@@ -189,11 +190,13 @@ impl DataDir {
             .open(path.join(LOCK))
             .map_err(fatal(path, "opening its lock file"))?;
         try_lock(&lock, path)?;
+
         // Check again, because another process may have created and closed a store in between.
         if format(path)?.is_none() {
             make_staging(path).map_err(fatal(path, "creating the directory"))?;
             write_format(path, FIRST_FORMAT).map_err(fatal(path, "writing its format"))?;
         }
+
         restrict_data_dir(path, |name| PRIVATE.contains(&name));
         Self::locked(path, lock)
     }
@@ -206,9 +209,11 @@ impl DataDir {
         if !path.is_dir() || format(path)?.is_none() {
             return Err(missing());
         }
+
         let lock = OpenOptions::new().write(true).open(path.join(LOCK));
         let lock = lock.map_err(fatal(path, "opening its lock file"))?;
         try_lock(&lock, path)?;
+
         let dir = Self::locked(path, lock)?;
         if !dir.holds_data()? {
             return Err(missing());
@@ -224,6 +229,7 @@ impl DataDir {
             lock,
             acknowledged,
         };
+
         dir.adopt_stage()?;
         dir.remove_replaced()?;
         // An interrupted snapshot transfer restarts from the beginning.
@@ -276,6 +282,7 @@ impl DataDir {
         if self.path.join(DATA_NEW).try_exists().map_err(&fatal)? {
             return Ok(false);
         }
+
         let cause = match self.path.join(DATA_CORRUPT).exists() {
             true => "its state is in data.corrupt, and the repair has not finished",
             false => "its data directory is missing",
@@ -304,6 +311,7 @@ impl DataDir {
         if missing == 0 {
             return Ok(());
         }
+
         let message = format!(
             "the data in {} is corrupt ({missing} acknowledged commits are missing): copy the \
              directory, and then restore it from a backup, or delete its {ACKNOWLEDGED} file to \
@@ -319,6 +327,7 @@ impl DataDir {
         if missing == 0 {
             return Ok(());
         }
+
         let message = format!(
             "the log in {} is corrupt ({missing} acknowledged entries are missing): if the other \
              cluster members are available, remove this member, move its data directory aside and \
@@ -375,6 +384,7 @@ impl DataDir {
                 .and_then(|()| sync_directory(&self.path))
                 .map_err(&fatal)?,
         }
+
         self.adopt_stage()?;
         self.remove_replaced()
     }
@@ -387,6 +397,7 @@ impl DataDir {
             if !snapshot.try_exists()? {
                 return Ok(());
             }
+
             // `data` is missing if a crash interrupted this function after the next step.
             if self.data().try_exists()? {
                 let old = self.path.join(DATA_OLD);
@@ -396,13 +407,14 @@ impl DataDir {
                     fs::rename(&old, self.data().join(DATA_OLD))?;
                 }
                 match fs::rename(self.data(), old) {
-                    // As in `adopt`.
+                    // A directory from a container's image layer cannot be renamed.
                     Err(error) if error.kind() == ErrorKind::CrossesDevices => {
                         remove_tree(&self.data())?;
                     }
                     renamed => renamed?,
                 }
             }
+
             fs::rename(&snapshot, self.data())?;
             sync_directory(&self.path)
         };
@@ -453,7 +465,9 @@ impl Drop for DataDir {
 
 /// Returns the device and the inode at `path`.
 pub(super) fn file_id(path: &Path) -> Option<(u64, u64)> {
-    path.metadata().ok().map(|it| (it.dev(), it.ino()))
+    path.metadata()
+        .ok()
+        .map(|metadata| (metadata.dev(), metadata.ino()))
 }
 
 /// Durably creates an empty `data.new`. An existing one is emptied rather than recreated, because a
@@ -462,6 +476,7 @@ fn make_staging(path: &Path) -> io::Result<()> {
     let staging = path.join(DATA_NEW);
     fs::create_dir_all(&staging)?;
     restrict(&staging);
+
     for entry in fs::read_dir(&staging)? {
         let entry = entry?;
         match entry.file_type()?.is_dir() {
@@ -495,6 +510,7 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
         }
         Err(error) => return Err(fatal(error)),
     };
+
     let number = std::str::from_utf8(&text)
         .ok()
         .and_then(|text| text.strip_prefix(FORMAT_PREFIX))
@@ -543,6 +559,7 @@ pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
         (name.starts_with("snapshot.") || name.starts_with("copy."))
             && !aside::kept(path).is_empty()
     };
+
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
         let is_known =

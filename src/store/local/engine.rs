@@ -81,6 +81,7 @@ impl Engine {
         if !Tree::has_journal(&dir.data()) {
             return Ok(());
         }
+
         let checked = recover(dir)?;
         let taken = Tree::take_from_journal(&dir.data());
         dir.adopt(&taken.map_err(|error| checked.explain("removing its journal", &error))?)
@@ -92,6 +93,7 @@ impl Engine {
         // Check before writing anything, because only the owner of the Raft log may write a
         // member's state.
         engine.check_standalone()?;
+
         let fault = |error| engine.store_error("reading its counters", &error);
         let term = engine.number(TERM_KEY).map_err(fault)? + 1;
         engine
@@ -105,6 +107,7 @@ impl Engine {
         let checked = recover(&dir)?;
         let tree = Tree::open(&dir.data(), blocks);
         let mut engine = Self::with_tree(tree, &checked, dir, blocks)?;
+
         let scrub = Scrub::start(engine.corruption.clone(), checked);
         let failed = |error| errors::io(engine.dir.path(), "starting its scrub thread", &error);
         engine.scrub = Some(scrub.map_err(failed)?);
@@ -134,6 +137,7 @@ impl Engine {
         });
         let tree =
             tree.map_err(|error| errors::engine(dir.path(), "replacing its state", &error))?;
+
         let checked = Checked::new(dir.path(), &path)?;
         let mut engine = Self::with_tree(Ok(tree), &checked, dir, blocks)?;
         engine.is_placeholder = true;
@@ -158,6 +162,7 @@ impl Engine {
             commit_times: Histogram::of_times(DISK_LATENCY_BUCKETS.0, DISK_LATENCY_BUCKETS.1),
             dir,
         };
+
         let fault = |error| engine.store_error("reading its counters", &error);
         let last_commit = engine.number(COMMIT_KEY).map_err(fault)?;
         engine.dir.check_complete(last_commit)?;
@@ -172,6 +177,7 @@ impl Engine {
         if record.is_none() && matches!(self.tree, Tree::Journaled(_)) {
             return Ok(());
         }
+
         let directory = self.dir.path().display();
         let message = format!(
             "{directory} belongs to a cluster member and cannot be opened as a standalone \
@@ -186,6 +192,7 @@ impl Engine {
         let read = || Ok((self.watermark()?, self.record(POINT_KEY)?));
         let (watermark, point) =
             read().map_err(|error| self.store_error("reading its applied index", &error))?;
+
         // Both records start with the log index, so they can be compared as bytes.
         if watermark.is_none() || watermark <= point {
             return Ok(());
@@ -303,6 +310,7 @@ impl Engine {
         let number = *last_commit + 1;
         changes.extend([entry(COMMIT_KEY, number)]);
         self.ledger.note(&changes);
+
         let begin = Instant::now();
         write(changes)?;
         self.commit_times.note_time(begin.elapsed());
@@ -369,16 +377,19 @@ impl Engine {
             let message = format!("cannot reclaim disk space ({cause}); the data is intact");
             StoreError::Unavailable(message.into())
         };
+
         // The output of a failed compaction stays on disk until the next start, so check for space
         // first.
         let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
         let spare = spare_bytes(self.dir.path(), merged_bytes);
         let spare = spare.map_err(|error| refused(&error))?;
+
         let flush = || {
             self.flush()
                 .map_err(|error| self.store_error("flushing", &error))
         };
         flush()?;
+
         let merged = self.tree.major_compact(spare);
         merged.map_err(|error| match self.corruption.summary() {
             Some(summary) => {
@@ -443,6 +454,7 @@ impl Engine {
             ..
         } = self;
         drop((scrub, corruption));
+
         let closed = tree.close();
         closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;
         dir.adopt_stage()?;

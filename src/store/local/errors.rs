@@ -19,6 +19,7 @@ pub(super) fn io(directory: &Path, doing: &str, error: &io::Error) -> StoreError
     if is_corruption(error) {
         return corrupted(directory, error);
     }
+
     let directory = directory.display();
     let message = match error.kind() {
         ErrorKind::StorageFull | ErrorKind::QuotaExceeded => format!(
@@ -96,6 +97,7 @@ pub(super) fn reading(directory: &Path, error: &fjall::Error) -> StoreError {
     let (fjall::Error::Io(error) | fjall::Error::Storage(LsmError::Io(error))) = error else {
         return converted;
     };
+
     match error.raw_os_error() {
         Some(libc::EMFILE | libc::ENFILE | libc::ENOMEM | libc::EINTR | libc::EAGAIN) => {
             tracing::warn!("{converted}");

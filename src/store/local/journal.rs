@@ -235,11 +235,13 @@ impl Batch<'_> {
 fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
     let mut rest = journal.get(at..)?.strip_prefix(&[HEADER])?;
     let (count, seqno) = (rest.try_get_u32_le().ok()?, rest.try_get_u64_le().ok()?);
+
     let items = rest;
     for _ in 0..count {
         take_item(&mut rest)?;
     }
     let items = &items[..items.len() - rest.len()];
+
     rest = rest.strip_prefix(&[END])?;
     let checksum = rest.try_get_u64_le().ok()?;
     let end = journal.len() - rest.strip_prefix(MAGIC)?.len();

@@ -214,8 +214,8 @@ impl Shared {
     /// Completes when a write stall may have ended, or the engine has stopped.
     pub(super) async fn wait_for_capacity(&self) {
         // Do not hold the engine while waiting, because it may be replaced.
-        if let Ok(room) = self.engine().map(|engine| engine.capacity_notifier()) {
-            room.notified().await;
+        if let Ok(capacity) = self.engine().map(|engine| engine.capacity_notifier()) {
+            capacity.notified().await;
         }
     }
 
@@ -270,6 +270,7 @@ impl Shared {
         self.engine()
             .map_err(StoreError::Fatal)?
             .commit_staged(staged)?;
+
         let mut held = self.lock_engine();
         let replaced =
             std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
@@ -281,10 +282,12 @@ impl Shared {
             }
             std::thread::sleep(REPLACE_POLL);
         };
+
         let engine = Arc::new(engine.replace()?);
         *held = Ok(engine.clone());
         self.generation.fetch_add(1, Ordering::Relaxed);
         drop(held);
+
         self.changes.notify();
         if let Err(error) = engine.remove_replaced() {
             // NFS keeps a deleted file in its directory while a view has it open.
@@ -329,6 +332,7 @@ impl Local {
         if !dir.holds_data()? {
             dir.create(Engine::create)?;
         }
+
         let (engine, term) = Engine::open(dir, blocks)?;
         let (work, waiting) = mpsc::channel(QUEUE_BATCHES);
         let shared = Shared::new(path, engine, term);
@@ -377,6 +381,7 @@ impl Local {
         let dir = DataDir::claim(path)?;
         dir.upgrade_format(MEMBER_FORMAT)?;
         check()?;
+
         if !dir.holds_data()? {
             dir.create(Engine::create_unjournaled)?;
         }
@@ -504,6 +509,7 @@ impl Local {
         if is_outdated() != Ok(true) {
             return;
         }
+
         let caller = reclaimer.caller.clone().lock_owned().await;
         if is_outdated() == Ok(true) {
             let shared = self.shared.clone();
@@ -535,6 +541,7 @@ impl Local {
         if last.is_some_and(|begun| begun > requested) {
             return Ok(());
         }
+
         let begun = Instant::now();
         let shared = self.shared.clone();
         let reclaiming = crate::task::spawn_blocking(move || {
@@ -544,6 +551,7 @@ impl Local {
         let reclaimed = reclaiming
             .await
             .unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string().into())));
+
         if let Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) = &reclaimed {
             self.shared.shut_down(message.clone());
         }
@@ -561,6 +569,7 @@ impl Local {
         if let Ok(engine) = &*self.shared.engine.read() {
             engine.disable_stalls();
         }
+
         let (reply, response) = oneshot::channel();
         let closed = self.submit(Work::Close(reply), response).await;
         closed.map_err(StoreError::Fatal)

@@ -44,6 +44,7 @@ impl Scratch {
             }
             Ok(_) => {}
         }
+
         let lock = match File::open(original.join(LOCK)) {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             lock => Some(lock.map_err(failed)?),
@@ -53,6 +54,7 @@ impl Scratch {
             Some(Err(TryLockError::Error(error))) => return Err(failed(error)),
             _ => {}
         }
+
         let directory = tempfile::Builder::new()
             .prefix("kvtool-")
             .permissions(Permissions::from_mode(0o700))

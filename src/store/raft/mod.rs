@@ -320,6 +320,7 @@ impl Raft {
                 }
             }
         }
+
         self.wait_until_applied(self.remote().seen()).await?;
         self.own_view()
     }
@@ -431,6 +432,7 @@ impl Raft {
             let task = crate::task::spawn_blocking(move || (local.usage(), running));
             task.await.ok().map(|(usage, _)| usage)
         };
+
         if let Ok(Some(usage)) = tokio::time::timeout(USAGE_TIMEOUT, measuring).await {
             *status.usage.lock() = usage?;
         }

@@ -153,6 +153,7 @@ impl<L: Log> Node<L> {
         hard_state.commit = hard_state.commit.max(point.index);
         // The current term cannot be lower than the term of a committed entry.
         hard_state.term = hard_state.term.max(point.term);
+
         let config = Config {
             id: settings.id,
             election_tick: settings.election_ticks,
@@ -166,6 +167,7 @@ impl<L: Log> Node<L> {
             max_committed_size_per_ready: COMMITTED_BYTES_MAX,
             ..Config::default()
         };
+
         let written = (hard_state.term, hard_state.vote);
         let storage = LogStorage {
             log,
@@ -175,6 +177,7 @@ impl<L: Log> Node<L> {
         };
         let raw = RawNode::new(&config, storage, &logger::logger());
         let mut raw = raw.expect("the Raft configuration is valid");
+
         Self {
             last_status: node_status(&raw),
             election_timer: ElectionTimer::new(settings, &mut raw.raft),
@@ -204,10 +207,12 @@ impl<L: Log> Node<L> {
         self.peers.tick();
         self.reads.tick();
         self.proposals.tick(self.is_leader());
+
         if !self.would_lead_unsynced() {
             self.raw.tick();
         }
         self.send_keepalives();
+
         let committed = self.is_leader().then(|| self.committed_index());
         self.transfers.tick(committed);
         self.tick_contact();
@@ -243,6 +248,7 @@ impl<L: Log> Node<L> {
             is_leader: self.is_leader(),
         };
         validate::check(&message, &own)?;
+
         if message.term >= own.term && fork::is_from_leader(&message) {
             // A rolled-back member can elect a second leader in one term. Following both would make
             // this member's history differ from one of theirs.
@@ -253,16 +259,20 @@ impl<L: Log> Node<L> {
             self.check_history(&message)?;
             self.disk.note_commit(&message);
         }
+
         self.step_contact(&message);
         if self.must_drop(&message) {
             return Ok(());
         }
+
         // A member with a stalled disk must not count as healthy when another one is to be removed.
         if !unsynced::may_come_from_stalled_follower(&message) {
             self.peers.record_message(message.from);
         }
+
         self.step_transfers(&message);
         self.avoid_split_vote(&message);
+
         if message.get_msg_type() == MessageType::MsgPropose {
             self.handle_forwarded(message);
             return Ok(());
@@ -272,6 +282,7 @@ impl<L: Log> Node<L> {
         if message.get_msg_type() == MessageType::MsgReadIndex && !own.is_leader {
             return Ok(());
         }
+
         if message.get_msg_type() == MessageType::MsgAppendResponse && !message.reject {
             if self.handle_keepalive_response(&message) {
                 return Ok(());
@@ -284,6 +295,7 @@ impl<L: Log> Node<L> {
         {
             self.send_for_repair(message.from);
         }
+
         let is_empty_append =
             message.get_msg_type() == MessageType::MsgAppend && message.entries.is_empty();
         let (committed, queued) = (self.committed_index(), self.raw.raft.msgs.len());
@@ -354,6 +366,7 @@ impl<L: Log> Node<L> {
     pub fn begin(&mut self) -> Option<ReadyBatch> {
         self.request_read_index();
         *self.raw.mut_store().disk_reads.get_mut() = 0;
+
         let mut send = std::mem::take(&mut self.outbox);
         if !self.raw.has_ready() {
             return (!send.is_empty()).then(|| ReadyBatch {
@@ -363,8 +376,10 @@ impl<L: Log> Node<L> {
                 late: Vec::new(),
             });
         }
+
         let mut ready = self.raw.ready();
         let install = Some(ready.snapshot().clone()).filter(|snapshot| !snapshot.is_empty());
+
         // raft-rs reports a commit index that advances in `end` only once, in the `LightReady`. It
         // must be written no later than the entries that follow. A member that stores an entry
         // proposed after a membership change must remember that the change was committed, or the
@@ -372,6 +387,7 @@ impl<L: Log> Node<L> {
         let is_due = ready.hs().is_some() || self.is_commit_unwritten;
         let hard_state = is_due.then(|| self.raw.raft.hard_state());
         self.is_commit_unwritten = false;
+
         let mut late = ready.take_messages();
         // A sole voter becomes leader immediately, in a term that a crash could still undo. Hold
         // its messages until the term and vote are durable.
@@ -379,6 +395,7 @@ impl<L: Log> Node<L> {
         if std::mem::replace(&mut self.written, term_and_vote) == term_and_vote {
             send.append(&mut late);
         }
+
         self.describe(&mut send);
         Some(ReadyBatch {
             send,
@@ -405,14 +422,17 @@ impl<L: Log> Node<L> {
         let Some(mut ready) = ready else {
             return Effects::default();
         };
+
         self.confirm_reads(&mut ready);
         send.append(&mut ready.take_persisted_messages());
         let mut entries = ready.take_committed_entries();
+
         let mut light = self.raw.advance_append(ready);
         self.is_commit_unwritten |= light.commit_index().is_some();
         send.append(&mut light.take_messages());
         self.describe(&mut send);
         entries.append(&mut light.take_committed_entries());
+
         if let Some(snapshot) = write.install {
             self.applied(Point::of(&snapshot));
         }
@@ -441,6 +461,7 @@ impl<L: Log> Node<L> {
     fn finish_ready(&mut self, entries: Vec<Entry>) -> Vec<Committed> {
         let committed = entries.into_iter().map(|entry| self.committed(entry));
         let committed = committed.collect();
+
         let status = self.status();
         if self.last_status != status {
             self.last_status = status;
@@ -479,6 +500,7 @@ impl<L: Log> Node<L> {
         let Ok(change) = ConfChangeV2::parse_from_bytes(data) else {
             return Payload::Members(None, Bytes::new());
         };
+
         let mut members = self.raw.apply_conf_change(&change).ok();
         if let Some(members) = &mut members {
             // raft-rs keeps the IDs unordered, but the state must be identical on all members.
@@ -487,6 +509,7 @@ impl<L: Log> Node<L> {
             members.voters_outgoing.sort_unstable();
             members.learners_next.sort_unstable();
         }
+
         // A removed leader steps down, or it could serve ReadIndex without consulting a quorum. It
         // still votes, because the remaining members may need its vote to learn that it was
         // removed.

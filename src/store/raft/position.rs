@@ -30,6 +30,7 @@ pub(super) fn save(directory: &Path, point: &Point, members: &Members) {
     let length = (point.len() as u32).to_be_bytes();
     let mut record = [&[FORMAT][..], &length, &point, &members.encode()].concat();
     record.extend(crc32c(&record).to_be_bytes());
+
     let path = path(directory);
     if let Err(error) = rewrite_atomic(&path, &record) {
         let path = path.display();
@@ -50,6 +51,7 @@ fn decode(bytes: &[u8]) -> Option<(Point, Members)> {
     if crc32c(record) != u32::from_be_bytes(*check) {
         return None;
     }
+
     let mut rest = record.strip_prefix(&[FORMAT])?;
     let length = rest.try_get_u32().ok()?;
     let (point, members) = rest.split_at_checked(length as usize)?;

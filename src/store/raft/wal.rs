@@ -210,6 +210,7 @@ impl Wal {
             .and_then(|()| batch.put(group, OWNER_KEY.to_vec(), owner.to_be_bytes().to_vec()))
             .and_then(|()| self.write(&mut batch, true));
         begun.map_err(|error| fault("being initialized", &error))?;
+
         let begun = self.group(group)?;
         begun.ok_or_else(|| {
             StoreError::Unreadable("the Raft log is missing after it was initialized".into())
@@ -226,6 +227,7 @@ impl Wal {
         if term <= current.term {
             return Ok(());
         }
+
         let raised = HardState {
             term,
             commit: current.commit,
@@ -324,6 +326,7 @@ impl GroupLog {
             self.last_index = point.index;
             self.recent = EntryCache::default();
         }
+
         if let Some((first, last)) = write.entries.first().zip(write.entries.last()) {
             debug_assert!(
                 self.cut.0 < first.index && first.index <= self.last_index + 1,
@@ -343,6 +346,7 @@ impl GroupLog {
         self.unwritten.drain(..written);
         self.recent
             .evict(self.unwritten.front().map_or(u64::MAX, |it| it.1));
+
         debug_assert!(
             self.unwritten
                 .front()
@@ -391,6 +395,7 @@ impl LogFiles {
                 .is_sorted_by(|entry, next| entry.index + 1 == next.index),
             "the entries of a record must be consecutive"
         );
+
         let begin = Instant::now();
         let (group, batch) = (self.group, &mut self.batch);
         let mut filled = Ok(());
@@ -406,6 +411,7 @@ impl LogFiles {
             })
             .and_then(|()| self.wal.write(batch, write.must_sync));
         filled.map_err(|error| fault("being written", &error))?;
+
         if write.must_sync {
             self.write_times.note_time(begin.elapsed());
         }
@@ -419,14 +425,17 @@ impl LogFiles {
         let mut batch = LogBatch::default();
         batch.add_command(self.group, Command::Compact { index: index + 1 });
         put_cut(&mut batch, self.group, (index, term)).map_err(fault)?;
+
         // Rewrite these keys, which would otherwise keep an old file alive.
         for key in [OWNER_KEY, HARD_STATE_KEY, FORCED_KEY] {
             if let Some(value) = engine.get(self.group, key) {
                 batch.put(self.group, key.to_vec(), value).map_err(fault)?;
             }
         }
+
         // Sync, because the file with the previous compaction point may be deleted below.
         self.wal.write(&mut batch, true).map_err(fault)?;
+
         // Remove obsolete files. The engine's normal purge would also rewrite live entries from
         // other files, which is most of the log while a member lags. This call rewrites only up to
         // file 0, which does not exist.
@@ -476,12 +485,17 @@ impl Log for GroupLog {
         if let Some(entries) = self.recent.entries(low, high, bytes_max) {
             return Ok(entries);
         }
+
         let mut entries = Vec::new();
         // The files may lack the cached entries.
-        let cached = self.recent.first_index().map_or(high, |it| it.min(high));
+        let cached = self
+            .recent
+            .first_index()
+            .map_or(high, |first| first.min(high));
         let (engine, limit) = (&self.wal.0, usize::try_from(bytes_max).ok());
         let read = engine.fetch_entries_to::<Indexed>(self.group, low, cached, limit, &mut entries);
         read.map_err(|error| self.unreadable(&error))?;
+
         if low + entries.len() as u64 == cached && cached < high {
             entries.extend(
                 self.recent

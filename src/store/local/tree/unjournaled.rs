@@ -199,12 +199,13 @@ fn open(
     files: &Arc<DescriptorTable>,
     shutdown: &ShutdownSignal,
 ) -> fjall::Result<AnyTree> {
-    let bits = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
-    let rare = BloomConstructionPolicy::FalsePositiveRate(0.0001);
+    let bits_per_key = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
+    let rare_false_positives = BloomConstructionPolicy::FalsePositiveRate(0.0001);
     // The engine pins a new table's filter and index in memory unless they are partitioned.
     // Unpartitioned ones are faster, so use them for tables that will soon be compacted.
     let is_early = is_ordered || is_memory_low();
     let partitioning = PartitioningPolicy::new([is_early, is_early, is_early, true]);
+
     let folder = data.join(BLOBS_FOLDER);
     // Without the folder, the engine assumes that there never were blobs. With an empty one, it
     // detects that they are missing.
@@ -212,6 +213,7 @@ fn open(
     if has_no_folder {
         fs::create_dir(&folder)?;
     }
+
     let blob_files = fs::read_dir(&folder).map_or(0, Iterator::count);
     let rewritten_part = match corruption::is_marked(data)? {
         true => 0.0,
@@ -226,6 +228,7 @@ fn open(
         .file_target_size(BLOB_FILE_BYTES)
         // A compaction rewrites the oldest fraction of the eligible blob files.
         .age_cutoff(rewritten_part);
+
     let open = |separation: Option<KvSeparationOptions>| {
         let filter = match separation {
             Some(_) => blobs::filter(data, shutdown),
@@ -238,8 +241,8 @@ fn open(
             .data_block_size_policy(BlockSizePolicy::all(block_bytes()))
             .data_block_restart_interval_policy(RestartIntervalPolicy::new([10, 16]))
             .filter_policy(FilterPolicy::new([
-                FilterPolicyEntry::Bloom(rare),
-                bits(10.0),
+                FilterPolicyEntry::Bloom(rare_false_positives),
+                bits_per_key(10.0),
             ]))
             .filter_block_partitioning_policy(partitioning.clone())
             .index_block_partitioning_policy(partitioning.clone())
@@ -252,6 +255,7 @@ fn open(
             .with_compaction_filter_factory(filter)
             .open()
     };
+
     match open(Some(separation)) {
         // The engine also returns this error for a tree created without key-value separation.
         Err(lsm_tree::Error::Unrecoverable) => {
@@ -298,34 +302,38 @@ impl Tree {
         let cache = Arc::new(Cache::with_capacity_bytes(blocks.0));
         let files = Arc::new(DescriptorTable::new(Descriptors::of_process().cached));
         let shutdown = ShutdownSignal::default();
+
         let (appended, watermark) = (data.join(APPENDED), data.join(WATERMARK));
         let is_new = is_empty(data)?;
-        let has_two = is_new || has_two_trees(data)?;
+        let is_split = is_new || has_two_trees(data)?;
         if !is_new {
             require(&data.join(CURRENT))?;
-            if has_two {
+            if is_split {
                 require(&appended.join(CURRENT))?;
                 require(&watermark)?;
             }
         }
+
         let open = |data, is_ordered, blob_bytes| {
             open(
                 data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
             )
         };
-        let appended = has_two
+        let appended = is_split
             .then(|| open(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES))
             .transpose()?;
-        let watermark = has_two.then(|| Watermark::open(&watermark)).transpose()?;
+        let watermark = is_split.then(|| Watermark::open(&watermark)).transpose()?;
         let rest = open(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
         let trees = Trees {
             rest,
             appended,
             suspicion: Suspicion::default(),
         };
+
         let highest = trees.each().filter_map(AbstractTree::get_highest_seqno);
         let visible = highest.max().map_or(0, |highest| highest + 1);
         seqno.fetch_max(visible);
+
         let shared = Arc::new(Shared {
             trees,
             watermark,
@@ -431,6 +439,7 @@ impl Tree {
         if written_bytes < memtable_bytes {
             return Ok(None);
         }
+
         let number = self.seal()?;
         self.shared.work.lock().sealed_bytes = 0;
         Ok(Some(number))
@@ -496,6 +505,7 @@ impl Tree {
             }
             self.shared.changed.wait(&mut work);
         }
+
         let _writing = self.shared.writing.lock();
         let point = self.newest().get(POINT_KEY)?;
         if let Some(memtable) = self.shared.views.seal() {
@@ -555,6 +565,7 @@ impl Tree {
         let shared = &self.shared;
         for tree in shared.trees.each() {
             shared.major_compact_tree(tree, spare_bytes)?;
+
             // Stale blobs are known only after the first compaction, and each further one rewrites
             // a fraction of the blob files.
             let mut stale = tree.stale_blob_bytes();
@@ -589,6 +600,7 @@ impl Shared {
         if let Ok(Ok(())) = ran {
             return;
         }
+
         let mut work = self.work.lock();
         work.has_failed = true;
         work.failure = ran.ok().and_then(Result::err);
@@ -627,6 +639,7 @@ impl Shared {
                     None => self.changed.wait(&mut work),
                 }
             };
+
             MutexGuard::unlocked(&mut work, || {
                 if self.trees.l0_runs() >= L0_HARD_LIMIT_TABLES {
                     let message = "too many level 0 tables: they cannot be compacted because some are \
@@ -638,6 +651,7 @@ impl Shared {
                 self.views.remove(&sealed.memtable);
                 Ok::<_, fjall::Error>(())
             })?;
+
             work.flushed += 1;
             self.notify();
         }
@@ -658,21 +672,22 @@ impl Shared {
 
     /// Runs the compaction loop until shutdown, starting with any backlog.
     fn compact(&self) -> fjall::Result<()> {
-        let mut next_merges = <[MajorCompactionSchedule; 2]>::default();
+        let mut schedules = <[MajorCompactionSchedule; 2]>::default();
         let mut work = self.work.lock();
         while !self.shutdown.has_begun() {
             let before = work.version;
             let (flushed, is_reclaiming) = (work.flushed, work.reclaiming > 0);
             let merged = MutexGuard::unlocked(&mut work, || {
-                for (tree, next_merge) in self.trees.each().zip(&mut next_merges) {
+                for (tree, schedule) in self.trees.each().zip(&mut schedules) {
                     // Tables that stall writes have priority. A shutdown may have left many of
                     // them.
                     let may_reclaim = !is_reclaiming && self.trees.l0_runs() < L0_STALL_TABLES;
-                    if may_reclaim && next_merge.start_if_due(tree, flushed) {
+                    if may_reclaim && schedule.start_if_due(tree, flushed) {
                         reclaim(tree, &self.shutdown, |spare| {
                             self.major_compact_tree(tree, spare)
                         });
                     }
+
                     if tree.l0_run_count() > L0_HEALTHY_TABLES
                         && let Err(error) =
                             spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree))
@@ -680,6 +695,7 @@ impl Shared {
                         tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
                         return Ok(false);
                     }
+
                     // A compaction that fills the disk stops the store, so it waits until it fits
                     // or writes depend on it.
                     if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
@@ -700,6 +716,7 @@ impl Shared {
                 self.release_old_versions();
                 Ok::<_, fjall::Error>(true)
             });
+
             if self.shutdown.has_begun() {
                 break;
             }
@@ -708,10 +725,12 @@ impl Shared {
                 self.notify();
                 break;
             }
+
             if work.reclaiming == 0 {
-                let more = work.l0_runs.saturating_sub(L0_STALL_TABLES);
-                work.l0_extra = work.l0_extra.min(2 * more);
+                let excess = work.l0_runs.saturating_sub(L0_STALL_TABLES);
+                work.l0_extra = work.l0_extra.min(2 * excess);
             }
+
             // Wake writers that are stalled on the table count.
             self.notify();
             while work.version == before && !self.shutdown.has_begun() {
@@ -731,11 +750,13 @@ impl Shared {
             work.l0_extra = L0_EXTRA_TABLES.min(room as usize);
         }
         self.notify();
+
         let merged = tree.major_compact(target_table_bytes(tree), self.views.oldest());
         // Delete the replaced files now, so that the next compaction sees the freed space.
         self.release_old_versions();
         self.work.lock().reclaiming -= 1;
         self.notify();
+
         merged.map_err(|error| {
             corruption::mark_if_corrupt(tree, &error);
             let error = error.into();
@@ -755,6 +776,7 @@ impl Shared {
         let newest = Arc::new(self.trees.pin());
         let version = self.trees.sum(|tree| tree.current_version().id());
         let l0_runs = self.trees.l0_runs();
+
         {
             let mut work = self.work.lock();
             (work.version, work.l0_runs) = (version, l0_runs);

@@ -34,6 +34,7 @@ impl Watermark {
         {
             return Ok(());
         }
+
         let length = u32::try_from(record.len()).map_err(io::Error::other)?;
         let head = [length.to_be_bytes(), crc32c(record).to_be_bytes()];
         (&self.0).seek(SeekFrom::Start(0))?;
@@ -47,6 +48,7 @@ impl Watermark {
         let mut bytes = Vec::new();
         (&self.0).seek(SeekFrom::Start(0))?;
         (&self.0).read_to_end(&mut bytes)?;
+
         let record = || {
             let (length, rest) = bytes.split_first_chunk()?;
             let (check, rest) = rest.split_first_chunk()?;

@@ -38,7 +38,7 @@ impl DiskChecks {
         shared.is_nearly_full();
         let sizes = [LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN].into_iter();
         sizes
-            .filter(|it| shared.has_disk_for(*it))
+            .filter(|memtables| shared.has_disk_for(*memtables))
             .max()
             .unwrap_or(0)
     }
@@ -51,6 +51,7 @@ impl DiskChecks {
             // A panic has been logged.
             Some(Some(Err(_))) | None => {}
         }
+
         let shared = shared.clone();
         let check = move || shared.check_usable().map(|()| Self::check_space(&shared));
         self.running = Some(tokio::task::spawn_blocking(check));
@@ -78,7 +79,8 @@ impl Driver {
             || stalled_for >= UNAPPLIED_LAG
             || self.disk_checks.read_wait >= READ_LAG;
         (status.remote.is_lagging)
-            .send_if_modified(|it| std::mem::replace(it, is_lagging) != is_lagging);
+            .send_if_modified(|published| std::mem::replace(published, is_lagging) != is_lagging);
+
         let is_slow = health == DiskHealth::Slow || stalled_for >= APPLY_STALL;
         match (
             status.is_disk_slow.swap(is_slow, Ordering::Relaxed),
@@ -97,15 +99,18 @@ impl Driver {
         let status = &self.publisher.status;
         let management = status.management.get();
         let is_stopping = management.is_some_and(|own| own.is_stopping.load(Ordering::Relaxed));
+
         let members = &self.node.point().members;
         let all = Vec::from_iter(members.voters.iter().chain(&members.learners).copied());
         status.round_trips.lock().retain(|id, _| all.contains(id));
+
         let others = all.into_iter().filter(|id| *id != self.id);
         let connections = others.map(|member| Connection {
             member,
             age: self.transport.connected_for(member),
             round_trip: status.round_trips.lock().get(&member).copied().flatten(),
         });
+
         let observed = Observed {
             tick: self.tick,
             priority: status.leader_priority.lock().filter(|_| !is_stopping),
@@ -116,6 +121,7 @@ impl Driver {
             disk_read_bytes: disk_read_bytes().unwrap_or(0),
             connections: connections.filter(|to| !to.age.is_zero()).collect(),
         };
+
         self.disk_checks.read_wait = observed.read_wait;
         self.node.observe(&observed);
         self.node.note_read_from_peer(status.remote.seen());
@@ -129,6 +135,7 @@ impl Driver {
             false => self.transport.has_room(id),
         };
         let has_space = |id: u64| free_space(id) == Some(true);
+
         let is_cluster_full = {
             let members = self.members();
             // An unreachable member accepts no writes either, which matters once another member is

@@ -109,6 +109,7 @@ impl<L: Log> Node<L> {
         let is_close = |matched: u64| matched * 10 >= last_index * 9;
         let all = || raft.prs().iter();
         let is_active = |id: &u64| *id == raft.id || self.peers.is_heard(*id, 1);
+
         PeerHealth {
             active: all().map(|(id, _)| *id).filter(is_active).collect(),
             // The node knows nothing about connections. The driver fills this in.
@@ -132,6 +133,7 @@ impl<L: Log> Node<L> {
             let is_voter = self.point().members.voters.contains(&id);
             id != raft.id && is_voter && active.contains(&id) && may(id)
         };
+
         let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
         let transferee = others.max_by_key(|(id, progress)| {
             (
@@ -163,6 +165,7 @@ impl<L: Log> Node<L> {
         if others().any(|(id, _)| self.peers.may_be_connecting(*id)) {
             return 0;
         }
+
         let needed_after = others().filter_map(|(id, progress)| match progress.state {
             ProgressState::Snapshot => Some(progress.pending_snapshot.max(progress.matched)),
             _ => self.peers.needs_log(*id).then_some(progress.matched),

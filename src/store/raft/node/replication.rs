@@ -46,6 +46,7 @@ impl<L: Log> Node<L> {
         if !self.is_leader() {
             return;
         }
+
         let raft = &mut self.raw.raft;
         let (from, term) = (raft.id, raft.term);
         let others = raft.prs().iter().map(|(id, _)| *id);
@@ -97,6 +98,7 @@ impl<L: Log> Node<L> {
             // Entries in memory cost little, and a distant peer needs the large window.
             false => return,
         };
+
         let raft = &mut self.raw.raft;
         // If the surplus messages were lost, each heartbeat would free the place of only one of them.
         if let Some(progress) = raft.mut_prs().get_mut(id)
@@ -117,6 +119,7 @@ impl<L: Log> Node<L> {
         {
             return;
         }
+
         let mut message = Message {
             from: raft.id,
             to,

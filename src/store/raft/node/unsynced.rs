@@ -59,18 +59,29 @@ impl Unsynced {
         if std::mem::replace(&mut self.term_and_vote, term_and_vote) != term_and_vote {
             self.voted = self.submitted;
         }
-        let first = write.entries.first().map(|it| it.index);
+
+        let first = write.entries.first().map(|entry| entry.index);
+        // A snapshot replaces all earlier entries, and other writes replace those from their first
+        // index on. A replaced entry must not be reported as persisted.
         if let Some(first) = write.install.as_ref().map(|_| 0).or(first) {
-            let earlier = self.writes.iter_mut().rev().map(|it| &mut it.last);
-            let replaced = earlier.take_while(|it| it.is_none_or(|(index, _)| index >= first));
+            let earlier = self
+                .writes
+                .iter_mut()
+                .rev()
+                .map(|pending| &mut pending.last);
+            let replaced = earlier.take_while(|last| last.is_none_or(|(index, _)| index >= first));
             replaced.for_each(|last| *last = None);
         }
-        let sizes = write.entries.iter().map(|it| ENTRY_BYTES + it.data.len());
+
+        let sizes = write
+            .entries
+            .iter()
+            .map(|entry| ENTRY_BYTES + entry.data.len());
         let bytes = sizes.sum();
         self.bytes += bytes;
         self.writes.push_back(PendingWrite {
             number: self.submitted,
-            last: write.entries.last().map(|it| (it.index, it.term)),
+            last: write.entries.last().map(|entry| (entry.index, entry.term)),
             bytes,
         });
     }
@@ -88,11 +99,13 @@ impl Unsynced {
         needed <= self.durable
     }
 
+    /// Keeps a message until the last submitted write is durable. Consecutive acknowledgements that
+    /// wait for the same write are merged.
     fn hold(&mut self, message: Message) {
-        let acknowledges = |it: &Message| {
-            it.get_msg_type() == MessageType::MsgAppendResponse
-                && !it.reject
-                && (it.to, it.term) == (message.to, message.term)
+        let acknowledges = |other: &Message| {
+            other.get_msg_type() == MessageType::MsgAppendResponse
+                && !other.reject
+                && (other.to, other.term) == (message.to, message.term)
         };
         if let Some((number, last)) = self.held.back_mut()
             && *number == self.submitted
@@ -102,6 +115,7 @@ impl Unsynced {
             last.index = last.index.max(message.index);
             return;
         }
+
         if self.held.len() == HELD_MESSAGES_MAX {
             self.held.pop_front();
         }
@@ -118,6 +132,7 @@ impl<L: Log> Node<L> {
             batch.write.hard_state = Some(raft.hard_state());
             batch.write.must_sync = true;
         }
+
         if batch.write.must_sync {
             self.unsynced.push(&batch.write, (raft.term, raft.vote));
             // A vote is compared with the first entry of the leader that is elected.
@@ -128,6 +143,7 @@ impl<L: Log> Node<L> {
             } = self.unsynced;
             self.disk.start_write(submitted, index, bytes);
         }
+
         debug_assert!(
             batch.write.must_sync
                 || (batch.write.entries.is_empty() && batch.write.install.is_none()),
@@ -138,9 +154,11 @@ impl<L: Log> Node<L> {
             (raft.term, raft.vote),
             "a new term or vote must be synced"
         );
+
         let mut late = std::mem::take(&mut batch.late);
-        late.extend((batch.ready.iter_mut()).flat_map(|it| it.take_persisted_messages()));
+        late.extend((batch.ready.iter_mut()).flat_map(|ready| ready.take_persisted_messages()));
         self.describe(&mut late);
+
         let (unsynced, mut send) = (&mut self.unsynced, Vec::new());
         for mut message in batch.send.drain(..).chain(late) {
             if message.get_msg_type() == MessageType::MsgHeartbeatResponse
@@ -166,14 +184,17 @@ impl<L: Log> Node<L> {
         let Some(mut ready) = batch.ready else {
             return Vec::new();
         };
+
         self.confirm_reads(&mut ready);
         let (number, entries) = (ready.number(), ready.take_committed_entries());
         self.raw.advance_append_async(ready);
+
         // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. It ignores
         // a record below its persisted index, so this only drops the record.
         let persisted = std::mem::replace(&mut self.raw.raft.raft_log.persisted, u64::MAX);
         self.raw.on_persist_ready(number);
         self.raw.raft.raft_log.persisted = persisted;
+
         if let Some(point) = snapshot {
             self.raw.raft.on_persist_snap(point.index);
             self.applied(point);
@@ -188,8 +209,11 @@ impl<L: Log> Node<L> {
             (unsynced.durable..=unsynced.submitted).contains(&number),
             "writes must become durable in order, and after they are submitted"
         );
+
         unsynced.durable = number;
-        let done = unsynced.writes.partition_point(|it| it.number <= number);
+        let done = unsynced
+            .writes
+            .partition_point(|write| write.number <= number);
         for write in unsynced.writes.drain(..done) {
             unsynced.bytes -= write.bytes;
             last = write.last.or(last);
@@ -198,10 +222,12 @@ impl<L: Log> Node<L> {
             !unsynced.writes.is_empty() || unsynced.bytes == 0,
             "a durable write must not count as unsynced"
         );
+
         if let Some((index, term)) = last {
             self.raw.raft.on_persist_entries(index, term);
         }
         self.disk.finish_writes(number);
+
         let released = unsynced.held.partition_point(|it| it.0 <= number);
         unsynced.held.drain(..released).map(|it| it.1).collect()
     }
@@ -249,7 +275,13 @@ impl<L: Log> Node<L> {
             && (message.log_term, message.term) == (WAITS_FOR_DISK, raft.term);
         let progress = raft.mut_prs().get_mut(from).filter(|_| waits);
         let paused = ProgressState::Snapshot;
-        let before = progress.map(|it| (std::mem::replace(&mut it.state, paused), it.paused));
+        let before = progress.map(|progress| {
+            (
+                std::mem::replace(&mut progress.state, paused),
+                progress.paused,
+            )
+        });
+
         // raft-rs rejects responses from removed members, which is expected.
         let _ = self.raw.step(message);
         if let Some((before, progress)) = before.zip(self.raw.raft.mut_prs().get_mut(from)) {

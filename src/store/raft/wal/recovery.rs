@@ -83,6 +83,7 @@ fn files(directory: &Path, queue: LogQueue) -> io::Result<Vec<(FileId, PathBuf)>
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries?,
     };
+
     let mut files = Vec::new();
     for entry in entries {
         let entry = entry?;
@@ -341,6 +342,7 @@ fn parse(bytes: &[u8], at: usize, signature: u32, footer_max: usize) -> Option<(
     let batch = rest.get(..usize::try_from(length).ok()?)?;
     let (front, footer) = batch.split_at_checked(usize::try_from(footer_at).ok()?)?;
     let entries = front.get(BATCH_HEADER_BYTES..)?;
+
     // No CRC covers the compression type, and entries are never compressed.
     let is_intact =
         compression == 0 && footer.len() <= footer_max && matches_crc(footer, signature);
