@@ -9,7 +9,7 @@ use crate::mvcc::Instance;
 use crate::mvcc::reader::stored_alarms;
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};
 use crate::store::raft::HAS_FORKED;
-use crate::store::{Leadership, Store, StoreError};
+use crate::store::{Consistency, Leadership, Store, StoreError};
 use crate::timers;
 use axum::Router;
 use axum::extract::{FromRef, Query, Request, State};
@@ -46,13 +46,16 @@ pub fn router(
     metrics: Arc<Metrics>,
     is_tenant: bool,
 ) -> Router {
-    let (state, anonymous) = (instance.clone(), instance.anonymous());
+    let state = instance.clone();
+    let anonymous = instance.anonymous();
     let version = get(move || version_body(version, state.clone()));
     let router = endpoints(instance, metrics, None, !is_tenant);
     let router = router.route("/version", only_get(version));
-    match is_tenant {
-        true => router.route_layer(from_fn_with_state(anonymous, limit_rate)),
-        false => router,
+
+    if is_tenant {
+        router.route_layer(from_fn_with_state(anonymous, limit_rate))
+    } else {
+        router
     }
 }
 
@@ -283,9 +286,10 @@ async fn variables(State(probe): State<ProbeState>) -> Response {
     let leadership = *instance.leadership().borrow();
     let progress = instance.progress();
     let own = instance.member_id();
-    let (state, leader) = match leadership {
-        _ if leadership.leads() => ("StateLeader", own),
-        Leadership { leader, .. } => ("StateFollower", leader.unwrap_or(0)),
+    let (state, leader) = if leadership.leads() {
+        ("StateLeader", own)
+    } else {
+        ("StateFollower", leadership.leader.unwrap_or(0))
     };
 
     let body = serde_json::json!({
@@ -348,7 +352,9 @@ async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), St
     let is_serializable = has_pair(query, "serializable", "true");
     // Liveness probes ask for a serializable read, and a restart would not repair the data.
     let ignores_corruption = is_serializable || has_pair(query, "exclude", "CORRUPT");
-    if let Some(corruption) = subject.corruption().filter(|_| !ignores_corruption) {
+    if let Some(corruption) = subject.corruption()
+        && !ignores_corruption
+    {
         return Err(corruption);
     }
 
@@ -357,7 +363,12 @@ async fn healthy(subject: &Subject, query: &[(String, String)]) -> Result<(), St
         return Err("RAFT NO LEADER".to_owned());
     }
 
-    match subject.read(is_serializable).await {
+    let consistency = if is_serializable {
+        Consistency::Serializable
+    } else {
+        Consistency::Linearizable
+    };
+    match subject.read(consistency).await {
         Err(Error::NoLeader) => Err("RAFT NO LEADER".to_owned()),
         outcome => outcome.map_err(failed),
     }
@@ -426,7 +437,8 @@ impl Subject {
     }
 
     /// Reads one key, which need not exist.
-    async fn read(&self, serializable: bool) -> Result<()> {
+    async fn read(&self, consistency: Consistency) -> Result<()> {
+        let serializable = consistency == Consistency::Serializable;
         let request = RangeRequest {
             key: Bytes::from_static(b"health"),
             keys_only: true,
@@ -524,12 +536,16 @@ impl Check {
                 }
                 outcome => outcome.map(drop).map_err(|error| error.to_string()),
             },
-            Self::SerializableRead => subject.read(true).await.map_err(failed),
-            Self::LinearizableRead => subject.read(false).await.map_err(failed),
-            Self::NonLearner => match subject.is_learner() {
-                true => Err("not supported for learner".to_owned()),
-                false => Ok(()),
-            },
+            Self::SerializableRead => subject
+                .read(Consistency::Serializable)
+                .await
+                .map_err(failed),
+            Self::LinearizableRead => subject
+                .read(Consistency::Linearizable)
+                .await
+                .map_err(failed),
+            Self::NonLearner if subject.is_learner() => Err("not supported for learner".to_owned()),
+            Self::NonLearner => Ok(()),
         }
     }
 }
@@ -551,14 +567,12 @@ async fn report(subject: &Subject, checks: &[Check], query: &[(String, String)])
     }
 
     let verbose = query.iter().any(|(name, _)| name == "verbose");
-    text(
-        status,
-        match status {
-            StatusCode::OK if verbose => lines + "ok\n",
-            StatusCode::OK => "ok\n".to_owned(),
-            _ => lines + "\n",
-        },
-    )
+    let body = match status {
+        StatusCode::OK if verbose => lines + "ok\n",
+        StatusCode::OK => "ok\n".to_owned(),
+        _ => lines + "\n",
+    };
+    text(status, body)
 }
 
 #[cfg(test)]

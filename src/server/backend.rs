@@ -83,13 +83,14 @@ impl Opener<'_> {
             }
             (backend, _) => {
                 let dialer = member::tls_dialer(settings.tls.as_ref(), None);
-                let store = match self.creates_instances {
-                    true => open_store(backend, settings.blocks).await?,
-                    false => tokio::select! {
+                let store = if self.creates_instances {
+                    open_store(backend, settings.blocks).await?
+                } else {
+                    tokio::select! {
                         store = extend_start(self.witness.wait_for_instance(settings)) => store?,
                         never = self.report_missing(ports) => match never {},
                         () = stop => return Ok(None),
-                    },
+                    }
                 };
                 Opened {
                     links: Arc::new(Links::to_client_ports(dialer)),
@@ -116,10 +117,9 @@ impl Opener<'_> {
 
     /// Serves probes and refuses clients, while a server waits for its instance in FoundationDB.
     async fn report_missing(&self, ports: &Ports) -> Infallible {
-        let (limits, problem) = (
-            self.settings.limits(WAITING_CONNECTIONS_MAX),
-            &self.witness.problem,
-        );
+        let limits = self.settings.limits(WAITING_CONNECTIONS_MAX);
+        let problem = &self.witness.problem;
+
         // The first clients of an ordinary start wait in the listeners' queues.
         while problem.lock().is_none() {
             tokio::time::sleep(PROBLEM_POLL_INTERVAL).await;
@@ -143,8 +143,10 @@ impl Opener<'_> {
         dialer: Dialer,
         peers: Vec<Listener>,
     ) -> Result<(Raft, PeerPort)> {
-        let (name, blocks) = (&self.settings.options.name, self.settings.blocks);
+        let name = &self.settings.options.name;
+        let blocks = self.settings.blocks;
         let directory = self.settings.home.directory();
+
         if let Some(manager) = self.manager {
             if let Some(path) = directory {
                 copied_backup::settle_managed(path, cluster).await?;

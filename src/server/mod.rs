@@ -83,6 +83,7 @@ use settings::{Backend, Settings};
 use signals::{Signals, hangup};
 use std::future::pending;
 use std::pin::pin;
+use std::sync::Arc;
 use systemd::notify_init;
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With `discovery`, a new member first
@@ -194,22 +195,14 @@ async fn serve_store(
     };
     let _removal = cache.as_ref().map(|cache| cache.removal());
 
-    let released = async {
-        match manager {
-            Some(manager) => manager.released().await,
-            None => pending().await,
-        }
-    };
-    let mut stop = select(&mut signal, released.boxed()).map(drop).fuse();
+    let released = wait_for_release(manager).boxed();
+    let mut stop = select(&mut signal, released).map(drop).fuse();
     let Some(opened) = opener.open(ports.peers, &ports.served, &mut stop).await? else {
         return Ok(());
     };
 
     let store = opened.store.clone();
-    if let Some(Err(error)) = extras.etcd_dir.as_deref().map(takeover::mark_as_used) {
-        // A full disk must not keep the server from starting, because only it can free space.
-        tracing::warn!("{error:#}");
-    }
+    mark_etcd_dir_as_used(&extras);
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }
@@ -260,6 +253,23 @@ async fn serve_store(
         // A removed member has already logged the reason, and exits successfully, as in etcd.
         Some(member) if member.was_removed() => Ok(()),
         _ => outcome.and(closed.context("cannot close the store")),
+    }
+}
+
+/// Completes when the manager releases its member, and never on a server without a manager.
+async fn wait_for_release(manager: Option<&Arc<Manager>>) {
+    match manager {
+        Some(manager) => manager.released().await,
+        None => pending().await,
+    }
+}
+
+fn mark_etcd_dir_as_used(extras: &Extras) {
+    if let Some(directory) = extras.etcd_dir.as_deref()
+        && let Err(error) = takeover::mark_as_used(directory)
+    {
+        // A full disk must not keep the server from starting, because only it can free space.
+        tracing::warn!("{error:#}");
     }
 }
 

@@ -17,6 +17,7 @@ use crate::api::metrics::Metrics;
 use crate::api::probes::Starting;
 use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::{self, Ports, Surroundings};
+use crate::api::shard::ShardApi;
 use crate::api::tenant::{Access, CertificateTenancy};
 use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
@@ -136,7 +137,9 @@ impl Serving<'_> {
         if let Some(port) = &self.peer_port {
             port.accept_forwarded(&instance);
         }
-        self.memory_plan.into_iter().for_each(log_plan);
+        if let Some(plan) = self.memory_plan {
+            log_plan(plan);
+        }
         self.set_leader_priority(Some(self.leader_priority));
         if self.is_named_etcd {
             // Runbooks and supervisors move files around, so the log shows which state has resulted.
@@ -147,19 +150,10 @@ impl Serving<'_> {
         let node = node.map(|node| node.start(&instance, &options.advertised.client_urls, &limits));
         (self.host.ready)(&ports.clients);
 
-        let (mut failure, wish) = (None, self.wish(&options));
+        let wish = self.wish(&options);
+        let mut failure = None;
         let shutdown = async {
-            tokio::select! {
-                reason = instance.failed() => failure = Some(match instance.has_vanished() && matches!(self.store, Store::Fdb(_)) {
-                    true => Interruption::Vanished.into(),
-                    false => anyhow!("{reason}"),
-                }),
-                reason = self.witness.interrupted(&instance, &self.settings.options.name) => failure = Some(reason.into()),
-                reason = self.store.failed() => failure = Some(anyhow!("{reason}")),
-                reason = tenancy_record::changed(&instance, &wish) => failure = Some(anyhow!("{reason}")),
-                () = &mut stop => {}
-            }
-
+            failure = self.wait_for_end(&instance, &wish, &mut stop).await;
             if bound.is_some() && instance.is_replaced().await {
                 return;
             }
@@ -178,6 +172,56 @@ impl Serving<'_> {
             }
         };
 
+        let shard = node.as_ref().map(|node| &node.api);
+        self.serve_ports(&instance, options, limits, ports, shard, shutdown)
+            .await?;
+        drop(node);
+
+        if bound.is_some() && failure.is_some() {
+            self.witness.forget();
+            instance.close().await;
+            return Ok(bound);
+        }
+
+        self.shut_down(&instance).await;
+        self.witness.note(&instance, 0);
+        failure.map_or(Ok(None), Err)
+    }
+
+    /// Waits until the server must stop serving `instance`, and returns the reason. Returns `None`
+    /// if `stop` completes first.
+    async fn wait_for_end(
+        &self,
+        instance: &Instance,
+        wish: &Wish,
+        stop: impl Future<Output = ()>,
+    ) -> Option<anyhow::Error> {
+        let name = &self.settings.options.name;
+        tokio::select! {
+            reason = instance.failed() => {
+                if instance.has_vanished() && matches!(self.store, Store::Fdb(_)) {
+                    return Some(Interruption::Vanished.into());
+                }
+                Some(anyhow!("{reason}"))
+            }
+            reason = self.witness.interrupted(instance, name) => Some(reason.into()),
+            reason = self.store.failed() => Some(anyhow!("{reason}")),
+            reason = tenancy_record::changed(instance, wish) => Some(anyhow!("{reason}")),
+            () = stop => None,
+        }
+    }
+
+    /// Serves `instance`, and the tenants if there are any, until `shutdown` completes. It closes
+    /// only the tenants afterwards.
+    async fn serve_ports(
+        &self,
+        instance: &Instance,
+        options: Options,
+        limits: Limits,
+        ports: Ports,
+        shard: Option<&ShardApi>,
+        shutdown: impl Future<Output = ()>,
+    ) -> Result<()> {
         let metrics = self.metrics();
         let surroundings = |shard, kamaji| Surroundings {
             shard,
@@ -185,12 +229,12 @@ impl Serving<'_> {
             grace: self.host.grace,
             memory: self.resources.memory.clone(),
         };
+
         match self.settings.tenants {
             None => {
-                let (instance, shard) = (instance.clone(), node.as_ref().map(|node| &node.api));
                 server::run_with(
                     ports,
-                    instance,
+                    instance.clone(),
                     metrics,
                     limits,
                     surroundings(shard, None),
@@ -216,17 +260,7 @@ impl Serving<'_> {
                 closing.await.context("cannot close the tenant instances")?;
             }
         }
-        drop(node);
-
-        if bound.is_some() && failure.is_some() {
-            self.witness.forget();
-            instance.close().await;
-            return Ok(bound);
-        }
-
-        self.shut_down(&instance).await;
-        self.witness.note(&instance, 0);
-        failure.map_or(Ok(None), Err)
+        Ok(())
     }
 
     /// Opens the keyspace and runs the initial corruption check, while `probes` report the
@@ -378,13 +412,12 @@ impl Serving<'_> {
     }
 
     fn metrics(&self) -> Metrics {
-        let (version, slow_after) = (self.settings.version, self.settings.slow_after);
+        let version = self.settings.version;
+        let slow_after = self.settings.slow_after;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
-        let of_peers = self
-            .settings
-            .group
-            .as_ref()
-            .and_then(|cluster| cluster.tls.as_ref());
+        let cluster = self.settings.group.as_ref();
+        let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
+
         Metrics::new(version, slow_after, traffic.unwrap_or_default())
             .with_certificates(self.settings.tls.iter().chain(of_peers).cloned().collect())
             .with_disk_cache(self.cache.clone())
@@ -408,18 +441,22 @@ impl Serving<'_> {
             allowance,
             ..options
         };
-        let (store, receiver) = (self.store.clone(), receiver.unwrap_or_default());
+        let store = self.store.clone();
+        let receiver = receiver.unwrap_or_default();
         let access = self.access.clone();
         CertificateTenancy::with_access(access, rule, store, options, open_max, operators, receiver)
     }
 
     /// Opens the keyspace. A Raft member retries until the cluster has a quorum.
     async fn open(&self, options: Options) -> Result<Instance, Error> {
-        let (mut has_warned, mut retries) = (false, 0);
+        let mut has_warned = false;
+        let mut retries = 0;
         loop {
             let store = self.store.clone();
             let corrupt_reads = self.store.member().map(|raft| raft.corrupt_reads());
-            let (name, resources) = (&self.settings.instance, self.resources.clone());
+            let name = &self.settings.instance;
+            let resources = self.resources.clone();
+
             match Instance::open_if(
                 store,
                 name,
@@ -463,15 +500,13 @@ impl Serving<'_> {
 async fn check_keyspace(instance: &Instance, others: &PeerHashClient) -> Result<()> {
     let compared = instance.compare(others).await;
     let compared = compared.context("--initial-corrupt-check cannot compare the members")?;
-    match compared.all_equal() {
-        true => Ok(()),
-        false => Err(Error::Store(StoreError::Unreadable(
-            "found data inconsistency with peers: one member is corrupt, usually the one that no \
-             other agrees with; remove it, move its data directory aside and add it again"
-                .into(),
-        ))
-        .into()),
+    if compared.all_equal() {
+        return Ok(());
     }
+
+    let message = "found data inconsistency with peers: one member is corrupt, usually the one that \
+                   no other agrees with; remove it, move its data directory aside and add it again";
+    Err(Error::Store(StoreError::Unreadable(message.into())).into())
 }
 
 fn log_ready(ports: &Ports) {

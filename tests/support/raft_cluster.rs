@@ -201,7 +201,9 @@ impl RaftCluster {
 
     /// Starts all members.
     pub fn start_all(&mut self) {
-        (0..self.len()).for_each(|number| self.start(number));
+        for number in 0..self.len() {
+            self.start(number);
+        }
     }
 
     /// Kills a member with `kill -9`.
@@ -236,8 +238,8 @@ impl RaftCluster {
         let lead = async {
             loop {
                 for number in candidates {
-                    let status = self.client(*number).await.maintenance;
-                    let status = { status }.status(StatusRequest {}).await;
+                    let mut maintenance = self.client(*number).await.maintenance;
+                    let status = maintenance.status(StatusRequest {}).await;
                     let leads = status.map(|response| {
                         let status = response.into_inner();
                         Some(status.leader) == status.header.map(|header| header.member_id)

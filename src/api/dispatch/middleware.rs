@@ -147,13 +147,12 @@ impl Middleware {
         mut self,
         request: Request<Body>,
     ) -> ResponseResult<CountedResponseBody> {
-        let (tenancy, token) = (&self.shared.tenancy, forward::token(request.headers()));
+        let tenancy = &self.shared.tenancy;
+        let token = forward::token(request.headers());
         let mut open = tenancy.open_instances().await;
         open.extend(tenancy.of_operators());
-        let Some(instance) = open
-            .into_iter()
-            .find(|instance| Some(instance.open_id()) == token)
-        else {
+        let has_token = |instance: &Instance| Some(instance.open_id()) == token;
+        let Some(instance) = open.into_iter().find(has_token) else {
             let mut refusal = Response::new(Body::empty());
             *refusal.status_mut() = StatusCode::PRECONDITION_FAILED;
             return Ok(call_metrics::count_response(refusal, None));
@@ -203,9 +202,10 @@ impl Middleware {
 
         match checked {
             Err(error) => {
-                let refusal = match call.is_some() || is_grpc(request.headers()) {
-                    true => Status::from(error).into_http(),
-                    false => probes::refusal(error).map(Body::new),
+                let refusal = if call.is_some() || is_grpc(request.headers()) {
+                    Status::from(error).into_http()
+                } else {
+                    probes::refusal(error).map(Body::new)
                 };
                 Either::Left(ready(Ok(call_metrics::count_response(refusal, call))))
             }
@@ -342,10 +342,10 @@ impl ConnectionService for Middleware {
 
 /// Rejects a gRPC call that a learner does not serve.
 fn check_learner(path: &str, is_learner: bool) -> Result<(), Error> {
-    match is_learner && !SERVED_BY_LEARNERS.contains(&path) {
-        true => Err(Error::NotSupportedForLearner),
-        false => Ok(()),
+    if is_learner && !SERVED_BY_LEARNERS.contains(&path) {
+        return Err(Error::NotSupportedForLearner);
     }
+    Ok(())
 }
 
 /// Returns whether a web page is calling a gRPC method directly.
@@ -370,10 +370,10 @@ fn check_leader(
     metadata: &HeaderMap,
     leadership: impl FnOnce() -> Leadership,
 ) -> Result<(), Error> {
-    match requires_leader(metadata) && !leadership().is_known() {
-        true => Err(Error::NoLeader),
-        false => Ok(()),
+    if requires_leader(metadata) && !leadership().is_known() {
+        return Err(Error::NoLeader);
     }
+    Ok(())
 }
 
 impl Service<Request<Body>> for Middleware {

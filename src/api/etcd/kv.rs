@@ -110,11 +110,11 @@ impl Kv {
         key: &[u8],
         end: &[u8],
     ) -> Option<ControlPlane<'_>> {
-        let planes = self
-            .planes
-            .as_ref()
-            .filter(|_| context.origin.selected().is_none());
-        planes?.of(key, end)
+        let planes = self.planes.as_ref()?;
+        if context.origin.selected().is_some() {
+            return None;
+        }
+        planes.of(key, end)
     }
 }
 
@@ -128,26 +128,25 @@ impl KvHandler for Kv {
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
         let refusal = self.refusal(RANGE, &context, request.serializable);
+        let is_ordinary = plane.is_none() && refusal.is_none();
 
-        match self
-            .authenticator
-            .anonymous()
-            .filter(|_| plane.is_none() && refusal.is_none())
-        {
-            Some(instance) if !may_take_long(&request) && !instance.is_learner() => {
+        match self.authenticator.anonymous() {
+            Some(instance) if is_ordinary && !may_take_long(&request) && !instance.is_learner() => {
                 Either::Left(range(instance, request).map_err(Status::from))
             }
             _ => {
                 let origin = context.origin.clone();
                 let read = move |instance: Instance| {
-                    let (request, slots) = (request.clone(), origin.read_slots());
+                    let request = request.clone();
+                    let slots = origin.read_slots();
                     async move {
                         if !request.serializable && instance.is_learner() {
                             return Err(Error::NotSupportedForLearner);
                         }
-                        match may_take_long(&request) {
-                            true => instance.list_for(request, slots).await.map(Reply::from),
-                            false => range(&instance, request).await,
+                        if may_take_long(&request) {
+                            instance.list_for(request, slots).await.map(Reply::from)
+                        } else {
+                            range(&instance, request).await
                         }
                     }
                 };
@@ -171,13 +170,11 @@ impl KvHandler for Kv {
         request: PutRequest,
     ) -> impl Future<Output = Result<PutResponse, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &[]);
-        match self
-            .authenticator
-            .anonymous_writer()
-            .filter(|_| plane.is_none())
-        {
-            Some(instance) => Either::Left(instance.put(request).map_err(Status::from)),
-            None => Either::Right(Box::pin(async move {
+        match self.authenticator.anonymous_writer() {
+            Some(instance) if plane.is_none() => {
+                Either::Left(instance.put(request).map_err(Status::from))
+            }
+            _ => Either::Right(Box::pin(async move {
                 let Some(plane) = plane else {
                     let instance = self.authenticator.open_in(context).await?;
                     return Ok(instance.put(request).await?);
@@ -193,13 +190,11 @@ impl KvHandler for Kv {
         request: DeleteRangeRequest,
     ) -> impl Future<Output = Result<Reply<DeleteRangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
-        match self
-            .authenticator
-            .anonymous_writer()
-            .filter(|_| plane.is_none())
-        {
-            Some(instance) => Either::Left(delete(instance, request).map_err(Status::from)),
-            None => Either::Right(Box::pin(async move {
+        match self.authenticator.anonymous_writer() {
+            Some(instance) if plane.is_none() => {
+                Either::Left(delete(instance, request).map_err(Status::from))
+            }
+            _ => Either::Right(Box::pin(async move {
                 let Some(plane) = plane else {
                     let instance = self.authenticator.open_in(context).await?;
                     return Ok(delete(&instance, request).await?);
@@ -265,7 +260,8 @@ impl kv_server::Kv for Kv {
 
         let slots = context.origin.read_slots();
         let chunks = self.authenticator.read_for(context, move |instance| {
-            let (request, slots) = (request.clone(), Some(slots.clone()));
+            let request = request.clone();
+            let slots = Some(slots.clone());
             async move { Ok(instance.range_stream_for(request, slots).await?.boxed()) }
         });
         Ok(range_stream_body::response(chunks.await?))

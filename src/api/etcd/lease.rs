@@ -73,7 +73,8 @@ impl lease_server::Lease for Lease {
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
 
         let responses = request.into_inner().map(move |request| {
-            let (authenticator, credentials) = (authenticator.clone(), credentials.clone());
+            let authenticator = authenticator.clone();
+            let credentials = credentials.clone();
             async move {
                 let request = request.map_err(to_etcd_status)?;
                 // Authenticate each request, since a token may expire before the stream ends.

@@ -162,10 +162,10 @@ async fn send_to(
 
 /// Returns the result of a transfer, given the receiver's last response.
 fn conclude(response: Option<Wanted>) -> Result<(), Status> {
-    match response.is_some_and(|response| response.is_done) {
-        true => Ok(()),
-        false => Err(Status::unavailable("peer did not accept the snapshot")),
+    if response.is_some_and(|response| response.is_done) {
+        return Ok(());
     }
+    Err(Status::unavailable("peer did not accept the snapshot"))
 }
 
 /// Waits for the receiver, unless the tables that the snapshot pins fill the disk first.
@@ -183,11 +183,11 @@ async fn while_disk_has_space<T>(
 }
 
 fn check_disk_space(state: &Outgoing) -> Result<(), Status> {
-    let reason = "not enough local disk space for the writes made during the snapshot transfer";
-    match state.has_room() {
-        true => Ok(()),
-        false => Err(Status::resource_exhausted(reason)),
+    if state.has_room() {
+        return Ok(());
     }
+    let reason = "not enough local disk space for the writes made during the snapshot transfer";
+    Err(Status::resource_exhausted(reason))
 }
 
 fn timed_out() -> Status {
@@ -275,9 +275,10 @@ async fn receive_chunks(
             let Some(state) = stage.state() else {
                 return Ok((stage, false));
             };
-            let is_taken = match is_end {
-                true => state.sync().map(|()| true),
-                false => state.add(items),
+            let is_taken = if is_end {
+                state.sync().map(|()| true)
+            } else {
+                state.add(items)
             };
             match is_taken {
                 Ok(is_taken) => Ok((stage, is_taken)),

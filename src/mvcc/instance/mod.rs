@@ -176,7 +176,8 @@ impl Instance {
         } = &*self.inner;
         if store.member().is_some() {
             let newest_seen = sequencer.newest_seen(publisher.state());
-            let (mut states, mut leadership) = (publisher.states(), self.leadership());
+            let mut states = publisher.states();
+            let mut leadership = self.leadership();
             let has_caught_up =
                 |published: &State| published.batch.sequence >= newest_seen.batch.sequence;
             tokio::select! {
@@ -203,13 +204,13 @@ impl Instance {
             read_index,
             ..
         } = &*self.inner;
-        match consistency {
-            Consistency::Serializable => {
-                let published = publisher.state();
-                (sequencer.newest_seen(published) == published).then_some(published)
-            }
-            Consistency::Linearizable => read_index.known(),
+        if consistency == Consistency::Linearizable {
+            return read_index.known();
         }
+
+        let published = publisher.state();
+        let has_caught_up = sequencer.newest_seen(published) == published;
+        has_caught_up.then_some(published)
     }
 
     async fn view(&self, consistency: Consistency) -> Result<(View, State)> {
@@ -270,7 +271,8 @@ impl Instance {
         let instance = self.clone();
         let credentials = Arc::new(credentials);
         let requests = requests.then(move |request| {
-            let (instance, credentials) = (instance.clone(), credentials.clone());
+            let instance = instance.clone();
+let credentials = credentials.clone();
             async move {
                 // A watcher without a start revision must begin after every revision that its
                 // client has seen. If the store is unavailable, it begins slightly earlier.
@@ -349,13 +351,9 @@ impl Instance {
 
     /// Completes when the instance begins to close.
     pub(crate) async fn closing(&self) {
+        let mut closing = self.inner.closing.subscribe();
         // This cannot fail, since `self` holds the sender.
-        let _ = self
-            .inner
-            .closing
-            .subscribe()
-            .wait_for(|is_closing| *is_closing)
-            .await;
+        let _ = closing.wait_for(|is_closing| *is_closing).await;
     }
 
     /// Returns whether the instance can no longer serve, because it is closed or deleted or its
@@ -486,17 +484,20 @@ impl Instance {
     pub fn end_of_watches(&self) -> Error {
         let member = self.inner.store.member();
         // After a fork, the other members have different events at the revisions that the watchers have seen.
-        match self.has_vanished() || member.is_some_and(|member| member.fork().is_some()) {
-            true => Error::Compacted,
-            false => Error::Stopped,
+        if self.has_vanished() || member.is_some_and(|member| member.fork().is_some()) {
+            Error::Compacted
+        } else {
+            Error::Stopped
         }
     }
 
     /// Stops the background tasks, allowing five seconds to write the deadlines of leases, and one
     /// second for queued requests to finish. The store stays open.
     pub async fn close(&self) {
+        let job = &self.inner.registration.job;
+        let publisher = &self.inner.publisher;
+
         if !self.is_over() {
-            let (job, publisher) = (&self.inner.registration.job, &self.inner.publisher);
             let written = leases::write_deadlines(job, publisher, &self.inner.sequencer);
             let written = tokio::time::timeout(DEADLINES_TIMEOUT, written).await;
             if written.is_err() {
@@ -523,7 +524,7 @@ impl Instance {
         }
 
         // Free the cache now, because an idle connection can keep the instance alive indefinitely.
-        self.inner.publisher.cache.clear_items();
+        publisher.cache.clear_items();
         if self.inner.failed.borrow().is_some() {
             // Write nothing more: the store has failed, or the instance has been deleted.
             return;
@@ -532,7 +533,6 @@ impl Instance {
         if let Err(error) = with_shutdown_timeout(self.inner.count_loader.save()).await {
             tracing::debug!(%error, "could not save key counts; they will be recomputed");
         }
-        let (job, publisher) = (&self.inner.registration.job, &self.inner.publisher);
         if let Err(error) =
             with_shutdown_timeout(publisher.size.save(job, &publisher.state())).await
         {

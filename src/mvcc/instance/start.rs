@@ -179,7 +179,7 @@ impl Instance {
             None => wait_for_leader(&store, &layout, identity.member_id).await,
         };
         let job = Job {
-            runs_everywhere: host.is_some() || options.is_tenant && store.member().is_some(),
+            runs_everywhere: host.is_some() || (options.is_tenant && store.member().is_some()),
             leadership,
             store,
             layout,
@@ -224,20 +224,17 @@ impl Inner {
         registration: Registration,
         loaded: Loaded,
     ) -> (Self, TaskChannels) {
-        let (job, publisher) = (registration.job.clone(), loaded.publisher);
-        let (stats, relay) = (Arc::new(Stats::default()), Relay::new());
+        let job = registration.job.clone();
+        let publisher = loaded.publisher;
+        let stats = Arc::new(Stats::default());
+        let relay = Relay::new();
         let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
         let tailer = job.store.is_shared().then(tailer);
         let count_loader = CountLoader::new(job.clone(), publisher.clone(), tailer.clone());
 
         let (link, linked) = watch::channel(None);
-        let (state, timeout) = (publisher.state(), options.request_timeout);
-        let totals = (loaded.resources.host.as_ref()).map_or(&stats, |host| &host.stats);
-        let (sequencer, queue) = queue::open(&job, state, linked, timeout, totals.clone());
-        let sequencer = sequencer.awaiting_links(publisher.link_deadline.subscribe());
-        let sequencer = sequencer.limited_to(loaded.resources.memory.pool_bytes() / 6);
-        let sequencer =
-            sequencer.compressing(loaded.resources.compresses.then(|| publisher.clone()));
+        let resources = loaded.resources;
+        let (sequencer, queue) = open_queue(&job, linked, &options, &resources, &publisher, &stats);
         let (renewer, keep_alives) = Renewer::open(publisher.clone());
 
         let channels = TaskChannels {
@@ -263,24 +260,18 @@ impl Inner {
             limits: channels.limits.subscribe(),
             rates: Rates::default(),
             watch_rates: Rates::default(),
-            watch_budget: Arc::new(Semaphore::new(match options.is_tenant {
-                true => TENANT_WATCH_BYTES.min(loaded.resources.memory.pool_bytes() / 4),
-                false => Semaphore::MAX_PERMITS,
-            })),
-            snapshots: Arc::new(Semaphore::new(match options.is_tenant {
-                true => TENANT_SNAPSHOTS_MAX,
-                false => OWN_SNAPSHOTS_MAX,
-            })),
+            watch_budget: Arc::new(Semaphore::new(watch_bytes_max(&options, &resources))),
+            snapshots: Arc::new(Semaphore::new(snapshots_max(&options))),
             name: name.to_owned(),
             is_leaderless: false,
             is_stuck: watch::Sender::new(false),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,
-            resources: loaded.resources,
+            resources,
             cluster_id: identity.cluster_id,
             member_id: identity.member_id,
-            sequencer: sequencer.waiting_for(publisher.last_step.clone()),
+            sequencer,
             renewer,
             forwarded_at: Default::default(),
             standby: loaded.standby.map(Standby::new),
@@ -303,7 +294,9 @@ impl Inner {
 
     /// Starts the sequencer, and then the maintenance tasks.
     fn start_tasks(&self, channels: TaskChannels) {
-        let (job, options) = (&self.registration.job, &self.options);
+        let job = &self.registration.job;
+        let options = &self.options;
+
         let context = sequencer::Context {
             job: job.clone(),
             publisher: self.publisher.clone(),
@@ -321,11 +314,10 @@ impl Inner {
         let closing = self.closing.subscribe();
         self.spawn(sequencer::run(context, channels.queue, closing));
 
-        let (publisher, stats) = (self.publisher.clone(), self.stats.clone());
         self.spawn(renew::run(
             job.clone(),
-            publisher,
-            stats,
+            self.publisher.clone(),
+            self.stats.clone(),
             channels.keep_alives,
         ));
 
@@ -374,7 +366,9 @@ impl Inner {
         link: watch::Sender<Option<Arc<dyn Link>>>,
         failed: watch::Sender<Option<Error>>,
     ) {
-        let (job, options) = (&self.registration.job, &self.options);
+        let job = &self.registration.job;
+        let options = &self.options;
+
         let tailing = tailer.clone().run();
         self.spawn(async move {
             let reason = tailing.await;
@@ -392,10 +386,16 @@ impl Inner {
 
         let activity = self.publisher.activity(job);
         self.spawn(self.registration.clone().renew_forever(activity));
-        let (publisher, sequencer) = (self.publisher.clone(), self.sequencer.clone());
-        self.spawn(sync_clock_forever(job.clone(), publisher, sequencer));
-        let (name, urls) = (options.name.clone(), options.advertised.client_urls.clone());
-        self.spawn(members::publish(job.store.clone(), name, urls));
+        self.spawn(sync_clock_forever(
+            job.clone(),
+            self.publisher.clone(),
+            self.sequencer.clone(),
+        ));
+        self.spawn(members::publish(
+            job.store.clone(),
+            options.name.clone(),
+            options.advertised.client_urls.clone(),
+        ));
 
         if let Some(peers) = options.peers.clone() {
             if let Some(host) = &self.resources.host {
@@ -409,12 +409,11 @@ impl Inner {
 
             let session = self.sequencer.session.clone();
             self.spawn(session.keep_open(job.clone(), link.subscribe()));
-            let (id, tailer) = (self.member_id, tailer.clone());
             self.spawn(forward::connect_forever(
                 job.clone(),
-                id,
+                self.member_id,
                 peers,
-                tailer,
+                tailer.clone(),
                 link,
             ));
         }
@@ -428,6 +427,44 @@ impl Inner {
     /// Like [`spawn`](Self::spawn), for a task that reads much from the store.
     fn spawn_reading(&self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.lock().push(self.resources.disk.spawn(task));
+    }
+}
+
+/// Creates the write queue of an instance. If it has a host, it counts in the host's statistics.
+fn open_queue(
+    job: &Job,
+    link: forward::Current,
+    options: &Options,
+    resources: &Resources,
+    publisher: &Arc<Publisher>,
+    stats: &Arc<Stats>,
+) -> (queue::Handle, queue::Receiver) {
+    let state = publisher.state();
+    let totals = resources.host.as_ref().map_or(stats, |host| &host.stats);
+    let (handle, receiver) = queue::open(job, state, link, options.request_timeout, totals.clone());
+
+    let handle = handle
+        .awaiting_links(publisher.link_deadline.subscribe())
+        .limited_to(resources.memory.pool_bytes() / 6)
+        .compressing(resources.compresses.then(|| publisher.clone()))
+        .waiting_for(publisher.last_step.clone());
+    (handle, receiver)
+}
+
+/// Returns the memory limit for the watch streams and watchers of an instance.
+fn watch_bytes_max(options: &Options, resources: &Resources) -> usize {
+    if options.is_tenant {
+        TENANT_WATCH_BYTES.min(resources.memory.pool_bytes() / 4)
+    } else {
+        Semaphore::MAX_PERMITS
+    }
+}
+
+fn snapshots_max(options: &Options) -> usize {
+    if options.is_tenant {
+        TENANT_SNAPSHOTS_MAX
+    } else {
+        OWN_SNAPSHOTS_MAX
     }
 }
 

@@ -15,7 +15,7 @@ use crate::mvcc::stats::Stats;
 use crate::mvcc::tenant::wanted;
 use crate::mvcc::write::duplicates::RequestId;
 pub use crate::mvcc::write::request::{Call, Request, Response};
-use crate::store::Consistency;
+use crate::store::{Consistency, Leadership};
 use futures_util::future::{BoxFuture, ready};
 use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
@@ -212,14 +212,7 @@ pub async fn connect_forever(
             .leader
             .filter(|leader| is_follower && *leader != member_id);
         let Some(leader) = other else {
-            let changed = job.leadership.changed();
-            let changed = match leadership.leader {
-                Some(leader) if leader == member_id && !leadership.is_leader => {
-                    warn_of_duplicate_name(changed).await
-                }
-                _ => changed.await,
-            };
-            match changed {
+            match wait_for_change(&mut job, leadership, member_id).await {
                 Ok(()) => continue,
                 Err(_) => return,
             }
@@ -231,27 +224,8 @@ pub async fn connect_forever(
                 pause = RETRY_PAUSE;
                 logged_reason = None;
                 linked_to = Some(leader);
-                links.send_replace(Some(link.clone()));
-                link_wait.end();
 
-                let is_change = tokio::select! {
-                    biased;
-                    changed = job.leadership.changed() => changed.is_ok(),
-                    () = link.closed() => false,
-                };
-                let grace = if is_change {
-                    LEADER_CHANGE_GRACE
-                } else {
-                    LOST_LEADER_GRACE
-                };
-
-                // Suspend expiry first, because this server evaluates keep-alives itself from now
-                // on.
-                tailer.publisher.lease_clock.suspend_expiry(grace);
-                link_wait.follow_leadership(&job);
-                // Requests in flight keep the link alive until their responses arrive.
-                links.send_replace(None);
-                tailer.end_relay();
+                let is_change = use_link(&mut job, &link, &links, &mut link_wait, &tailer).await;
                 if is_change {
                     continue;
                 }
@@ -287,6 +261,52 @@ pub async fn connect_forever(
             () = tailer.publisher.leader_registered.notified() => pause = RETRY_PAUSE / 2,
         }
     }
+}
+
+/// Waits until the leadership is no longer `known`. Fails if it will never change again.
+async fn wait_for_change(
+    job: &mut Job,
+    known: Leadership,
+    member_id: u64,
+) -> Result<(), watch::error::RecvError> {
+    let changed = job.leadership.changed();
+    let has_leader_same_name = known.leader == Some(member_id) && !known.is_leader;
+    if has_leader_same_name {
+        return warn_of_duplicate_name(changed).await;
+    }
+    changed.await
+}
+
+/// Lets writes use `link` until it closes or the leadership changes. Returns whether the leadership
+/// has changed.
+async fn use_link(
+    job: &mut Job,
+    link: &Arc<dyn Link>,
+    links: &watch::Sender<Option<Arc<dyn Link>>>,
+    link_wait: &mut LinkWait<'_>,
+    tailer: &Arc<Tailer>,
+) -> bool {
+    links.send_replace(Some(link.clone()));
+    link_wait.end();
+
+    let is_change = tokio::select! {
+        biased;
+        changed = job.leadership.changed() => changed.is_ok(),
+        () = link.closed() => false,
+    };
+    let grace = if is_change {
+        LEADER_CHANGE_GRACE
+    } else {
+        LOST_LEADER_GRACE
+    };
+
+    // Suspend expiry first, because this server evaluates keep-alives itself from now on.
+    tailer.publisher.lease_clock.suspend_expiry(grace);
+    link_wait.follow_leadership(job);
+    // Requests in flight keep the link alive until their responses arrive.
+    links.send_replace(None);
+    tailer.end_relay();
+    is_change
 }
 
 /// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has

@@ -53,7 +53,8 @@ impl Manager {
         mut facts: Facts,
         announced: &watch::Sender<Described>,
     ) -> Result<Option<Identity>> {
-        let (mut warnings, directory) = (Warnings::default(), aside::identity(&self.path));
+        let mut warnings = Warnings::default();
+        let directory = aside::identity(&self.path);
         loop {
             self.take_requests();
             let replies = self.survey_in_time(facts.id).await;
@@ -93,9 +94,13 @@ impl Manager {
 
     /// A sole voter may have no server to ask whether its directory is an old copy.
     async fn is_behind_archive(&self, survey: &Survey<'_>, facts: &Facts) -> bool {
+        let is_sole_voter = facts.members.voters().map(|voter| voter.id).eq([facts.id]);
+        if !is_sole_voter {
+            return false;
+        }
+
         let archived = self.compare_archive(Subject::Stopped(facts), ARCHIVE_WAIT, None);
-        facts.members.voters().map(|voter| voter.id).eq([facts.id])
-            && is_rolled_back(survey.own, &archived.await)
+        is_rolled_back(survey.own, &archived.await)
     }
 
     /// Returns whether the offline command has changed a member that waits, and removed its markers.

@@ -94,7 +94,8 @@ impl Acknowledged {
     }
 
     fn read<const BYTES: usize>(&self, at: u64) -> Option<[u8; BYTES]> {
-        let (mut numbers, mut check) = ([0; BYTES], [0; 4]);
+        let mut numbers = [0; BYTES];
+        let mut check = [0; 4];
         self.0.read_exact_at(&mut numbers, at).ok()?;
         self.0.read_exact_at(&mut check, at + BYTES as u64).ok()?;
         (check == crc32c(&numbers).to_be_bytes()).then_some(numbers)

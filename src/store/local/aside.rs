@@ -141,9 +141,9 @@ pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
             fs::rename(&restored, path.join(REMOVING))?;
             sync_directory(path)?;
         }
-        leftovers
-            .iter()
-            .try_for_each(|leftover| remove_tree(leftover))?;
+        for leftover in &leftovers {
+            remove_tree(leftover)?;
+        }
         Ok(is_moved)
     };
     finish().map_err(fatal(path, MOVING))

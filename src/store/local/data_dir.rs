@@ -283,9 +283,10 @@ impl DataDir {
             return Ok(false);
         }
 
-        let cause = match self.path.join(DATA_CORRUPT).exists() {
-            true => "its state is in data.corrupt, and the repair has not finished",
-            false => "its data directory is missing",
+        let cause = if self.path.join(DATA_CORRUPT).exists() {
+            "its state is in data.corrupt, and the repair has not finished"
+        } else {
+            "its data directory is missing"
         };
         Err(fatal(io::Error::new(ErrorKind::NotFound, cause)))
     }
@@ -423,9 +424,11 @@ impl DataDir {
 
     /// Removes the replaced state.
     pub(super) fn remove_replaced(&self) -> Result<(), StoreError> {
-        let mut replaced = [DATA_OLD, DATA_PLACEHOLDER].into_iter();
-        let removed = replaced.try_for_each(|name| remove_tree(&self.path.join(name)));
-        removed.map_err(fatal(&self.path, "removing the previous state"))
+        for name in [DATA_OLD, DATA_PLACEHOLDER] {
+            let removed = remove_tree(&self.path.join(name));
+            removed.map_err(fatal(&self.path, "removing the previous state"))?;
+        }
+        Ok(())
     }
 
     /// Moves the state out of the way, unless an earlier start has done so. Returns the path for its
@@ -465,9 +468,8 @@ impl Drop for DataDir {
 
 /// Returns the device and the inode at `path`.
 pub(super) fn file_id(path: &Path) -> Option<(u64, u64)> {
-    path.metadata()
-        .ok()
-        .map(|metadata| (metadata.dev(), metadata.ino()))
+    let metadata = path.metadata().ok()?;
+    Some((metadata.dev(), metadata.ino()))
 }
 
 /// Durably creates an empty `data.new`. An existing one is emptied rather than recreated, because a
@@ -479,9 +481,10 @@ fn make_staging(path: &Path) -> io::Result<()> {
 
     for entry in fs::read_dir(&staging)? {
         let entry = entry?;
-        match entry.file_type()?.is_dir() {
-            true => fs::remove_dir_all(entry.path())?,
-            false => fs::remove_file(entry.path())?,
+        if entry.file_type()?.is_dir() {
+            fs::remove_dir_all(entry.path())?;
+        } else {
+            fs::remove_file(entry.path())?;
         }
     }
     sync_directory(path)

@@ -223,16 +223,20 @@ impl Engine {
         let converted = errors::engine(self.dir.path(), doing, error);
         // A journaled tree does not say why its background thread has failed.
         let may_be_corrupt = matches!(converted, StoreError::Unreadable(_))
-            || matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1);
-        let named = may_be_corrupt.then(|| self.corruption.search());
-        named.flatten().unwrap_or(converted)
+            || (matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1));
+        if !may_be_corrupt {
+            return converted;
+        }
+        self.corruption.search().unwrap_or(converted)
     }
 
     /// Converts an error from reading a view into a store error.
     pub(super) fn read_error(&self, error: &fjall::Error) -> StoreError {
         let is_corrupt = self.tree.trees().suspicion.note(error);
-        let named = is_corrupt.then(|| self.corruption.error()).flatten();
-        named.unwrap_or_else(|| errors::reading(self.dir.path(), error))
+        if is_corrupt && let Some(named) = self.corruption.error() {
+            return named;
+        }
+        errors::reading(self.dir.path(), error)
     }
 
     /// Returns a snapshot of all committed changes.

@@ -234,7 +234,8 @@ impl Batch<'_> {
 /// Returns the batch at the offset `at`, without verifying its checksum.
 fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
     let mut rest = journal.get(at..)?.strip_prefix(&[HEADER])?;
-    let (count, seqno) = (rest.try_get_u32_le().ok()?, rest.try_get_u64_le().ok()?);
+    let count = rest.try_get_u32_le().ok()?;
+    let seqno = rest.try_get_u64_le().ok()?;
 
     let items = rest;
     for _ in 0..count {

@@ -356,8 +356,9 @@ impl Raft {
 
     /// Returns why the driver has failed, once the store has shut down.
     fn failure(&self) -> Option<&Failure> {
-        let failure = self.driver.status.failure.get();
-        failure.filter(|_| self.local.shared().engine().is_err())
+        let failure = self.driver.status.failure.get()?;
+        let has_shut_down = self.local.shared().engine().is_err();
+        has_shut_down.then_some(failure)
     }
 
     /// Sends a request to the driver thread and waits for the response. The error is the reason the
@@ -426,7 +427,8 @@ impl Raft {
     /// the previous result, so that the member's status and metrics can still report that disk.
     pub(super) async fn recent_usage(&self) -> Result<Usage, StoreError> {
         self.announce_applied_deletion();
-        let (status, local) = (&self.driver.status, self.local.clone());
+        let status = &self.driver.status;
+        let local = self.local.clone();
         let measuring = async {
             let running = status.measuring.clone().lock_owned().await;
             let task = crate::task::spawn_blocking(move || (local.usage(), running));

@@ -252,8 +252,8 @@ impl<L: Log> Node<L> {
         if message.term >= own.term && fork::is_from_leader(&message) {
             // A rolled-back member can elect a second leader in one term. Following both would make
             // this member's history differ from one of theirs.
-            let leader = self.status().leader.filter(|_| message.term == own.term);
-            if leader.is_some_and(|leader| leader != message.from) {
+            let leader = self.status().leader;
+            if message.term == own.term && leader.is_some_and(|leader| leader != message.from) {
                 return Ok(());
             }
             self.check_history(&message)?;
@@ -289,16 +289,16 @@ impl<L: Log> Node<L> {
             }
             self.fit_window(message.from, message.index);
         }
-        if message.get_msg_type() == MessageType::MsgHeartbeatResponse
-            && message.request_snapshot != 0
-            && (own.is_leader && message.term == own.term)
-        {
+        let asks_for_repair = message.get_msg_type() == MessageType::MsgHeartbeatResponse
+            && message.request_snapshot != 0;
+        if asks_for_repair && own.is_leader && message.term == own.term {
             self.send_for_repair(message.from);
         }
 
         let is_empty_append =
             message.get_msg_type() == MessageType::MsgAppend && message.entries.is_empty();
-        let (committed, queued) = (self.committed_index(), self.raw.raft.msgs.len());
+        let committed = self.committed_index();
+        let queued = self.raw.raft.msgs.len();
         self.step_raft(message);
         if is_empty_append && self.committed_index() > committed {
             // The leader has only announced a commit, and needs no response. If it has missed an
@@ -369,7 +369,10 @@ impl<L: Log> Node<L> {
 
         let mut send = std::mem::take(&mut self.outbox);
         if !self.raw.has_ready() {
-            return (!send.is_empty()).then(|| ReadyBatch {
+            if send.is_empty() {
+                return None;
+            }
+            return Some(ReadyBatch {
                 send,
                 write: Write::default(),
                 ready: None,

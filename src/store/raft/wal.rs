@@ -282,10 +282,13 @@ impl GroupLog {
 
     /// Returns the term and the index of the last entry, or of the compaction point.
     pub(super) fn last_entry(&self) -> (u64, u64) {
-        match self.last_index > self.cut.0 {
-            true => (self.term(self.last_index).unwrap_or(0), self.last_index),
-            false => (self.cut.1, self.last_index),
-        }
+        let (cut_index, cut_term) = self.cut;
+        let term = if self.last_index > cut_index {
+            self.term(self.last_index).unwrap_or(0)
+        } else {
+            cut_term
+        };
+        (term, self.last_index)
     }
 
     /// Returns whether force-new-cluster was interrupted, given the applied position. If so, parts
@@ -332,7 +335,9 @@ impl GroupLog {
                 self.cut.0 < first.index && first.index <= self.last_index + 1,
                 "an append must neither leave a gap nor replace a compacted entry"
             );
-            let kept = self.unwritten.partition_point(|it| it.1 < first.index);
+            let kept = self
+                .unwritten
+                .partition_point(|(_, index)| *index < first.index);
             self.unwritten.truncate(kept);
             self.unwritten.push_back((number, first.index));
             self.last_index = last.index;
@@ -342,10 +347,12 @@ impl GroupLog {
 
     /// Records that the files have the writes up to `number`.
     pub(super) fn written(&mut self, number: u64) {
-        let written = self.unwritten.partition_point(|it| it.0 <= number);
+        let written = self
+            .unwritten
+            .partition_point(|(write, _)| *write <= number);
         self.unwritten.drain(..written);
-        self.recent
-            .evict(self.unwritten.front().map_or(u64::MAX, |it| it.1));
+        let first_unwritten = self.unwritten.front().map_or(u64::MAX, |(_, index)| *index);
+        self.recent.evict(first_unwritten);
 
         debug_assert!(
             self.unwritten
@@ -397,7 +404,8 @@ impl LogFiles {
         );
 
         let begin = Instant::now();
-        let (group, batch) = (self.group, &mut self.batch);
+        let group = self.group;
+        let batch = &mut self.batch;
         let mut filled = Ok(());
         if let Some(snapshot) = &write.install {
             let point = Point::of(snapshot);
@@ -492,7 +500,8 @@ impl Log for GroupLog {
             .recent
             .first_index()
             .map_or(high, |first| first.min(high));
-        let (engine, limit) = (&self.wal.0, usize::try_from(bytes_max).ok());
+        let engine = &self.wal.0;
+        let limit = usize::try_from(bytes_max).ok();
         let read = engine.fetch_entries_to::<Indexed>(self.group, low, cached, limit, &mut entries);
         read.map_err(|error| self.unreadable(&error))?;
 

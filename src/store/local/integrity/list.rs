@@ -274,6 +274,8 @@ fn numbers(tree: &Path) -> io::Result<BTreeSet<u64>> {
 
 /// Removes the first file from `rest`, and returns its ID and checksum.
 fn take_file(rest: &mut &[u8]) -> Option<(u64, u128)> {
-    let (id, _checksum_type) = (rest.try_get_u64_le().ok()?, rest.try_get_u8().ok()?);
-    Some((id, rest.try_get_u128_le().ok()?))
+    let id = rest.try_get_u64_le().ok()?;
+    let _checksum_type = rest.try_get_u8().ok()?;
+    let checksum = rest.try_get_u128_le().ok()?;
+    Some((id, checksum))
 }

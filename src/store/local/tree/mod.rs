@@ -120,13 +120,11 @@ fn target_table_bytes(tree: &AnyTree) -> u64 {
 /// Fails if a required file is missing. Without it, the engine would create a new tree and delete
 /// the existing data at the next start.
 fn require(file: &Path) -> io::Result<()> {
-    match file.try_exists()? {
-        true => Ok(()),
-        false => {
-            let cause = format!("{} is missing", file.display());
-            Err(io::Error::new(ErrorKind::NotFound, cause))
-        }
+    if file.try_exists()? {
+        return Ok(());
     }
+    let cause = format!("{} is missing", file.display());
+    Err(io::Error::new(ErrorKind::NotFound, cause))
 }
 
 impl Tree {
@@ -142,18 +140,22 @@ impl Tree {
 
     /// Opens the tree in a directory. If the directory is empty, creates an unjournaled tree.
     pub(super) fn open(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
-        Ok(match journaled::Tree::is_in(data) {
-            true => Self::Journaled(journaled::Tree::open(data, blocks)?),
-            false => Self::Unjournaled(unjournaled::Tree::open(data, blocks, false)?),
-        })
+        let tree = if Self::has_journal(data) {
+            Self::Journaled(journaled::Tree::open(data, blocks)?)
+        } else {
+            Self::Unjournaled(unjournaled::Tree::open(data, blocks, false)?)
+        };
+        Ok(tree)
     }
 
     /// Opens the tree read-only, without flushes or compactions.
     pub(super) fn open_read_only(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
-        Ok(match journaled::Tree::is_in(data) {
-            true => Self::Journaled(journaled::Tree::open_read_only(data, blocks)?),
-            false => Self::Unjournaled(unjournaled::Tree::open_read_only(data, blocks, false)?),
-        })
+        let tree = if Self::has_journal(data) {
+            Self::Journaled(journaled::Tree::open_read_only(data, blocks)?)
+        } else {
+            Self::Unjournaled(unjournaled::Tree::open_read_only(data, blocks, false)?)
+        };
+        Ok(tree)
     }
 
     /// Flushes a journaled tree and returns its table directory, which then holds all data.
@@ -243,10 +245,10 @@ impl Tree {
             Self::Journaled(tree) => tree.write(changes, is_durable),
             Self::Unjournaled(tree) => {
                 tree.write(changes);
-                match is_durable {
-                    true => tree.flush(),
-                    false => Ok(()),
+                if is_durable {
+                    tree.flush()?;
                 }
+                Ok(())
             }
         }
     }
@@ -297,8 +299,10 @@ impl Tree {
             Self::Journaled(tree) => tree.major_compact(),
             Self::Unjournaled(tree) => tree.major_compact(spare_bytes),
         }?;
-        let mut trees = self.trees().each();
-        trees.try_for_each(|tree| self.drop_dead_blob_files(tree))
+        for tree in self.trees().each() {
+            self.drop_dead_blob_files(tree)?;
+        }
+        Ok(())
     }
 
     /// Runs one major compaction of one of the [`trees`](Self::trees).

@@ -54,9 +54,10 @@ use std::thread::JoinHandle;
 use tokio::sync::Notify;
 
 /// The largest size of a full memtable. Tests use a smaller size.
-pub(in super::super) const MEMTABLE_BYTES: u64 = match cfg!(test) {
-    true => 1 << 20,
-    false => process_limits::MEMTABLE_BYTES_MAX as u64,
+pub(in super::super) const MEMTABLE_BYTES: u64 = if cfg!(test) {
+    1 << 20
+} else {
+    process_limits::MEMTABLE_BYTES_MAX as u64
 };
 
 /// Returns the present size of a full memtable.
@@ -163,10 +164,10 @@ struct Work {
 
 impl Work {
     fn check(&mut self) -> fjall::Result<()> {
-        match self.has_failed {
-            true => Err(self.failure.take().unwrap_or(fjall::Error::Poisoned)),
-            false => Ok(()),
+        if self.has_failed {
+            return Err(self.failure.take().unwrap_or(fjall::Error::Poisoned));
         }
+        Ok(())
     }
 
     /// Takes the next memtable to flush.
@@ -186,6 +187,29 @@ fn is_empty(directory: &Path) -> fjall::Result<bool> {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
         Err(error) => Err(error.into()),
     }
+}
+
+/// Returns the options for the blob files in `folder`, which belong to the tree in `data`.
+fn blob_options(
+    data: &Path,
+    folder: &Path,
+    threshold_bytes: u32,
+) -> fjall::Result<KvSeparationOptions> {
+    let blob_files = fs::read_dir(folder).map_or(0, Iterator::count);
+    let rewritten_part = if corruption::is_marked(data)? {
+        0.0
+    } else {
+        (Descriptors::of_process().rewritten as f32 / blob_files as f32).min(REWRITTEN_PART_MAX)
+    };
+
+    // Blobs keep the engine's default compression, LZ4. A compaction labels the blobs that it copies
+    // with the current setting, so another one would make existing values unreadable.
+    let options = KvSeparationOptions::default()
+        .separation_threshold(threshold_bytes)
+        .file_target_size(BLOB_FILE_BYTES)
+        // A compaction rewrites the oldest fraction of the eligible blob files.
+        .age_cutoff(rewritten_part);
+    Ok(options)
 }
 
 /// Opens or creates one LSM tree. If keys arrive in order, its tables move to the last level
@@ -214,20 +238,7 @@ fn open(
         fs::create_dir(&folder)?;
     }
 
-    let blob_files = fs::read_dir(&folder).map_or(0, Iterator::count);
-    let rewritten_part = match corruption::is_marked(data)? {
-        true => 0.0,
-        false => {
-            (Descriptors::of_process().rewritten as f32 / blob_files as f32).min(REWRITTEN_PART_MAX)
-        }
-    };
-    // Blobs keep the engine's default compression, LZ4. A compaction labels the blobs that it copies
-    // with the current setting, so another one would make existing values unreadable.
-    let separation = KvSeparationOptions::default()
-        .separation_threshold(blob_threshold_bytes)
-        .file_target_size(BLOB_FILE_BYTES)
-        // A compaction rewrites the oldest fraction of the eligible blob files.
-        .age_cutoff(rewritten_part);
+    let separation = blob_options(data, &folder, blob_threshold_bytes)?;
 
     let open = |separation: Option<KvSeparationOptions>| {
         let filter = match separation {
@@ -303,7 +314,8 @@ impl Tree {
         let files = Arc::new(DescriptorTable::new(Descriptors::of_process().cached));
         let shutdown = ShutdownSignal::default();
 
-        let (appended, watermark) = (data.join(APPENDED), data.join(WATERMARK));
+        let appended = data.join(APPENDED);
+        let watermark = data.join(WATERMARK);
         let is_new = is_empty(data)?;
         let is_split = is_new || has_two_trees(data)?;
         if !is_new {
@@ -319,10 +331,12 @@ impl Tree {
                 data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
             )
         };
-        let appended = is_split
-            .then(|| open(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES))
-            .transpose()?;
-        let watermark = is_split.then(|| Watermark::open(&watermark)).transpose()?;
+        let (appended, watermark) = if is_split {
+            let tree = open(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES)?;
+            (Some(tree), Some(Watermark::open(&watermark)?))
+        } else {
+            (None, None)
+        };
         let rest = open(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
         let trees = Trees {
             rest,
@@ -386,13 +400,10 @@ impl Tree {
     }
 
     pub(super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
-        let watermark = self
-            .shared
-            .watermark
-            .as_ref()
-            .map(Watermark::get)
-            .transpose()?;
-        Ok(watermark.flatten())
+        match &self.shared.watermark {
+            Some(watermark) => Ok(watermark.get()?),
+            None => Ok(None),
+        }
     }
 
     /// Returns the latest contents. Only the writer may use this.
@@ -621,9 +632,11 @@ impl Shared {
     /// Returns whether writes must stall for the background threads. Once compaction has stopped,
     /// only flushes count.
     fn is_behind(&self, work: &Work) -> bool {
-        let unmerged_max = L0_STALL_TABLES + work.l0_extra;
-        work.sealed - work.flushed >= SEALED_MEMTABLES_MAX as u64
-            || !(self.shutdown.has_begun() || work.is_corrupt) && work.l0_runs >= unmerged_max
+        if work.sealed - work.flushed >= SEALED_MEMTABLES_MAX as u64 {
+            return true;
+        }
+        let has_compaction_stopped = self.shutdown.has_begun() || work.is_corrupt;
+        !has_compaction_stopped && work.l0_runs >= L0_STALL_TABLES + work.l0_extra
     }
 
     /// Runs the flush loop until shutdown.
@@ -676,45 +689,10 @@ impl Shared {
         let mut work = self.work.lock();
         while !self.shutdown.has_begun() {
             let before = work.version;
-            let (flushed, is_reclaiming) = (work.flushed, work.reclaiming > 0);
+            let flushed = work.flushed;
+            let is_reclaiming = work.reclaiming > 0;
             let merged = MutexGuard::unlocked(&mut work, || {
-                for (tree, schedule) in self.trees.each().zip(&mut schedules) {
-                    // Tables that stall writes have priority. A shutdown may have left many of
-                    // them.
-                    let may_reclaim = !is_reclaiming && self.trees.l0_runs() < L0_STALL_TABLES;
-                    if may_reclaim && schedule.start_if_due(tree, flushed) {
-                        reclaim(tree, &self.shutdown, |spare| {
-                            self.major_compact_tree(tree, spare)
-                        });
-                    }
-
-                    if tree.l0_run_count() > L0_HEALTHY_TABLES
-                        && let Err(error) =
-                            spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree))
-                    {
-                        tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
-                        return Ok(false);
-                    }
-
-                    // A compaction that fills the disk stops the store, so it waits until it fits
-                    // or writes depend on it.
-                    if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
-                        continue;
-                    }
-                    let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
-                    let merged = tree.compact(strategy, self.views.oldest());
-                    if let Err(error) = merged {
-                        if !corruption::mark_if_corrupt(tree, &error) {
-                            return Err(error.into());
-                        }
-                        self.trees.suspicion.note(&error.into());
-                        let path = tree.tree_config().path.display();
-                        tracing::error!(%path, "data is corrupt; compaction is stopped until the next start");
-                        return Ok(false);
-                    }
-                }
-                self.release_old_versions();
-                Ok::<_, fjall::Error>(true)
+                self.compact_trees(&mut schedules, flushed, is_reclaiming)
             });
 
             if self.shutdown.has_begun() {
@@ -738,6 +716,53 @@ impl Shared {
             }
         }
         Ok(())
+    }
+
+    /// Runs the compactions that are due in each tree. Returns `false` if compaction must stop until
+    /// the next start.
+    fn compact_trees(
+        &self,
+        schedules: &mut [MajorCompactionSchedule],
+        flushed: u64,
+        is_reclaiming: bool,
+    ) -> fjall::Result<bool> {
+        for (tree, schedule) in self.trees.each().zip(schedules) {
+            // Tables that stall writes have priority. A shutdown may have left many of them.
+            let may_reclaim = !is_reclaiming && self.trees.l0_runs() < L0_STALL_TABLES;
+            if may_reclaim && schedule.start_if_due(tree, flushed) {
+                reclaim(tree, &self.shutdown, |spare| {
+                    self.major_compact_tree(tree, spare)
+                });
+            }
+
+            if tree.l0_run_count() > L0_HEALTHY_TABLES
+                && let Err(error) =
+                    spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree))
+            {
+                tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
+                return Ok(false);
+            }
+
+            // A compaction that fills the disk stops the store, so it waits until it fits
+            // or writes depend on it.
+            if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
+                continue;
+            }
+            let strategy = Arc::new(compaction_strategy(target_table_bytes(tree)));
+            let merged = tree.compact(strategy, self.views.oldest());
+            if let Err(error) = merged {
+                if !corruption::mark_if_corrupt(tree, &error) {
+                    return Err(error.into());
+                }
+                self.trees.suspicion.note(&error.into());
+                let path = tree.tree_config().path.display();
+                tracing::error!(%path, "data is corrupt; compaction is stopped until the next start");
+                return Ok(false);
+            }
+        }
+
+        self.release_old_versions();
+        Ok(true)
     }
 
     /// Runs a major compaction of one tree. Concurrent writes may use up to `spare_bytes` of disk
@@ -779,7 +804,8 @@ impl Shared {
 
         {
             let mut work = self.work.lock();
-            (work.version, work.l0_runs) = (version, l0_runs);
+            work.version = version;
+            work.l0_runs = l0_runs;
             // No write is in progress under this lock, so the newest version is safe to publish.
             let _writing = self.writing.lock();
             self.views.publish(self.seqno.get(), &newest);

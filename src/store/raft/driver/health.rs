@@ -73,7 +73,8 @@ fn disk_read_bytes() -> Option<u64> {
 impl Driver {
     /// Publishes how the disk compares with those of the other members, and logs a change.
     pub(super) fn publish_disk_health(&self) {
-        let (status, health) = (&self.publisher.status, self.node.disk_health());
+        let status = &self.publisher.status;
+        let health = self.node.disk_health();
         let stalled_for = self.unapplied.stalled_for();
         let is_lagging = health != DiskHealth::Good
             || stalled_for >= UNAPPLIED_LAG
@@ -82,10 +83,8 @@ impl Driver {
             .send_if_modified(|published| std::mem::replace(published, is_lagging) != is_lagging);
 
         let is_slow = health == DiskHealth::Slow || stalled_for >= APPLY_STALL;
-        match (
-            status.is_disk_slow.swap(is_slow, Ordering::Relaxed),
-            is_slow,
-        ) {
+        let was_slow = status.is_disk_slow.swap(is_slow, Ordering::Relaxed);
+        match (was_slow, is_slow) {
             (false, true) => {
                 tracing::warn!("the disk is much slower than those of the other members")
             }
@@ -111,9 +110,10 @@ impl Driver {
             round_trip: status.round_trips.lock().get(&member).copied().flatten(),
         });
 
+        let priority = *status.leader_priority.lock();
         let observed = Observed {
             tick: self.tick,
-            priority: status.leader_priority.lock().filter(|_| !is_stopping),
+            priority: if is_stopping { None } else { priority },
             is_corrupt: self.shared.corruption().is_some(),
             is_full: self.shared.was_nearly_full(),
             apply_wait: self.unapplied.stalled_for(),
@@ -130,9 +130,12 @@ impl Driver {
     /// Checks whether a quorum has free disk space.
     pub(super) fn watch_disks(&self) {
         let is_full = self.shared.was_nearly_full();
-        let free_space = |id: u64| match id == self.id {
-            true => Some(!is_full),
-            false => self.transport.has_room(id),
+        let free_space = |id: u64| {
+            if id == self.id {
+                Some(!is_full)
+            } else {
+                self.transport.has_room(id)
+            }
         };
         let has_space = |id: u64| free_space(id) == Some(true);
 

@@ -127,6 +127,10 @@ impl<L: Log> Node<L> {
     /// healthiest with the greatest reach and priority, and then the one with the longest log.
     /// Returns `None` if this member is not the leader.
     pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
+        if !self.is_leader() {
+            return None;
+        }
+
         let raft = &self.raw.raft;
         let active = self.peer_health().active;
         let is_eligible = |id: u64| {
@@ -141,7 +145,7 @@ impl<L: Log> Node<L> {
                 progress.matched,
             )
         });
-        transferee.map(|(id, _)| *id).filter(|_| self.is_leader())
+        transferee.map(|(id, _)| *id)
     }
 
     /// Returns the peers that would probably need a whole snapshot again if the leadership moved now.
@@ -165,15 +169,15 @@ impl<L: Log> Node<L> {
         if others().any(|(id, _)| self.peers.may_be_connecting(*id)) {
             return 0;
         }
+        if !self.is_leader() {
+            return u64::MAX;
+        }
 
         let needed_after = others().filter_map(|(id, progress)| match progress.state {
             ProgressState::Snapshot => Some(progress.pending_snapshot.max(progress.matched)),
             _ => self.peers.needs_log(*id).then_some(progress.matched),
         });
-        needed_after
-            .min()
-            .filter(|_| self.is_leader())
-            .unwrap_or(u64::MAX)
+        needed_after.min().unwrap_or(u64::MAX)
     }
 
     /// Returns whether the log after `index` should be kept while disk space allows, because a peer

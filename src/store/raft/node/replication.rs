@@ -48,7 +48,8 @@ impl<L: Log> Node<L> {
         }
 
         let raft = &mut self.raw.raft;
-        let (from, term) = (raft.id, raft.term);
+        let from = raft.id;
+        let term = raft.term;
         let others = raft.prs().iter().map(|(id, _)| *id);
         let keepalives = others.filter(|id| *id != from).map(|to| {
             let mut keepalive = Message {
@@ -92,11 +93,13 @@ impl<L: Log> Node<L> {
             progress.state == ProgressState::Probe
                 || (next <= self.log().last_index() && !self.log().is_recent(next))
         });
-        let window = match self.log().is_recent(matched) {
-            true => INFLIGHT_MESSAGES_MAX,
-            false if needs_disk => CATCH_UP_MESSAGES_MAX,
+        let window = if self.log().is_recent(matched) {
+            INFLIGHT_MESSAGES_MAX
+        } else if needs_disk {
+            CATCH_UP_MESSAGES_MAX
+        } else {
             // Entries in memory cost little, and a distant peer needs the large window.
-            false => return,
+            return;
         };
 
         let raft = &mut self.raw.raft;

@@ -60,17 +60,20 @@ impl Unsynced {
             self.voted = self.submitted;
         }
 
-        let first = write.entries.first().map(|entry| entry.index);
         // A snapshot replaces all earlier entries, and other writes replace those from their first
         // index on. A replaced entry must not be reported as persisted.
-        if let Some(first) = write.install.as_ref().map(|_| 0).or(first) {
-            let earlier = self
-                .writes
-                .iter_mut()
-                .rev()
-                .map(|pending| &mut pending.last);
-            let replaced = earlier.take_while(|last| last.is_none_or(|(index, _)| index >= first));
-            replaced.for_each(|last| *last = None);
+        let first_replaced = if write.install.is_some() {
+            Some(0)
+        } else {
+            write.entries.first().map(|entry| entry.index)
+        };
+        if let Some(first) = first_replaced {
+            for pending in self.writes.iter_mut().rev() {
+                if pending.last.is_some_and(|(index, _)| index < first) {
+                    break;
+                }
+                pending.last = None;
+            }
         }
 
         let sizes = write
@@ -159,16 +162,18 @@ impl<L: Log> Node<L> {
         late.extend((batch.ready.iter_mut()).flat_map(|ready| ready.take_persisted_messages()));
         self.describe(&mut late);
 
-        let (unsynced, mut send) = (&mut self.unsynced, Vec::new());
+        let unsynced = &mut self.unsynced;
+        let mut send = Vec::new();
         for mut message in batch.send.drain(..).chain(late) {
             if message.get_msg_type() == MessageType::MsgHeartbeatResponse
                 && (unsynced.is_congested || unsynced.bytes > 0)
             {
                 message.log_term = WAITS_FOR_DISK;
             }
-            match unsynced.may_send(&message) {
-                true => send.push(message),
-                false => unsynced.hold(message),
+            if unsynced.may_send(&message) {
+                send.push(message);
+            } else {
+                unsynced.hold(message);
             }
         }
         (unsynced.submitted, send)
@@ -186,7 +191,8 @@ impl<L: Log> Node<L> {
         };
 
         self.confirm_reads(&mut ready);
-        let (number, entries) = (ready.number(), ready.take_committed_entries());
+        let number = ready.number();
+        let entries = ready.take_committed_entries();
         self.raw.advance_append_async(ready);
 
         // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. It ignores
@@ -204,7 +210,7 @@ impl<L: Log> Node<L> {
 
     /// Reports that the writes up to `number` are durable. Returns the messages that waited for them.
     pub(in crate::store::raft) fn persisted(&mut self, number: u64) -> Vec<Message> {
-        let (unsynced, mut last) = (&mut self.unsynced, None);
+        let unsynced = &mut self.unsynced;
         debug_assert!(
             (unsynced.durable..=unsynced.submitted).contains(&number),
             "writes must become durable in order, and after they are submitted"
@@ -214,6 +220,7 @@ impl<L: Log> Node<L> {
         let done = unsynced
             .writes
             .partition_point(|write| write.number <= number);
+        let mut last = None;
         for write in unsynced.writes.drain(..done) {
             unsynced.bytes -= write.bytes;
             last = write.last.or(last);
@@ -228,8 +235,9 @@ impl<L: Log> Node<L> {
         }
         self.disk.finish_writes(number);
 
-        let released = unsynced.held.partition_point(|it| it.0 <= number);
-        unsynced.held.drain(..released).map(|it| it.1).collect()
+        let released = unsynced.held.partition_point(|(write, _)| *write <= number);
+        let messages = unsynced.held.drain(..released);
+        messages.map(|(_, message)| message).collect()
     }
 
     /// Returns the memory of the entries that wait for the disk.
@@ -270,22 +278,24 @@ impl<L: Log> Node<L> {
     /// Gives a message to raft-rs. On a heartbeat response, raft-rs resends unacknowledged entries, so
     /// replication is paused for this step if the follower only waits for its disk.
     pub(super) fn step_raft(&mut self, message: Message) {
-        let (from, raft) = (message.from, &mut self.raw.raft);
+        let from = message.from;
+        let raft = &mut self.raw.raft;
         let waits = message.get_msg_type() == MessageType::MsgHeartbeatResponse
             && (message.log_term, message.term) == (WAITS_FOR_DISK, raft.term);
-        let progress = raft.mut_prs().get_mut(from).filter(|_| waits);
-        let paused = ProgressState::Snapshot;
-        let before = progress.map(|progress| {
-            (
-                std::mem::replace(&mut progress.state, paused),
-                progress.paused,
-            )
-        });
+        let mut before = None;
+        if waits && let Some(progress) = raft.mut_prs().get_mut(from) {
+            before = Some((progress.state, progress.paused));
+            // raft-rs sends no entries to a peer in this state.
+            progress.state = ProgressState::Snapshot;
+        }
 
         // raft-rs rejects responses from removed members, which is expected.
         let _ = self.raw.step(message);
-        if let Some((before, progress)) = before.zip(self.raw.raft.mut_prs().get_mut(from)) {
-            (progress.state, progress.paused) = before;
+        if let Some((state, paused)) = before
+            && let Some(progress) = self.raw.raft.mut_prs().get_mut(from)
+        {
+            progress.state = state;
+            progress.paused = paused;
         }
     }
 }

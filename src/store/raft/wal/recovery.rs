@@ -338,7 +338,10 @@ fn parse_header(bytes: &[u8], number: u64) -> Option<(usize, u32)> {
 fn parse(bytes: &[u8], at: usize, signature: u32, footer_max: usize) -> Option<(&[u8], usize)> {
     let rest = bytes.get(at..)?;
     let header = u128::from_be_bytes(*rest.first_chunk()?);
-    let (length, compression, footer_at) = (header >> 72, (header >> 64) as u8, header as u64);
+    let length = header >> 72;
+    let compression = (header >> 64) as u8;
+    let footer_at = header as u64;
+
     let batch = rest.get(..usize::try_from(length).ok()?)?;
     let (front, footer) = batch.split_at_checked(usize::try_from(footer_at).ok()?)?;
     let entries = front.get(BATCH_HEADER_BYTES..)?;
