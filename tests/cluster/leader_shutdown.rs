@@ -4,6 +4,7 @@
 use crate::support::client::get;
 use crate::support::keyspace::put;
 use crate::support::raft_cluster::RaftCluster;
+use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::RangeRequest;
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -73,6 +74,14 @@ async fn relay(mut near: tokio::net::TcpStream, target: String) -> std::io::Resu
     copy_bidirectional(&mut near, &mut far).await.map(drop)
 }
 
+/// Returns how many forwarded writes a server has received.
+async fn received(port: u16) -> u64 {
+    let metrics = get(port, "/metrics").await;
+    let mut lines = metrics.lines();
+    let count = lines.find_map(|line| line.strip_prefix("kvtool_taken_requests_total "));
+    count.unwrap().parse().unwrap()
+}
+
 /// A member that committed the write itself would conflict with the successor.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn write_waits_for_the_connection_to_the_successor() {
@@ -93,6 +102,17 @@ async fn write_waits_for_the_connection_to_the_successor() {
 
     let leader = cluster.leader(&[0, 1, 2]).await;
     let others = [(leader + 1) % 3, (leader + 2) % 3];
+    let port = cluster.server(leader).port();
+    for number in others {
+        let client = cluster.client(number).await;
+        let earlier = received(port).await;
+        eventually("the follower forwards its writes", async || {
+            put(&client, "key", "").await;
+            received(port).await > earlier
+        })
+        .await;
+    }
+
     cluster.server(leader).signal("TERM");
     let successor = cluster.leader(&others).await;
     let follower = others.into_iter().find(|number| *number != successor);
@@ -106,8 +126,5 @@ async fn write_waits_for_the_connection_to_the_successor() {
     client.kv.clone().range(read).await.unwrap();
     put(&client, "key", "value").await;
 
-    let metrics = get(cluster.server(successor).port(), "/metrics").await;
-    let mut lines = metrics.lines();
-    let received = lines.find_map(|line| line.strip_prefix("kvtool_taken_requests_total "));
-    assert_eq!(received, Some("1"));
+    assert_eq!(received(cluster.server(successor).port()).await, 1);
 }
