@@ -256,6 +256,7 @@ impl Raft {
             loop {
                 let store = stores.borrow_and_update().clone();
                 tokio::select! {
+                    biased;
                     view = self.view_of(store, consistency) => return view,
                     _ = stores.changed() => {}
                 }
@@ -270,7 +271,8 @@ impl Raft {
         store: Option<Arc<dyn RemoteStore>>,
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
-        let began = Instant::now();
+        // This is Tokio's clock, like that of the timeouts, so that a simulation can pause it.
+        let began = tokio::time::Instant::now();
         if let Some(store) = store
             && let Some((view, index)) = store.view(consistency, self.required_index()).await
         {

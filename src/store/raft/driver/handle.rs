@@ -95,4 +95,20 @@ impl DriverHandle {
         };
         (handle, inbox)
     }
+
+    /// Creates a handle for a simulation, which takes the requests and publishes in the driver's
+    /// place.
+    #[cfg(test)]
+    pub(in crate::store::raft) fn without_driver(
+        members: Members,
+    ) -> (
+        Self,
+        mpsc::Receiver<DriverRequest>,
+        watch::Sender<Leadership>,
+    ) {
+        let publisher = Publisher::new(members);
+        let (snapshots, reports) = Snapshots::new();
+        let (handle, inbox) = Self::new(&publisher, &snapshots, reports);
+        (handle, inbox.requests, publisher.leadership)
+    }
 }

@@ -14,6 +14,8 @@
 //! correct and reads are not stale. No member may report a fork. At the end all faults stop, and
 //! the members must converge.
 //!
+//! `peer_views` is a separate simulation, of members that read from each other while their disks lag.
+//!
 //! A seed determines a run. `KVTOOL_TEST_SEEDS=10000` runs more seeds, and `KVTOOL_TEST_SEED=17` runs
 //! one.
 #![allow(clippy::unwrap_used, clippy::large_enum_variant)]
@@ -23,6 +25,7 @@ pub(super) mod disk;
 mod load;
 mod member;
 mod network;
+mod peer_views;
 #[path = "../../../../tests/support/random.rs"]
 #[allow(dead_code)]
 mod random;

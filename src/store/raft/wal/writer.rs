@@ -10,8 +10,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 type Task = Box<dyn FnOnce(&mut LogFiles) -> Result<(), StoreError> + Send>;
 
@@ -48,6 +49,12 @@ impl WriterStatus {
     /// Returns how long the write in progress has taken so far.
     pub(in crate::store::raft) fn busy_for(&self) -> Duration {
         (self.busy_since.lock()).map_or(Duration::ZERO, |since| since.elapsed())
+    }
+
+    /// Records that a write begins or has ended, for a simulated disk.
+    #[cfg(test)]
+    pub(in crate::store::raft) fn set_busy(&self, is_busy: bool) {
+        *self.busy_since.lock() = is_busy.then(Instant::now);
     }
 
     /// Returns the number of the last durable write, or the error after which nothing is written.
