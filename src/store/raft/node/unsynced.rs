@@ -39,6 +39,8 @@ pub(super) struct Unsynced {
     durable: u64,
     voted: u64,
     term_and_vote: (u64, u64),
+    /// The commit index in the last write that had one.
+    commit: Option<u64>,
     writes: VecDeque<PendingWrite>,
     bytes: usize,
     /// The messages that wait, each with the number of the write that it waits for.
@@ -150,12 +152,22 @@ impl<L: Log> Node<L> {
         debug_assert!(
             batch.write.must_sync
                 || (batch.write.entries.is_empty() && batch.write.install.is_none()),
-            "entries and snapshots must be synced"
+            "durability rule 1: entries and snapshots must be synced"
         );
         debug_assert_eq!(
             self.unsynced.term_and_vote,
             (raft.term, raft.vote),
-            "a new term or vote must be synced"
+            "durability rule 1: a new term or vote must be synced"
+        );
+
+        if let Some(hard_state) = &batch.write.hard_state {
+            self.unsynced.commit = Some(hard_state.commit);
+        }
+        let committed = raft.raft_log.committed;
+        let is_commit_written = self.unsynced.commit.is_none_or(|index| index >= committed);
+        assert!(
+            is_commit_written || batch.write.entries.is_empty(),
+            "durability rule 2: the commit index must be written no later than further entries"
         );
 
         let mut late = std::mem::take(&mut batch.late);
@@ -193,6 +205,13 @@ impl<L: Log> Node<L> {
         self.confirm_reads(&mut ready);
         let number = ready.number();
         let entries = ready.take_committed_entries();
+        let log = &self.raw.raft.raft_log;
+        let applicable = log.committed.min(log.persisted);
+        assert!(
+            entries.last().is_none_or(|entry| entry.index <= applicable),
+            "durability rule 3: only committed entries that are durable in the log may be applied"
+        );
+
         self.raw.advance_append_async(ready);
 
         // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. It ignores
