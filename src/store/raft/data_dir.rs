@@ -70,6 +70,11 @@ impl DataDir {
         members: Members,
     ) -> Result<Self, Failure> {
         let (log, hard_state) = wal.reset(GROUP, id, &point)?;
+        assert_eq!(
+            (log.owner, log.cut()),
+            (id, (point.index, point.term)),
+            "durability rule 6: the member's log must exist before its state is created"
+        );
 
         let record = wal::encode_point(&point).into();
         let changes = [

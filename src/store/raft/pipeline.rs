@@ -2,7 +2,7 @@
 //! explains why it is safe.
 
 use super::{Committed, Log, Node, Point, Write};
-use raft::eraftpb::Message;
+use raft::eraftpb::{Message, MessageType};
 use std::time::Duration;
 
 /// The clock, network and disk of a node.
@@ -48,6 +48,10 @@ pub(super) fn advance<H: Host>(host: &mut H) -> Result<bool, H::Error> {
     };
 
     let (number, messages) = host.node().submit(&mut batch);
+    assert!(
+        number <= durable || !messages.iter().any(vouches_for_disk),
+        "durability rule 1: votes and append responses must wait for all earlier writes"
+    );
     host.send(messages)?;
 
     let snapshot = batch.write.install.as_ref().map(Point::of);
@@ -64,4 +68,14 @@ pub(super) fn advance<H: Host>(host: &mut H) -> Result<bool, H::Error> {
     let committed = host.node().end_unsynced(batch, snapshot);
     host.take_committed(committed)?;
     Ok(true)
+}
+
+/// Returns whether the recipient of a message relies on what the sender's disk holds.
+fn vouches_for_disk(message: &Message) -> bool {
+    matches!(
+        message.get_msg_type(),
+        MessageType::MsgRequestVote
+            | MessageType::MsgRequestVoteResponse
+            | MessageType::MsgAppendResponse
+    )
 }

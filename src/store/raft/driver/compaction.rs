@@ -52,6 +52,8 @@ pub(super) struct Flushes {
     /// The durable applied index after each recent memtable flush. At startup, log file boundaries
     /// stand in for the flushes of earlier runs.
     durable: VecDeque<Position>,
+    /// The applied index that the state is known to have on disk.
+    durable_index: u64,
 }
 
 impl Flushes {
@@ -62,7 +64,12 @@ impl Flushes {
         Self {
             sealed: VecDeque::new(),
             durable: log.file_ends(applied).map(position).collect(),
+            durable_index: applied,
         }
+    }
+
+    pub(super) fn durable_index(&self) -> u64 {
+        self.durable_index
     }
 
     /// Records that a memtable was sealed after the entry at `point`.
@@ -77,6 +84,7 @@ impl Flushes {
         {
             self.sealed.pop_front();
             self.durable.push_back(last);
+            self.durable_index = last.index;
         }
     }
 
@@ -88,6 +96,7 @@ impl Flushes {
     /// Records that the log starts after an installed snapshot at `point`.
     pub(super) fn restart_at(&mut self, point: &Point) {
         self.durable = [Position::of(point)].into();
+        self.durable_index = point.index;
     }
 
     /// Drops the oldest flushes until no more are left than `kept` allows, which is called with the
@@ -214,6 +223,10 @@ impl Driver {
                 .term(index)
                 .map_err(|error| StoreError::Fatal(error.to_string().into()))?,
         };
+        assert!(
+            index <= self.flushes.durable_index,
+            "durability rule 4: the log may be truncated only behind durable state"
+        );
 
         // A start without the state needs a saved position that the log still covers. The log's
         // thread runs its tasks in order, so the position is saved before the entries are removed.

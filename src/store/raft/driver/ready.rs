@@ -65,6 +65,14 @@ impl Host for Driver {
     }
 
     fn write(&mut self, number: u64, mut write: Write) -> Result<(), Failure> {
+        if let Some(snapshot) = &write.install {
+            assert_eq!(
+                self.flushes.durable_index(),
+                snapshot.get_metadata().index,
+                "durability rule 5: a snapshot must be installed before it replaces the log"
+            );
+        }
+
         self.node.log_mut().append(number, &write);
         let number = write.must_sync.then_some(number);
         write.must_sync &= !self.publisher.status.skips_syncs.load(Relaxed);

@@ -200,6 +200,10 @@ impl Shared {
             std::thread::sleep(Duration::from_millis(1));
         }
 
+        assert!(
+            status.failure.get().is_none(),
+            "durability rule 7: the log must not be written after a failed write"
+        );
         // The log library panics if a sync fails.
         let result = catch_unwind(AssertUnwindSafe(|| {
             if let Some(index) = work.acknowledged {
