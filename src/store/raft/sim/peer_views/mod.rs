@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
-const SEEDS: u64 = 10;
+const SEEDS: u64 = 30;
 const RUN_TIME: Duration = Duration::from_secs(30);
 const MEMBERS: u64 = 3;
 const CLIENTS_PER_MEMBER: usize = 3;
