@@ -72,8 +72,8 @@ const FRAME_BYTES: usize = 1 << 20;
 /// Maximum frame size. It fits one entry with the largest batch of many small operations.
 const FRAME_BYTES_MAX: usize = 128 << 20;
 
-/// How long streams to and from a removed member stay open. It is shorter in tests.
-const REMOVAL_GRACE: Duration = Duration::from_secs(if cfg!(test) { 1 } else { 5 });
+/// How long streams to and from a removed member stay open.
+const REMOVAL_GRACE: Duration = Duration::from_secs(5);
 
 /// Returns the error message for a removed member, which matches on this exact text and shuts down.
 fn removal(id: u64) -> String {

@@ -42,10 +42,8 @@ pub(crate) const LARGE_VALUES_BYTES: u64 = 16 << 20;
 /// The pause after each batch, which lets client writes through.
 const BATCH_PAUSE: Duration = Duration::from_millis(1);
 /// The delay before deletion starts when there are several servers. A slightly lagging server can
-/// then still read the events that its watchers need, so they are not canceled. Shorter in unit
-/// tests.
-pub(crate) const DELETION_DELAY: Duration =
-    Duration::from_millis(if cfg!(test) { 300 } else { 1000 });
+/// then still read the events that its watchers need, so they are not canceled.
+pub(crate) const DELETION_DELAY: Duration = Duration::from_secs(1);
 /// How long deletion waits for watchers that are still reading the compacted history.
 pub(crate) const WATCHERS_WAIT_MAX: Duration = Duration::from_secs(30);
 /// How often it checks whether they have finished.

@@ -35,9 +35,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// batches, in case the relay fails silently, and while there are watchers. An idle tenant
 /// relies on the store's notifications alone.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// How long after the last read this server still wants full batches instead of summaries. Unit
-/// tests use a low value to exercise both.
-const READER_IDLE_TIMEOUT: Duration = Duration::from_millis(if cfg!(test) { 10 } else { 5000 });
+/// How long after the last read this server still wants full batches instead of summaries.
+pub(crate) const READER_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Sentinel for "no log index".
 const NEVER: u64 = u64::MAX;
 /// Sentinel for "no writer".

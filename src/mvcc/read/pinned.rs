@@ -20,7 +20,8 @@ const OUTAGE_MAX: Duration = Duration::from_secs(600);
 /// Delay between retries while the store is unavailable.
 const OUTAGE_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long a deletion batch that began before a hold may take to commit.
+/// How long a deletion batch that began before a hold may take to commit. It is short in unit
+/// tests, because one of them takes snapshots in real time while a writer compacts without a pause.
 const SETTLE_TIME: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 1000 });
 
 /// A sequence of views with no history lost between them.

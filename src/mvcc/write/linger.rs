@@ -26,9 +26,9 @@ const MIN_LINGER: Duration = Duration::from_micros(500);
 /// waiting longer leaves the store idle.
 const MAX_TARGET_REQUESTS: usize = 128;
 /// The minimum batch size and commit latency at which a batch is sent to the store before the
-/// previous one is published. Unit tests use low values to exercise this path.
+/// previous one is published. Unit tests use a low size to exercise this path.
 const PIPELINE_MIN_REQUESTS: usize = if cfg!(test) { 2 } else { MAX_TARGET_REQUESTS };
-const PIPELINE_MIN_LATENCY: Duration = Duration::from_millis(if cfg!(test) { 0 } else { 2 });
+const PIPELINE_MIN_LATENCY: Duration = Duration::from_millis(2);
 /// Longest linger time.
 const MAX_LINGER: Duration = Duration::from_millis(10);
 /// The most batches that are in flight at once.

@@ -21,6 +21,7 @@ use crate::error::Error;
 use crate::mvcc::auth::Change;
 use crate::mvcc::cluster::registry;
 use crate::mvcc::keyspace::{PeerRecord, clock};
+use crate::mvcc::publish::tailer::READER_IDLE_TIMEOUT;
 use crate::mvcc::tenant::usage::LEASE_BYTES;
 use crate::mvcc::write::duplicates::RequestId;
 use crate::mvcc::write::forward::{Call, ForwardOutcome, Link, Peers};
@@ -230,7 +231,7 @@ async fn idle_server_gets_summaries_and_misses_nothing_later() {
     // was none since.
     for expected in [1, 1, 0] {
         leader.put("k", &value, 0).await;
-        sleep(Duration::from_secs(1)).await;
+        sleep(READER_IDLE_TIMEOUT).await;
         assert_eq!(cached().await, expected);
     }
     other.store.set_rates(Rates::default());
