@@ -65,7 +65,6 @@
 mod advice;
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
-mod audit_log;
 #[cfg(feature = "backup")]
 mod backup;
 mod bench;
@@ -74,21 +73,18 @@ pub mod bolt;
 pub mod cli;
 pub mod client;
 pub mod error;
+mod files;
 #[doc(hidden)]
 pub mod fuzz;
-mod input;
 mod kubernetes;
-mod line_queue;
+mod logs;
 mod memory;
 #[cfg_attr(doc, doc(hidden))]
 pub mod mvcc;
 #[cfg_attr(doc, doc(hidden))]
 pub mod output;
 pub mod pb;
-mod pem;
-mod permissions;
-mod random;
-mod retry;
+mod runtime;
 pub mod server;
 pub mod shard;
 mod source;
@@ -97,12 +93,9 @@ mod standby;
 pub mod stats;
 #[cfg_attr(doc, doc(hidden))]
 pub mod store;
-mod task;
-mod timers;
 #[cfg_attr(doc, doc(hidden))]
 pub mod units;
 mod upstream;
-mod yaml;
 
 #[cfg(test)]
 #[allow(dead_code)]

@@ -108,7 +108,8 @@ impl Control {
         let control = self.clone();
         // Run in a separate task because the client may cancel. A half-deleted instance would stay
         // open without its name.
-        let removing = crate::task::spawn(async move { control.close_and_delete(&name).await });
+        let removing =
+            crate::runtime::task::spawn(async move { control.close_and_delete(&name).await });
         removing.await.unwrap_or(Err(Error::Stopped))
     }
 

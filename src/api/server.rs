@@ -454,7 +454,7 @@ mod tests {
             keepalive_timeout: Duration::MAX,
         };
         let metrics = Metrics::new("3.7.1".parse().unwrap(), Duration::MAX, Arc::default());
-        crate::task::spawn(run(ports, tenancy, metrics, limits, pending()));
+        crate::runtime::task::spawn(run(ports, tenancy, metrics, limits, pending()));
     }
 
     /// Opens a connection and sends the HTTP/2 preface so that it stays open.

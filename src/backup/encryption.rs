@@ -2,7 +2,7 @@
 
 use super::segment::sha256;
 use crate::error::UsageError;
-use crate::input::Input;
+use crate::files::input::Input;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient};
 use anyhow::{Result, bail};
 use aws_lc_rs::hmac;

@@ -220,7 +220,7 @@ impl Pruner<'_> {
 
         let archive = self.archive.clone();
         let base = kept.clone();
-        crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+        crate::runtime::task::spawn_blocking(move || base::check(&archive, &base)).await??;
 
         let mut previous = kept.previous.clone();
         let numbers = kept.first_segment..=last.announced_in;

@@ -219,7 +219,7 @@ pub(crate) async fn restore(
         Result::<()>::Ok(append_hash(&file).context("cannot write the snapshot")?)
     };
 
-    let Err(error) = crate::task::spawn_blocking(write).await? else {
+    let Err(error) = crate::runtime::task::spawn_blocking(write).await? else {
         return Ok(restored);
     };
 

@@ -2,8 +2,8 @@
 
 use super::ArchiveError;
 use super::http::{Refusal, with_refusal};
+use crate::error::retry::Backoff;
 use crate::output::progress;
-use crate::retry::Backoff;
 use crate::stats::Throttle;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;

@@ -9,7 +9,7 @@ use super::restore::rebuild;
 use super::segment::{Base, Cause, Segment};
 use super::{Archive, ArchiveError, Target, base};
 use crate::client::ServerKind;
-use crate::input::TemporaryFile;
+use crate::files::input::TemporaryFile;
 use crate::mvcc::check::quoted;
 use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::snapshot::reader::SnapshotReader;
@@ -66,7 +66,7 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
         }
         Ok(verified)
     };
-    crate::task::spawn_blocking(check_bases).await?
+    crate::runtime::task::spawn_blocking(check_bases).await?
 }
 
 impl Verified {

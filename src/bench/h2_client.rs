@@ -171,14 +171,14 @@ impl H2Channel {
         let calls = awaiting_headers.clone();
         let driven = driver.drive(connection, move || calls.count() > 1);
         // The connection's result can be dropped, because calls in flight receive the error.
-        let driving = crate::task::spawn(driven.map(drop));
+        let driving = crate::runtime::task::spawn(driven.map(drop));
 
         let unfinished = PendingCalls::default();
         // As in etcdctl, an interval of 0 disables keepalive pings.
         if let Some(pings) = pings
             && !endpoint.keepalive_time.is_zero()
         {
-            crate::task::spawn(keep_alive(
+            crate::runtime::task::spawn(keep_alive(
                 driving,
                 pings,
                 unfinished.clone(),
@@ -249,7 +249,7 @@ impl H2Channel {
         let mut upload = Box::pin(upload(body, stream));
         match upload.as_mut().now_or_never() {
             Some(sent) => sent?,
-            None => drop(crate::task::spawn(upload)),
+            None => drop(crate::runtime::task::spawn(upload)),
         }
         Ok(response)
     }

@@ -29,7 +29,7 @@ pub struct Log(mpsc::Sender<Record>);
 impl Log {
     /// Creates a log in an anonymous temporary file, which disappears when the process exits.
     pub fn open() -> Result<Self> {
-        let file = tempfile::tempfile_in(crate::input::temp_dir());
+        let file = tempfile::tempfile_in(crate::files::input::temp_dir());
         let mut file = file.context("cannot create the log file")?;
         let zeros = vec![0; SYNCED_BYTES_MAX];
         for _ in 0..FILE_BYTES / zeros.len() {

@@ -455,7 +455,7 @@ fn stop_on_signals() -> Result<Arc<Stop>> {
     let stop: Arc<Stop> = Arc::default();
     let on_signal = stop.clone();
 
-    crate::task::spawn(async move {
+    crate::runtime::task::spawn(async move {
         loop {
             tokio::select! {
                 () = signals.next() => {

@@ -458,7 +458,7 @@ impl Watch for Noop {
         let mut requests = request.into_inner();
         let (stream, responses) = mpsc::channel(STREAM_QUEUE);
         let noop = self.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let mut id = 0;
             while let Ok(Some(request)) = requests.message().await {
                 let Some(RequestUnion::CreateRequest(create)) = request.request_union else {

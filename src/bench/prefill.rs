@@ -3,10 +3,10 @@
 use super::plan::Data;
 use super::stop::Stop;
 use crate::client::Client;
+use crate::error::retry::Backoff;
 use crate::error::{Error, Interrupted, UsageError};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{PutRequest, RangeRequest, RequestOp, TxnRequest};
-use crate::retry::Backoff;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};

@@ -64,7 +64,7 @@ impl QuotaGuard {
 
             let refusal = self.refusal.clone();
             let stop = stop.clone();
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 while !stop.is_set() {
                     sleep(POLL_INTERVAL).await;
                     let Ok((status, _)) = client.status().await else {

@@ -435,7 +435,7 @@ mod tests {
         ) -> Result<Response<Self::WatchStream>, Status> {
             let mut requests = request.into_inner();
             let ended = self.0.clone();
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 while let Ok(Some(_)) = requests.message().await {}
                 ended.notify_one();
             });

@@ -1,8 +1,8 @@
 //! Opens a snapshot that may be compressed, in a zip archive or in a pipe.
 
 use super::{MAGIC, PAGE_HEADER_BYTES, u32_at};
-use crate::input::forms::{self, unsupported};
-use crate::input::{Input, TemporaryFile, unpack_error};
+use crate::files::input::forms::{self, unsupported};
+use crate::files::input::{Input, TemporaryFile, unpack_error};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Seek};
 use std::path::Path;
@@ -15,7 +15,7 @@ const HEAD_BYTES: usize = 128 << 10;
 /// Opens a snapshot file, or standard input for `-`. Anything but a regular file without
 /// compression is copied to an unnamed temporary file. The result is positioned at its start.
 ///
-/// Fails with the kinds of error that [`crate::input`] describes.
+/// Fails with the kinds of error that [`crate::files::input`] describes.
 pub(crate) fn open_snapshot(path: &Path) -> io::Result<File> {
     snapshot_file(Input::open(path)?, path)
 }

@@ -2,9 +2,9 @@
 
 use crate::client::errors::error_message;
 use crate::client::{ConnectError, is_too_many};
+use crate::error::retry::{broken_connection, timed_out};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 pub use crate::error::{Interrupted, UsageError};
-use crate::retry::{broken_connection, timed_out};
 use crate::upstream::SourceError;
 use std::error::Error as StdError;
 use std::io::{self, Write};

@@ -10,7 +10,7 @@
 use super::node;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
-use crate::input::password;
+use crate::files::input::password;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::spelling;

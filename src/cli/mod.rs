@@ -302,14 +302,14 @@ async fn interruptible<T>(subcommand: impl Future<Output = Result<T>>) -> Result
 async fn interrupted<T>(grace: Duration) -> Result<T> {
     let mut hangup = hangup()?;
     let mut signals = Signals::listen()?;
-    let signalled = crate::task::spawn(async move {
+    let signalled = crate::runtime::task::spawn(async move {
         tokio::select! {
             () = signals.next() => {}
             Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
         }
 
         // Force the exit, because the subcommand may block its thread, for example on a full pipe.
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             tokio::time::sleep(grace).await;
             std::process::exit(i32::from(EXIT_INTERRUPTED));
         });

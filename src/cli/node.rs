@@ -1,7 +1,7 @@
 //! Finds the endpoint and the certificates of etcd on a node of Kubernetes' control plane.
 
 use crate::error::UsageError;
-use crate::yaml::Document;
+use crate::files::yaml::Document;
 use serde_json::Value;
 use std::marker::PhantomData;
 use std::path::Path;

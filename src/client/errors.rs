@@ -1,10 +1,10 @@
 //! Describes the errors of requests to a server.
 
 // `cli::compat` exports this function under its released path.
-pub use crate::retry::is_transient;
+pub use crate::error::retry::is_transient;
 
 use crate::api::transport::dialer::error_chain;
-use crate::retry::{broken_connection, timed_out};
+use crate::error::retry::{broken_connection, timed_out};
 use std::error::Error as StdError;
 use tonic::{Code, Status};
 

@@ -12,13 +12,13 @@
 use super::scan::KeyRange;
 use super::{Client, ServerKind, header};
 use crate::error::Error;
+use crate::error::retry::is_transient;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{
     Compare, PutRequest, RangeRequest, RequestOp, StatusResponse, TxnRequest,
 };
 use crate::pb::mvccpb::{Event, KeyValue};
-use crate::retry::is_transient;
 use bytes::Bytes;
 use tonic::{Code, Status};
 

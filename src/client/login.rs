@@ -4,10 +4,10 @@
 //! up. A client with many connections must therefore neither log in for each, nor abandon a login.
 
 use super::{Token, is_auth_off};
+use crate::error::retry::{broken_connection, needs_reauthentication, timed_out};
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::{AuthenticateRequest, RangeRequest};
-use crate::retry::{broken_connection, needs_reauthentication, timed_out};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
@@ -145,7 +145,7 @@ impl SharedLogins {
 
         let attempt = login.renew(last).boxed().shared();
         // The attempt goes on if its caller gives up.
-        crate::task::spawn(attempt.clone());
+        crate::runtime::task::spawn(attempt.clone());
         attempts.insert(url.to_owned(), attempt.clone());
         attempt
     }

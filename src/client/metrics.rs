@@ -150,7 +150,7 @@ impl Metrics {
 pub(crate) async fn get(endpoint: &Endpoint, path: &str) -> Result<(StatusCode, String)> {
     let stream = endpoint.stream_for(HTTP1).await?;
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    crate::task::spawn(connection);
+    crate::runtime::task::spawn(connection);
 
     let host = endpoint.uri().authority().context("the URL has no host")?;
     let request = hyper::Request::get(path).header(HOST, host.as_str());

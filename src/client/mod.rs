@@ -46,7 +46,8 @@ pub(crate) use server_kind::ServerKind;
 
 use crate::api::origin::TENANT;
 use crate::error::Error;
-use crate::input::password;
+use crate::error::retry::is_transient;
+use crate::files::input::password;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -60,7 +61,6 @@ use crate::pb::etcdserverpb::{
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
 use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyRecord, StandbyStatus};
-use crate::retry::is_transient;
 use crate::store::raft::Summary;
 use anyhow::{Context, Result};
 use bytes::Bytes;

@@ -4,12 +4,12 @@ use super::endpoint::ClientArgs;
 use super::errors::{error_message, status_message};
 use super::{Client, ConnectError, Dialer};
 use crate::error::Error;
+use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest, WatchRequest,
 };
-use crate::retry::{is_transient, needs_reauthentication};
 use crate::shard::{Fault, Keyspace, WatchStream};
 use anyhow::Result;
 use futures_util::{StreamExt, stream};

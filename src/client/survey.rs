@@ -7,11 +7,11 @@ use super::endpoint::{Endpoint, Unprotected};
 use super::errors::error_message;
 use super::host_url::HostUrl;
 use super::{Client, Dialer, kine};
+use crate::error::retry::may_succeed_later;
 use crate::pb::etcdserverpb::{
     self as pb, MemberListRequest, MemberListResponse, ResponseHeader, StatusRequest,
     StatusResponse,
 };
-use crate::retry::may_succeed_later;
 use anyhow::{Context, bail};
 use futures_util::future::join_all;
 use std::time::Duration;

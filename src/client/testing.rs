@@ -89,7 +89,7 @@ impl AuthServer {
             keepalive_timeout: Duration::from_secs(20),
         };
         let served = instance.clone();
-        crate::task::spawn(server::run(ports, served, metrics, limits, pending()));
+        crate::runtime::task::spawn(server::run(ports, served, metrics, limits, pending()));
         Self { instance, client }
     }
 

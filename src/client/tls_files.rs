@@ -3,7 +3,7 @@
 use crate::api::tls::{Encryption, Identity, TlsError, Trust, system_authorities};
 use crate::api::transport::dialer::error_chain;
 use crate::error::UsageError;
-use crate::pem::{self, Content};
+use crate::files::pem::{self, Content};
 use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};

@@ -9,6 +9,7 @@
 mod compat;
 mod exit;
 mod relay;
+pub(crate) mod retry;
 mod status;
 
 pub use exit::{

@@ -16,7 +16,7 @@ pub fn certificate_chain(mut input: &[u8]) -> bool {
 
 /// Returns a chain with every extension that is parsed, and its first certificate alone.
 pub(super) fn certificate_chain_seeds() -> Vec<Vec<u8>> {
-    let chain = crate::pem::certificates(include_bytes!("testdata/chain.pem"));
+    let chain = crate::files::pem::certificates(include_bytes!("testdata/chain.pem"));
     let chain = chain.expect("the file is valid");
     let frame = |der: &[u8]| [&(der.len() as u16).to_be_bytes(), der].concat();
     let framed = Vec::from_iter(chain.iter().map(|der| frame(der)));

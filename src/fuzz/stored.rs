@@ -2,7 +2,7 @@
 
 use crate::bench::samples::{Resource, samples};
 use crate::bolt::{BoltError, Database, Writer};
-use crate::input::Input;
+use crate::files::input::Input;
 use crate::mvcc::keyspace::{
     BlobRef, Change, CountsChunk, CountsRecord, Current, Layout, LeaseRecord, PeerRecord, Revision,
     StagedBlob, State, Value, WriterRecord, compression,

@@ -1,7 +1,7 @@
 //! Reads kube-apiserver's encryption configuration, and decrypts and encrypts with its local keys.
 
 use super::{Decoded, ENCRYPTED, is_encrypted, protobuf};
-use crate::yaml::{self, Document, Node};
+use crate::files::yaml::{self, Document, Node};
 use aws_lc_rs::aead::{self, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::cipher::{
     self, DecryptionContext, PaddedBlockDecryptingKey, PaddedBlockEncryptingKey, UnboundCipherKey,

@@ -2,7 +2,7 @@
 //! requests, and long work off the threads that serve short requests (ADR 59).
 
 use crate::error::{Error, Result};
-use crate::task::READERS;
+use crate::runtime::task::READERS;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use std::sync::Arc;
@@ -48,7 +48,7 @@ impl Threads {
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
         match &self.0 {
             Some((runtime, _)) => runtime.spawn(self.reading(task)),
-            None => crate::task::spawn(task),
+            None => crate::runtime::task::spawn(task),
         }
     }
 

@@ -3,7 +3,7 @@
 use super::cache::Caches;
 use super::cluster::host::Host;
 use super::offload::Threads;
-use crate::line_queue::LineQueue;
+use crate::logs::line_queue::LineQueue;
 use crate::memory::Memory;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;

@@ -72,7 +72,7 @@ pub(super) async fn settle_managed(path: &Path, cluster: &ClusterConfig) -> Resu
 
 async fn settle_with(path: &Path, peers: Peers) -> Result<()> {
     let directory = path.to_owned();
-    let settled = crate::task::spawn_blocking(move || settle_blocking(&directory, peers));
+    let settled = crate::runtime::task::spawn_blocking(move || settle_blocking(&directory, peers));
     settled
         .await?
         .with_context(|| format!("cannot open the data directory {}", path.display()))

@@ -3,7 +3,7 @@
 use super::library_log;
 use super::log_file::{LogFile, Rotation};
 use super::settings::{Log, Output};
-use crate::line_queue::LineQueue;
+use crate::logs::line_queue::LineQueue;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 use std::fmt::Debug;

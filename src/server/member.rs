@@ -111,7 +111,7 @@ pub(super) async fn start(
     let network = Arc::new(Network::new(dialer.clone(), traffic.clone()));
     let transport = network.clone();
     // Opening reads the disk and can be slow after a crash, so it runs on a blocking thread.
-    let opened = crate::task::spawn_blocking(move || {
+    let opened = crate::runtime::task::spawn_blocking(move || {
         let opened = Raft::open_with(&path, &options, transport, may_repair).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
@@ -140,7 +140,7 @@ pub(super) async fn start(
 
     let links = network.clone();
     let member = raft.clone();
-    crate::task::spawn(async move {
+    crate::runtime::task::spawn(async move {
         let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
         while follow().await {
             // A forced member reports all others as removed, so a manager compares the histories.

@@ -34,7 +34,7 @@ pub(super) async fn find(
     loop {
         let urls = urls.to_vec();
         let candidates = candidates.to_vec();
-        let finding = crate::task::spawn_blocking(move || find_now(&urls, &candidates));
+        let finding = crate::runtime::task::spawn_blocking(move || find_now(&urls, &candidates));
         match finding.await.expect("comparing URLs does not panic") {
             Err(error) if Instant::now() < deadline => {
                 if !has_warned {

@@ -2,7 +2,7 @@
 
 use super::memory_balance;
 use super::settings::extras::Extras;
-use crate::audit_log;
+use crate::logs::audit_log;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
 use anyhow::{Context, Result};
@@ -87,7 +87,7 @@ impl OwnedResources {
     /// Waits until the threads have dropped their tasks and the audit log has its last lines.
     pub(super) async fn stop(mut self) {
         let runtimes = std::mem::take(&mut self.runtimes);
-        let stopping = crate::task::spawn_blocking(move || drop((runtimes, self)));
+        let stopping = crate::runtime::task::spawn_blocking(move || drop((runtimes, self)));
         // The task fails only if it panics, which has then been reported.
         let _ = stopping.await;
     }

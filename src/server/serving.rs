@@ -245,7 +245,7 @@ impl Serving<'_> {
             Some(tenants) => {
                 let tenants = self.tenancy(tenants, options, instance.clone());
                 let (stop, stopped) = oneshot::channel();
-                let closing = crate::task::spawn(tenants.clone().close_idle(stopped));
+                let closing = crate::runtime::task::spawn(tenants.clone().close_idle(stopped));
                 let kamaji = self.access.is_kamaji.then(|| tenants.clone());
                 server::run_with(
                     ports,

@@ -167,7 +167,8 @@ pub(crate) async fn serve_gateway(
 
     let url = listeners::urls(&listeners);
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
-    let serving = crate::task::spawn(service.serve(service.api.clone(), listeners, &limits));
+    let serving =
+        crate::runtime::task::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");
     notify_init("READY=1");
 

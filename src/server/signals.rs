@@ -33,7 +33,7 @@ impl Signals {
     pub(crate) async fn first(mut self) {
         self.next().await;
         tracing::info!("shutting down; send a second signal to exit immediately");
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             self.next().await;
             std::process::exit(i32::from(EXIT_INTERRUPTED));
         });

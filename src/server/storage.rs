@@ -23,7 +23,7 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
         Backend::Local(path) | Backend::Raft(path) => path,
     };
 
-    let opened = crate::task::spawn_blocking(move || {
+    let opened = crate::runtime::task::spawn_blocking(move || {
         let opened = Local::open(&path, blocks).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });

@@ -13,7 +13,7 @@ use super::operator::Operator;
 use super::session::expired_range;
 use super::{Error, Result};
 use crate::pb::mvccpb::KeyValue;
-use crate::timers;
+use crate::runtime::timers;
 use bytes::Bytes;
 use std::collections::HashMap;
 use tokio::time::Instant;

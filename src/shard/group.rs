@@ -6,6 +6,7 @@ use super::backend::{
 };
 use super::layout::{Range, name_key};
 use super::{Result, local};
+use crate::error::retry::Backoff;
 use crate::mvcc::Instance;
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{
@@ -13,7 +14,6 @@ use crate::pb::etcdserverpb::{
     WatchCreateRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::Backoff;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use super::backend::{Fault, RETRY_TIMEOUT};
 use super::{Error, Result};
-use crate::retry::Backoff;
+use crate::error::retry::Backoff;
 use std::sync::Arc;
 use tokio::time::Instant;
 

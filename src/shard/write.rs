@@ -17,9 +17,9 @@ use super::router::{Route, Router};
 use super::session::{RequestId, Ticket, wall_clock};
 use super::{Error, Result};
 use crate::error;
+use crate::error::retry::is_oversized;
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse};
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::is_oversized;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::sync::Arc;
@@ -520,7 +520,7 @@ fn prune_if_due<K: Keyspace>(route: &Arc<Route<K>>, pending: &Pending) {
         && id.is_due_to_prune()
     {
         let route = route.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             if let Err(fault) = route.group.attempt(id.client.prune(id.acknowledged)).await {
                 tracing::debug!(?fault, "cannot delete acknowledged markers; retrying later");
             }

@@ -7,7 +7,7 @@ use crate::backup::{Archive, Target};
 use crate::client::endpoint::ClientArgs;
 use crate::client::tenant;
 use crate::error::UsageError;
-use crate::input::{self, STDIN};
+use crate::files::input::{self, STDIN};
 use crate::server::settings::{Backend, FdbArgs};
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use clap::parser::ValueSource;

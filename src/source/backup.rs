@@ -4,7 +4,7 @@ use super::snapshot::Snapshot;
 use crate::backup::restore::restore;
 use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
 use crate::client::tenant;
-use crate::input::TemporaryFile;
+use crate::files::input::TemporaryFile;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
 use crate::upstream::snapshot::database;

@@ -19,7 +19,7 @@ pub(crate) use records::{Head, Query, Records, Values};
 
 use crate::client::ServerKind;
 use crate::error::UsageError;
-use crate::input::{self, Input, forms};
+use crate::files::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
 use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
@@ -166,7 +166,7 @@ impl Source {
         let task = match self {
             Self::Server(server) => {
                 let server = server.clone();
-                crate::task::spawn(async move {
+                crate::runtime::task::spawn(async move {
                     match versions {
                         Versions::History => server.history(&query, &mut sink).await,
                         Versions::Live => server.keys(&query, &mut sink).await,
@@ -195,7 +195,7 @@ impl Source {
             }
             Self::Store { stored, .. } => {
                 let stored = stored.clone();
-                crate::task::spawn(async move {
+                crate::runtime::task::spawn(async move {
                     let read = match versions {
                         Versions::History => stored.history(&query, &mut sink).await,
                         Versions::Live => stored.keys(&query, &mut sink).await,

@@ -5,7 +5,7 @@ use super::records::{Head, Query, Sink, Values};
 use crate::bolt::{BoltError, Database, snapshot_file};
 use crate::client::Client;
 use crate::error::{Error, UsageError};
-use crate::input::{self, Input, TemporaryFile};
+use crate::files::input::{self, Input, TemporaryFile};
 use crate::mvcc::snapshot::reader::{Index, SnapshotReader};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;

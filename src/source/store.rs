@@ -65,7 +65,8 @@ impl OpenStore {
 
         let original = path.to_owned();
         let copy = scratch.path();
-        let opened = crate::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
+        let opened =
+            crate::runtime::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
         let names = (
             scratch.path().display().to_string(),
             path.display().to_string(),

@@ -9,7 +9,7 @@ use crate::mvcc::Instance;
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::standby::Phase;
 use crate::pb::etcdserverpb::AlarmType;
-use crate::timers;
+use crate::runtime::timers;
 use crate::upstream::continuity::{check_not_ahead, check_not_fenced};
 use crate::upstream::feed::Feed;
 use crate::upstream::{Result, SourceError, Upstream};

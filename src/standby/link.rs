@@ -5,6 +5,7 @@ use super::problem::{KEPT_FENCE, Problem, Reason};
 use super::requests;
 use super::task::Task;
 use crate::client::Client;
+use crate::error::retry::{broken_connection, is_transient, needs_reauthentication, timed_out};
 use crate::error::{Error, Result};
 use crate::mvcc::instance::standby::{Access, Position, Source};
 use crate::mvcc::keyspace::clock;
@@ -14,7 +15,6 @@ use crate::pb::etcdserverpb::{LeaseStatus, LeaseTimeToLiveResponse};
 use crate::pb::kvtool::admin::v1::{
     PromoteRequest, PromoteResponse, ResyncRequest, ResyncResponse, StandbyRecord, StandbyStatus,
 };
-use crate::retry::{broken_connection, is_transient, needs_reauthentication, timed_out};
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, pending};
 use parking_lot::Mutex;
@@ -284,7 +284,7 @@ impl Source for Link {
 
     fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>> {
         // The caller may be a stream that is no longer polled, which must not keep the lock.
-        let task = crate::task::spawn(self.shared_position(access));
+        let task = crate::runtime::task::spawn(self.shared_position(access));
         task.map(|joined| joined.unwrap_or(Err(Error::Stopped)))
             .boxed()
     }

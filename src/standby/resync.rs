@@ -11,7 +11,7 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::snapshot::{Mirror, set_floor};
 use crate::pb::kvtool::admin::v1::{ResyncRequest, ResyncResponse};
-use crate::timers;
+use crate::runtime::timers;
 use crate::upstream::continuity::{Mismatch, check_not_fenced};
 use crate::upstream::feed::Feed;
 use crate::upstream::replica::Replica;

@@ -3,11 +3,11 @@
 use super::problem::is_outage;
 use super::{Options, describe};
 use crate::client::ServerKind;
+use crate::error::retry::Backoff;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, clock, identity};
 use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore_with_progress};
-use crate::retry::Backoff;
 use crate::store::{Consistency, Store, StoreError};
 use crate::upstream::tenants::refuse_standby_of_tenants;
 use crate::upstream::{SourceError, Upstream};

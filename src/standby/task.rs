@@ -2,9 +2,9 @@
 
 use super::context::Standby;
 use super::problem::{Problem, describe};
+use crate::error::retry::{Backoff, needs_reauthentication};
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::standby::{Mismatch, StandbyRecord};
-use crate::retry::{Backoff, needs_reauthentication};
 use crate::upstream::{Result, SourceError, Upstream};
 use futures_util::future::LocalBoxFuture;
 use std::convert::Infallible;

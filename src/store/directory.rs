@@ -498,7 +498,7 @@ mod tests {
         };
         let store = Store::Faulty(Faulty::new(Store::Memory(Memory::new()), 0, rates));
         let recreator = store.clone();
-        let recreator = crate::task::spawn(async move {
+        let recreator = crate::runtime::task::spawn(async move {
             loop {
                 recreator.instance_prefix("one").await.unwrap();
                 tokio::task::yield_now().await;

@@ -3,8 +3,8 @@
 use super::continuity::Mismatch;
 use crate::client::ConnectError;
 use crate::client::errors::{chain_message, status_message};
+use crate::error::retry::may_succeed_later;
 use crate::error::{Error, UsageError};
-use crate::retry::may_succeed_later;
 use tonic::Status;
 
 pub(crate) type Result<T, E = SourceError> = std::result::Result<T, E>;

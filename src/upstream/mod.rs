@@ -26,11 +26,11 @@ use crate::bolt::Database;
 use crate::client::kine::{HEALTH_KEY, Kine, least_version};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer, ServerKind, header, is_compacted};
+use crate::error::retry::needs_reauthentication;
 use crate::mvcc::snapshot::Listing;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, RangeRequest, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::needs_reauthentication;
 use anyhow::Context;
 use continuity::{Checkpoint, Mismatch};
 use indicatif::ProgressBar;
@@ -200,7 +200,7 @@ impl<'a> Upstream<'a> {
         }
 
         let ttl_of = self.assumed_ttl();
-        let file = crate::task::spawn_blocking(move || listing.finish(revision, ttl_of));
+        let file = crate::runtime::task::spawn_blocking(move || listing.finish(revision, ttl_of));
         let file = file.await.map_err(anyhow::Error::from)?;
         let (database, bytes) = database(&file.with_context(|| cannot_save(directory))?)?;
         Ok((Arc::new(database), bytes))

@@ -34,7 +34,7 @@ pub(crate) async fn download(
     let warning = fetch(client, &file, check_room).await?;
 
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
-    let check = crate::task::spawn_blocking(move || {
+    let check = crate::runtime::task::spawn_blocking(move || {
         // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
         if written.metadata()?.nlink() > 0 {
             written.sync_all()?;
@@ -102,7 +102,7 @@ async fn receive(
 /// Opens a snapshot and verifies its hash, which may be missing if `optional` is set. Returns the
 /// database, its size and the open file, because the path may be replaced later.
 pub(crate) fn open(path: &Path, optional: bool) -> Result<(Database, u64, File)> {
-    let shown = crate::input::name(path);
+    let shown = crate::files::input::name(path);
     let file = open_snapshot(path).map_err(|error| {
         let message = format!("cannot read {shown}: {error}");
         match error.kind() {

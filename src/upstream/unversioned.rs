@@ -5,10 +5,10 @@ use super::{Result, SourceError, Upstream, if_supported, is_unsupported, logged_
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
 use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many};
+use crate::error::retry::Backoff;
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, UNKNOWN_LEASE_SECONDS};
 use crate::pb::etcdserverpb::{AuthStatusRequest, LeaseLeasesRequest};
-use crate::retry::Backoff;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::collections::{HashMap, HashSet};
 use std::path::Path;

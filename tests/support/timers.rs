@@ -1,4 +1,4 @@
-//! Shortens the timers in `src/timers.rs` for the servers that a test starts.
+//! Shortens the timers in `src/runtime/timers.rs` for the servers that a test starts.
 
 use std::cell::Cell;
 use std::process::Command;

@@ -169,7 +169,7 @@ impl Control {
     ) -> Result<RestoreTenantResponse> {
         let control = self.clone();
         let (mut reply, replied) = oneshot::channel();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let restored = restore.run(database, reply.closed()).await;
             if let Ok(restored) = &restored {
                 let name = &restore.name;

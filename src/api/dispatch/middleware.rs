@@ -100,7 +100,7 @@ impl Middleware {
             maker,
             tenants: RwLock::default(),
         });
-        crate::task::spawn(forget_closed(Arc::downgrade(&shared), closed));
+        crate::runtime::task::spawn(forget_closed(Arc::downgrade(&shared), closed));
         Self { shared, last: None }
     }
 

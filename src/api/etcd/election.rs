@@ -241,7 +241,7 @@ impl election_server::Election for Election {
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let (leaders, unread) = mpsc::channel(UNREAD_LEADERS_MAX);
         let instance = self.authenticator.open(&request).await?;
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let name = request.into_inner().name;
             let observed = tokio::select! {
                 observed = observe(instance, &name, &leaders) => observed,

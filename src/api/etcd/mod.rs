@@ -135,7 +135,7 @@ fn termination(
 
         // Use a separate task, because the returned future is polled for every response of the
         // stream.
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             tokio::select! {
                 () = leaderless(leadership, limit) => {}
                 () = cut_off => {}

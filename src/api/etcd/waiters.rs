@@ -244,7 +244,7 @@ impl Drop for WaiterGuard {
             return;
         };
         let authenticator = self.authenticator.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             if let Err(error) = authenticator.clean_up(given_up).await {
                 tracing::debug!(%error, "failed to delete the key of a cancelled waiter; it will expire with its \
                      lease");

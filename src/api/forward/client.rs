@@ -98,7 +98,7 @@ pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Acce
 /// Upgrades an HTTP/1.1 connection to the forwarding protocol.
 async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
-    crate::task::spawn(connection.with_upgrades());
+    crate::runtime::task::spawn(connection.with_upgrades());
 
     let request = hyper::Request::get(PATH)
         .header(HOST, "localhost")
@@ -166,8 +166,8 @@ impl LeaderConnection {
         });
 
         let (incoming, outgoing) = split(TokioIo::new(accepted.stream));
-        crate::task::spawn(send(connection.clone(), outgoing, tailer.has_readers()));
-        crate::task::spawn(receive(connection.clone(), incoming, tailer));
+        crate::runtime::task::spawn(send(connection.clone(), outgoing, tailer.has_readers()));
+        crate::runtime::task::spawn(receive(connection.clone(), incoming, tailer));
         Self(connection)
     }
 }

@@ -130,7 +130,7 @@ impl ForwardReceiver {
             _connection: self.connections.subscribe(),
         };
         let upgraded = hyper::upgrade::on(&mut request);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let served = async {
                 let stream = TokioIo::new(upgraded.await?);
                 Ok::<_, StdError>(serving.run(stream).await?)
@@ -398,7 +398,7 @@ mod tests {
             _connection: watch::channel(()).1,
         };
         let (near, far) = duplex(64 << 10);
-        crate::task::spawn(serving.run(far));
+        crate::runtime::task::spawn(serving.run(far));
         (stop, near)
     }
 

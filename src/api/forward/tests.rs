@@ -73,7 +73,7 @@ impl Server {
         };
         let (stop, stopped) = oneshot::channel();
         let served = instance.clone();
-        let serving = crate::task::spawn(async move {
+        let serving = crate::runtime::task::spawn(async move {
             let version = "3.7.1".parse().unwrap();
             let metrics = Metrics::new(version, Duration::MAX, Arc::default());
             let shutdown = async {
@@ -360,7 +360,7 @@ async fn write_on_a_broken_connection_is_applied_once() {
     let url = format!("http://{}", relay.local_addr().unwrap());
     let other = Server::open(&memory, "other", Arc::new(ViaProxy { url })).await;
     let to = leader.url.trim_start_matches("http://").to_owned();
-    let relaying = crate::task::spawn(async move {
+    let relaying = crate::runtime::task::spawn(async move {
         let (mut near, _) = relay.accept().await.unwrap();
         let mut far = TcpStream::connect(to).await.unwrap();
         copy_bidirectional(&mut near, &mut far).await.ok();

@@ -3,7 +3,7 @@
 use super::piecewise::Piecewise;
 use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use crate::mvcc::oversize::log_oversized_request;
-use crate::task::spawn_blocking;
+use crate::runtime::task::spawn_blocking;
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};
 use prost::Message;

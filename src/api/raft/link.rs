@@ -110,7 +110,7 @@ impl Link {
             load,
             urls,
             offer,
-            task: crate::task::spawn(calling.run()).abort_handle(),
+            task: crate::runtime::task::spawn(calling.run()).abort_handle(),
         }
     }
 
@@ -304,7 +304,7 @@ impl LinkTask {
                     let before = std::mem::replace(&mut sent, exchange.sent_bytes.get());
                     let probing = probe(RaftClient::new(channel.clone()), self.load.clone());
                     let inbox = self.inbox.clone();
-                    crate::task::spawn(async move {
+                    crate::runtime::task::spawn(async move {
                         let measured = probing.await;
                         let is_busy = sent >= before + BUSY_BYTES;
                         let time = if is_busy { None } else { measured };

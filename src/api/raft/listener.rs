@@ -67,7 +67,7 @@ impl PeerPort {
 
         let lagging = use_peers_while_lagging(raft.clone(), network.dialer.clone());
         let reporting = report_dead_leaders(raft.clone(), Arc::downgrade(network), streams);
-        let serving = crate::task::spawn(async {
+        let serving = crate::runtime::task::spawn(async {
             tokio::join!(serving, lagging, reporting);
         });
 

@@ -121,7 +121,7 @@ impl Network {
         }
         if !gone.is_empty() {
             // Keep the link briefly, because the last messages inform the member of its removal.
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 tokio::time::sleep(REMOVAL_GRACE).await;
                 drop(gone);
             });

@@ -172,7 +172,7 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Self::InstallStream>, Status> {
         let route = self.admit(&request)?;
         let (wanted, responses) = mpsc::channel(1);
-        crate::task::spawn(snapshot::receive(
+        crate::runtime::task::spawn(snapshot::receive(
             self.raft.clone(),
             route,
             request.into_inner(),

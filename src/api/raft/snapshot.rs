@@ -271,7 +271,7 @@ async fn receive_chunks(
         let items = items.collect();
 
         // Both adding and syncing block on the disk.
-        let added = crate::task::spawn_blocking(move || {
+        let added = crate::runtime::task::spawn_blocking(move || {
             let Some(state) = stage.state() else {
                 return Ok((stage, false));
             };

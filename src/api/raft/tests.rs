@@ -145,7 +145,7 @@ fn open_with(
     let raft = Raft::open(&root.join(id.to_string()), &options, network.clone()).unwrap();
     let members = raft.members();
     let heard = members.borrow().clone();
-    crate::task::spawn(network.clone().follow(id, heard, members));
+    crate::runtime::task::spawn(network.clone().follow(id, heard, members));
     let port = PeerPort::open(vec![listener], &raft, &network, traffic);
     (raft, port)
 }
@@ -248,7 +248,7 @@ async fn serve(router: Router) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let serving = Server::builder().add_routes(Routes::from(router));
-    crate::task::spawn(serving.serve_with_incoming(TcpListenerStream::new(listener)));
+    crate::runtime::task::spawn(serving.serve_with_incoming(TcpListenerStream::new(listener)));
     url
 }
 
@@ -258,7 +258,7 @@ async fn stalling_peer() -> (String, mpsc::Receiver<()>) {
     let (notify, begun) = mpsc::channel(2);
     let take = move |request: axum::extract::Request| {
         let mut frames = request.into_body().into_data_stream();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             if frames.next().await.is_some() {
                 notify.send(()).await.unwrap();
             }
@@ -472,7 +472,7 @@ async fn liveness_message_is_not_queued_behind_entries() {
     };
     let (_store, membership) = watch::channel(Members::initial(CLUSTER_ID, &[other]));
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
-    crate::task::spawn(network.clone().follow(1, Members::default(), membership));
+    crate::runtime::task::spawn(network.clone().follow(1, Members::default(), membership));
     for behind in [1, 0] {
         let mut message = Message::default();
         message.set_msg_type(MessageType::MsgAppend);

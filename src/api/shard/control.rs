@@ -34,7 +34,7 @@ impl<K: Keyspace> Control<K> {
 async fn detached<T: Send + 'static>(
     change: impl Future<Output = shard::Result<T>> + Send + 'static,
 ) -> Result<T, Status> {
-    match tokio::time::timeout(CHANGE_TIMEOUT, crate::task::spawn(change)).await {
+    match tokio::time::timeout(CHANGE_TIMEOUT, crate::runtime::task::spawn(change)).await {
         Ok(Ok(result)) => Ok(result?),
         Ok(Err(_)) => Err(crate::error::Error::Stopped.into()),
         Err(_) => Err(Status::deadline_exceeded(
@@ -167,7 +167,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let save = Save::prepare(&self.operator, partition, &file, format!("{path:?}")).await?;
 
         let (job, running) = self.jobs.start(permit, save.header.keys);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let result = save.run(|keys| running.advance(keys)).await;
             running.finish(result);
         });
@@ -184,7 +184,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let restore = Restore::prepare(&self.operator, file, format!("{path:?}"), force).await?;
 
         let (job, running) = self.jobs.start(permit, restore.header.keys);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let result = restore.run(|keys| running.advance(keys)).await;
             running.finish(result);
         });

@@ -221,7 +221,7 @@ impl CertificateTenancy {
                 let tenants = self.clone();
                 let name = name.to_owned();
                 // An operator's open never creates an instance. It logs its own errors.
-                crate::task::spawn(async move { drop(tenants.open(&name, true).await) });
+                crate::runtime::task::spawn(async move { drop(tenants.open(&name, true).await) });
             }
         };
 
@@ -282,7 +282,7 @@ impl CertificateTenancy {
     /// Closes an instance in a separate task, because a half-closed one would keep running.
     fn spawn_close(&self, entry: Open, changing: Changing) -> JoinHandle<()> {
         let tenants = self.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             drop(entry.slot);
             tenants.close_one(&entry.instance).await;
             drop(changing);
@@ -340,7 +340,7 @@ impl CertificateTenancy {
         let name = name.to_owned();
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
-        let opening = crate::task::spawn(async move {
+        let opening = crate::runtime::task::spawn(async move {
             let opened =
                 repeat_if_deleted(|| tenants.open_locked(&name, is_operator).boxed()).await;
             drop(changing);
@@ -408,7 +408,7 @@ impl CertificateTenancy {
         let instance = self.0.unless_closing(opening).await?;
 
         self.0.receiver.begin(&instance);
-        crate::task::spawn(self.clone().close_when_over(instance.clone()));
+        crate::runtime::task::spawn(self.clone().close_when_over(instance.clone()));
         let entry = Open {
             instance,
             held: Arc::default(),

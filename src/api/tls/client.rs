@@ -4,7 +4,7 @@ use super::certificate::certified_key;
 use super::chain::Roots;
 use super::trust::{Allowlist, AnyCertificate, Verifier};
 use super::{Ciphers, TlsError, errors, invalid_authority};
-use crate::pem::{certificates, private_key};
+use crate::files::pem::{certificates, private_key};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -23,7 +23,8 @@ pub use client::{Encryption, Identity, Trust, system_authorities};
 pub(crate) use reloaded::Reloaded;
 pub(crate) use trust::Allowlist;
 
-use crate::pem::{self as pem_file, Content};
+use crate::files::pem as pem_file;
+use crate::files::pem::Content;
 use certificate::{SelfSigned, certified_key};
 use chain::Roots;
 use parking_lot::Mutex;

@@ -41,7 +41,7 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
         let state = self.state.clone();
         let mut loading = pin!(async {
             let guard = self.turn.clone().lock_owned().await;
-            let task = crate::task::spawn_blocking(move || {
+            let task = crate::runtime::task::spawn_blocking(move || {
                 let _guard = guard;
                 state.lock().loading_since = Some(Instant::now());
                 let last = Some(load());

@@ -2,7 +2,7 @@
 
 use super::TlsError;
 use super::x509::revoked_serials;
-use crate::pem;
+use crate::files::pem;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use tokio::sync::Semaphore;
@@ -15,7 +15,7 @@ pub(super) async fn prefetch(path: PathBuf) {
     static THREADS: Semaphore = Semaphore::const_new(8);
     let permit = THREADS.acquire().await;
     // The handshake reports any error.
-    let _ = crate::task::spawn_blocking(move || drop((super::read(&path), permit))).await;
+    let _ = crate::runtime::task::spawn_blocking(move || drop((super::read(&path), permit))).await;
 }
 
 /// Returns the serial numbers in a file that holds one list in DER format, or any number in PEM

@@ -7,7 +7,7 @@ use super::resolve::resolve;
 use super::watchdog::{NEVER, Watchdog};
 use crate::api::tls;
 use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity, Reloaded};
-use crate::pem::{self, Content};
+use crate::files::pem::{self, Content};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use hyper_util::rt::TokioIo;

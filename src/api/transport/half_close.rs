@@ -29,7 +29,7 @@ pub(super) fn begin(running: &Weak<()>, is_long: bool) -> Option<Arc<()>> {
     if !is_long {
         return running;
     }
-    crate::task::spawn(sleep(LONG_RUNS_FOR).map(|()| drop(running)));
+    crate::runtime::task::spawn(sleep(LONG_RUNS_FOR).map(|()| drop(running)));
     None
 }
 

@@ -228,7 +228,8 @@ impl Listener {
             };
 
             let tls_mode = self.tls_mode.clone();
-            let opening = crate::task::spawn(open(stream, origin, tls_mode, permit, ready.clone()));
+            let opening =
+                crate::runtime::task::spawn(open(stream, origin, tls_mode, permit, ready.clone()));
             if is_for_peers {
                 handshakes.retain(|handshake| !handshake.is_finished());
                 if handshakes.len() == PEER_HANDSHAKES_MAX {
@@ -443,7 +444,7 @@ pub(crate) fn connections(
     let limit = Arc::new(limit.into());
     let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
     for listener in listeners {
-        crate::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
+        crate::runtime::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
     }
 
     futures_util::stream::poll_fn(move |context| taken.poll_recv(context))

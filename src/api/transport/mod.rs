@@ -138,7 +138,7 @@ impl Transport {
                 let limits = self.0;
                 let memory = self.1.clone();
                 let mut stopping = stopping.clone();
-                crate::task::spawn(async move {
+                crate::runtime::task::spawn(async move {
                     if let Err(error) =
                         serve_connection(connection, service, &limits, &memory, &mut stopping).await
                     {

@@ -9,7 +9,7 @@ pub(crate) async fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>
         return Ok(vec![SocketAddr::new(address, port)]);
     }
     let host = host.to_owned();
-    crate::task::spawn_blocking(move || resolve_blocking(&host, port)).await?
+    crate::runtime::task::spawn_blocking(move || resolve_blocking(&host, port)).await?
 }
 
 /// Like [`resolve`], but it blocks the thread.

@@ -297,7 +297,7 @@ mod tests {
             io.write_all(b"a").await.unwrap();
             pending::<()>().await
         };
-        let driven = crate::task::spawn(driver.drive(serving, || true));
+        let driven = crate::runtime::task::spawn(driver.drive(serving, || true));
         assert_eq!(other.read_u8().await.unwrap(), b'a');
         driven.abort();
     }
@@ -351,7 +351,7 @@ mod tests {
             io.write_all(&[7; BYTES]).await.unwrap();
             pending::<()>().await
         };
-        let driven = crate::task::spawn(driver.drive(serving, || false));
+        let driven = crate::runtime::task::spawn(driver.drive(serving, || false));
         let mut read = [0; BYTES];
         let reading = timeout(Duration::from_secs(1), other.read_exact(&mut read));
         reading.await.unwrap().unwrap();

@@ -37,7 +37,7 @@ async fn refusing(status: u16, code: &str) -> Archive {
     let status = hyper::StatusCode::from_u16(status).unwrap();
     let body = format!("<Error><Code>{code}</Code></Error>");
     let router = axum::Router::new().fallback(move || std::future::ready((status, body.clone())));
-    crate::task::spawn(axum::serve(listener, router).into_future());
+    crate::runtime::task::spawn(axum::serve(listener, router).into_future());
     archive_at(endpoint)
 }
 
@@ -126,7 +126,7 @@ async fn unknown_certificate_is_untrusted() {
     let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(config.unwrap()));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let archive = archive_at(format!("https://{}", listener.local_addr().unwrap()));
-    crate::task::spawn(async move { acceptor.accept(listener.accept().await?.0).await });
+    crate::runtime::task::spawn(async move { acceptor.accept(listener.accept().await?.0).await });
     assert_eq!(variant(archive.numbers("log", 0).await), "untrusted");
 }
 

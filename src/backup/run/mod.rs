@@ -38,9 +38,9 @@ use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer};
 use crate::error::Interrupted;
+use crate::error::retry::Backoff;
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
-use crate::retry::Backoff;
 use crate::upstream::tenants::{list, warn_of_others};
 use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
@@ -329,7 +329,7 @@ impl Backup {
             result.map(|()| (encoded, records))
         };
 
-        let (encoded, _records) = crate::task::spawn_blocking(encode).await??;
+        let (encoded, _records) = crate::runtime::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))
     }

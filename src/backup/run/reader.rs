@@ -6,7 +6,7 @@ use crate::backup::Time;
 use crate::backup::error::{BackupError, Kind, Result};
 use crate::backup::segment::Record;
 use crate::client::{ServerKind, kine};
-use crate::timers;
+use crate::runtime::timers;
 use crate::upstream::changes::Changes;
 use crate::upstream::{Upstream, logged_in};
 use anyhow::anyhow;

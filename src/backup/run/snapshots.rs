@@ -23,7 +23,7 @@ pub(super) async fn store(
     revision: i64,
     last: &Header,
 ) -> Result<(Base, Option<String>)> {
-    let directory = crate::input::temp_dir();
+    let directory = crate::files::input::temp_dir();
     let (database, bytes) = match source.download(&directory).await? {
         Some(snapshot) => snapshot,
         None => source.list(&directory, revision).await?,
@@ -33,7 +33,7 @@ pub(super) async fn store(
     let file = database.file.try_clone()?;
     let recipients = backup.recipients.clone();
     let read = move || read_contents(&database.file, &recipients);
-    let (base, fingerprint) = crate::task::spawn_blocking(read).await??;
+    let (base, fingerprint) = crate::runtime::task::spawn_blocking(read).await??;
     if base.revision < revision {
         return Err(anyhow!("the snapshot came from a member that lags behind").into());
     }

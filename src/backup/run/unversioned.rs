@@ -57,7 +57,7 @@ pub(super) async fn auth_changes(
 ) -> Result<Option<Record>> {
     let (enabled, revision) = *known;
     let state = Some(AuthState { enabled, revision });
-    let directory = crate::input::temp_dir();
+    let directory = crate::files::input::temp_dir();
     let Users::Changed(database) = source.users(state, &directory).await? else {
         return Ok(None);
     };

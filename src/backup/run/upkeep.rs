@@ -8,7 +8,7 @@ use crate::backup::error::{BackupError, Result};
 use crate::backup::segment::{Base, Cause, Header};
 use crate::backup::{Time, base, merge, prune};
 use crate::output::progress;
-use crate::timers;
+use crate::runtime::timers;
 use anyhow::anyhow;
 use futures_util::TryStreamExt;
 use std::collections::HashMap;
@@ -135,7 +135,7 @@ impl Upkeep<'_> {
         if is_altered || !known.contains_key(&base.object) {
             let archive = archive.clone();
             let base = base.clone();
-            crate::task::spawn_blocking(move || base::check(&archive, &base)).await??;
+            crate::runtime::task::spawn_blocking(move || base::check(&archive, &base)).await??;
         }
         if is_altered {
             let segments = archive.segments(base.first_segment..=last);

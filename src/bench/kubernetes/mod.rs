@@ -30,7 +30,7 @@ use super::{check_interrupted, seconds, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, progress};
-use crate::task::spawn_blocking;
+use crate::runtime::task::spawn_blocking;
 use crate::units::duration;
 use anyhow::{Context, Result, bail};
 use clap::Args;

@@ -175,7 +175,7 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     match args.action {
         Action::Save(args) => interruptible(save(&args)).await,
         Action::Status(args) => {
-            let reading = crate::task::spawn_blocking(move || status(&args));
+            let reading = crate::runtime::task::spawn_blocking(move || status(&args));
             interruptible(async { reading.await? }).await
         }
         Action::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
@@ -393,7 +393,8 @@ async fn save_with(
         let plain = file.reopen()?;
         file = create_output(output)?.0;
         let packed = file.reopen()?;
-        let packing = crate::task::spawn_blocking(move || compress(&plain, &packed, compression));
+        let packing =
+            crate::runtime::task::spawn_blocking(move || compress(&plain, &packed, compression));
         packing
             .await?
             .with_context(|| format!("cannot compress {shown}"))?;
@@ -556,7 +557,7 @@ impl NewCluster {
 
         let bootstrap =
             move || bootstrap_in_term(&directory, id, cluster, term).map_err(Error::from);
-        let bootstrapped = crate::task::spawn_blocking(bootstrap).await?;
+        let bootstrapped = crate::runtime::task::spawn_blocking(bootstrap).await?;
         bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
         Ok(())
     }
@@ -683,7 +684,7 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
 /// Returns a digest of the file and the flags that affect the restored data. The file is read on a
 /// blocking thread, so that an interrupt does not wait for it.
 async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> {
-    let reading = crate::task::spawn_blocking(move || -> Result<u64> {
+    let reading = crate::runtime::task::spawn_blocking(move || -> Result<u64> {
         file.rewind()?;
         let mut hash = digest::Context::new(&digest::SHA256);
         let mut chunk = vec![0; CHUNK_BYTES];
@@ -768,7 +769,7 @@ mod tests {
         let (done, waits) = mpsc::channel::<()>();
         runtime.block_on(async move {
             // Occupy the only blocking thread until `done` is dropped.
-            crate::task::spawn_blocking(move || waits.recv());
+            crate::runtime::task::spawn_blocking(move || waits.recv());
             let file = tempfile::tempfile().unwrap();
             let digest = digest_of(file, Bump::default(), "a".to_owned());
             assert!(digest.now_or_never().is_none());

@@ -1,8 +1,8 @@
 //! Scans and change logs that survive broken connections.
 
 use super::routing::{RETRY_TIMEOUT, Routing, Target};
+use crate::error::retry::{Backoff, is_transient};
 use crate::pb::kvtool::data::v1 as pb;
-use crate::retry::{Backoff, is_transient};
 use std::sync::Arc;
 use tokio::time::Instant;
 use tonic::{Status, Streaming};

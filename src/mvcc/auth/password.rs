@@ -115,7 +115,7 @@ impl Passwords {
         let worker_permit = self.workers.clone().acquire_owned().await;
         let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
 
-        let working = crate::task::spawn_blocking(move || {
+        let working = crate::runtime::task::spawn_blocking(move || {
             let done = work();
             // Hold the permits until the hash finishes, even if the request was cancelled.
             drop((worker_permit, queue_permit));

@@ -25,7 +25,7 @@ const PAGE: PageLimit = PageLimit {
 /// Creates the record of a new writer and returns its random ID.
 pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
     // The highest IDs are reserved; see `keyspace::partial`.
-    let writer = crate::random::random::<u64>() >> 1;
+    let writer = crate::runtime::random::random::<u64>() >> 1;
     let key = layout.writer(writer);
     let first = || vec![mark(layout, writer, &unwritten(0, now_ms))];
     // The ID is new, but only a guard keeps a delayed attempt from overwriting a later stamp.

@@ -74,7 +74,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
 pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool> {
     let layout = &job.layout;
     let before = view.get(&layout.counts()).await?;
-    let token = crate::random::random();
+    let token = crate::runtime::random::random();
 
     let mut ops = Vec::new();
     let mut chunks = 0;

@@ -2,9 +2,9 @@
 //! password.
 
 use super::Instance;
-use crate::audit_log::now;
 use crate::error::Result;
-use crate::line_queue::LineQueue;
+use crate::logs::audit_log::now;
+use crate::logs::line_queue::LineQueue;
 use crate::mvcc::auth::Change;
 use crate::mvcc::write::request::{Request, Response};
 use crate::pb::etcdserverpb::{

@@ -204,7 +204,7 @@ mod tests {
             every: None,
             after_compactions: Some(Duration::from_millis(1)),
         };
-        let checking = crate::task::spawn(check_forever(instance.clone(), check));
+        let checking = crate::runtime::task::spawn(check_forever(instance.clone(), check));
         for _ in 0..2 {
             let put = PutRequest {
                 key: "key".into(),

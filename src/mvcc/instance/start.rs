@@ -421,7 +421,7 @@ impl Inner {
 
     /// Runs `task` until the instance closes.
     fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.lock().push(crate::task::spawn(task));
+        self.tasks.lock().push(crate::runtime::task::spawn(task));
     }
 
     /// Like [`spawn`](Self::spawn), for a task that reads much from the store.

@@ -51,7 +51,7 @@ const STAGE_ATTEMPTS: u32 = 5;
 /// move older ones to insert them.
 pub fn new_ref(value: &Bytes) -> BlobRef {
     let since_epoch_ms = u128::from(clock::now_ms().unsigned_abs());
-    let random = crate::random::random::<u128>() >> NAME_TIME_BITS;
+    let random = crate::runtime::random::random::<u128>() >> NAME_TIME_BITS;
     BlobRef {
         id: since_epoch_ms << (u128::BITS - NAME_TIME_BITS) | random,
         len_bytes: value.len() as u64,
@@ -63,7 +63,7 @@ pub fn new_ref(value: &Bytes) -> BlobRef {
 pub(crate) fn new_ref_in(is_partitioned: bool, value: &Bytes) -> BlobRef {
     let mut blob = new_ref(value);
     if is_partitioned {
-        blob.id ^= crate::random::random::<u128>() << (u128::BITS - RANGE_BITS);
+        blob.id ^= crate::runtime::random::random::<u128>() << (u128::BITS - RANGE_BITS);
     }
     blob
 }

@@ -119,7 +119,7 @@ pub(crate) fn number(format: Bytes) -> Result<u32> {
 }
 
 pub(crate) fn random_id() -> Bytes {
-    Bytes::copy_from_slice(&crate::random::random::<u64>().to_be_bytes())
+    Bytes::copy_from_slice(&crate::runtime::random::random::<u64>().to_be_bytes())
 }
 
 /// Returns the record at `key` and a view that contains it, applying the ops from `make` if it is

@@ -10,7 +10,7 @@ const RESERVED: u64 = u64::MAX << 32;
 
 /// Returns a new writer ID for the steps of one transaction, or for undoing them.
 pub fn step_writer() -> u64 {
-    RESERVED | u64::from(crate::random::random::<u32>())
+    RESERVED | u64::from(crate::runtime::random::random::<u32>())
 }
 
 impl State {

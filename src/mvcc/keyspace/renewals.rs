@@ -114,7 +114,7 @@ struct Inner {
 impl Inner {
     fn new() -> Self {
         Self {
-            id: crate::random::random::<u64>().max(1),
+            id: crate::runtime::random::random::<u64>().max(1),
             leases: HashMap::default(),
             is_closed: false,
         }

@@ -2,8 +2,8 @@
 
 use super::{Layout, State, clock};
 use crate::error::{Error, Result};
+use crate::runtime::timers;
 use crate::store::View;
-use crate::timers;
 use bytes::Bytes;
 use prost::Message;
 use std::time::Duration;
@@ -46,7 +46,7 @@ impl StandbyRecord {
     pub(crate) fn new(source: u64, complete_ms: i64) -> Self {
         Self {
             source,
-            fence: u64::from(crate::random::random::<u32>().max(1)) << ABORT_BITS,
+            fence: u64::from(crate::runtime::random::random::<u32>().max(1)) << ABORT_BITS,
             complete_ms: complete_ms.min(clock::now_ms()),
             ..Self::default()
         }

@@ -29,7 +29,7 @@ use crate::mvcc::keyspace::{Due, LeaseRecord};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
 };
-use crate::timers;
+use crate::runtime::timers;
 use record::due;
 use std::time::Duration;
 

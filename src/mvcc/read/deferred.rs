@@ -104,7 +104,7 @@ impl Source {
         });
 
         let held = Arc::downgrade(&source);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
             if let Some(source) = held.upgrade() {
                 *source.first.lock() = None;

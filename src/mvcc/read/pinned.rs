@@ -58,7 +58,7 @@ impl<'a> Views<'a> {
             attempts: 1,
             views: 1,
             outage: None,
-            holder: crate::random::random(),
+            holder: crate::runtime::random::random(),
         })
     }
 

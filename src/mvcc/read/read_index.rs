@@ -80,7 +80,7 @@ impl ReadIndex {
             !std::mem::replace(&mut rounds.is_running, true)
         };
         if is_first && let Some(tailer) = &self.0.tailer {
-            crate::task::spawn(self.clone().serve(tailer.clone()));
+            crate::runtime::task::spawn(self.clone().serve(tailer.clone()));
         }
         state.await.unwrap_or(Err(Error::Stopped))
     }

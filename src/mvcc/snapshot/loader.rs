@@ -66,7 +66,7 @@ impl<'a> KeyspaceLoader<'a> {
             ops: Vec::new(),
             bytes: 0,
             id: BatchId {
-                writer: crate::random::random(),
+                writer: crate::runtime::random::random(),
                 sequence: state.map_or(0, |state| state.batch.sequence),
             },
             state: state.map(State::encode),

@@ -161,7 +161,7 @@ async fn check_limits(store: &Store, layout: &Layout, database: &Arc<Database>) 
     let layout = layout.clone();
     let limits = store.limits();
     // Use a blocking thread, because the checks read from disk.
-    let checking = crate::task::spawn_blocking(move || {
+    let checking = crate::runtime::task::spawn_blocking(move || {
         check_roles(&database, limits.value_bytes)?;
         check_keys(&database, &layout, limits.key_bytes)
     });
@@ -389,7 +389,7 @@ impl Records {
 fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     let (chunks, read) = mpsc::channel(1);
     let database = database.clone();
-    crate::task::spawn_blocking(move || {
+    crate::runtime::task::spawn_blocking(move || {
         let mut chunk = Vec::new();
         let mut bytes = 0;
         let walked = database.bucket(bucket).and_then(|found| match found {

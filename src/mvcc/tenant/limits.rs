@@ -114,7 +114,7 @@ impl Overrides {
     pub async fn save(&self, store: &Store, layout: &Layout) -> Result<()> {
         let batch = Batch {
             id: BatchId {
-                writer: crate::random::random(),
+                writer: crate::runtime::random::random(),
                 sequence: 0,
             },
             guard: None,

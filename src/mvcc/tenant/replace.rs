@@ -36,7 +36,7 @@ impl Original<'_> {
         let name = format!(
             "{}{INFIX}{:016x}",
             self.name,
-            crate::random::random::<u64>()
+            crate::runtime::random::random::<u64>()
         );
         let batch = Batch {
             id: BatchId::NOBODY,

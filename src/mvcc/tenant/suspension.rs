@@ -42,7 +42,7 @@ impl Suspension {
         };
 
         let id = BatchId {
-            writer: crate::random::random(),
+            writer: crate::runtime::random::random(),
             sequence: 0,
         };
         let batch = Batch {

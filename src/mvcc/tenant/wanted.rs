@@ -22,7 +22,7 @@ const PAGE: PageLimit = PageLimit {
 
 /// Asks for the tenant `name`.
 pub(crate) async fn ask(store: &Store, own: &Layout, name: &str) -> Result<()> {
-    let nonce = crate::random::random::<u64>().to_be_bytes();
+    let nonce = crate::runtime::random::random::<u64>().to_be_bytes();
     let last = [&nonce[..], name.as_bytes()].concat();
     let request = own.meta(&[REQUESTS[0], name].concat());
     let ops = vec![

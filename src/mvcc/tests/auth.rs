@@ -228,7 +228,7 @@ async fn no_write_succeeds_after_permission_is_revoked() {
                 other.clone()
             };
             let (alice, written) = (alice.clone(), written.clone());
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 while put(&server, &alice, "a").await.is_ok() {
                     // The test waits for the first write.
                     let _ = written.try_send(());

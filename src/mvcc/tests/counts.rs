@@ -218,14 +218,14 @@ async fn stress(servers: &[Server]) {
         for _ in 0..2 {
             let server = server.clone();
             let mut random = StdRng::from_rng(&mut seeds);
-            others.push(crate::task::spawn(async move {
+            others.push(crate::runtime::task::spawn(async move {
                 loop {
                     server.write(&mut random).await;
                     tokio::task::yield_now().await;
                 }
             }));
             let server = servers[0].clone();
-            others.push(crate::task::spawn(async move {
+            others.push(crate::runtime::task::spawn(async move {
                 loop {
                     server.compact().await;
                     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -233,14 +233,14 @@ async fn stress(servers: &[Server]) {
             }));
         }
         let (watching, (seen, events)) = (server.clone(), watch::channel(0));
-        others.push(crate::task::spawn(
-            async move { watching.watch(seen).await },
-        ));
+        others.push(crate::runtime::task::spawn(async move {
+            watching.watch(seen).await
+        }));
         watchers.push(events);
         for _ in 0..3 {
             let server = server.clone();
             let mut random = StdRng::from_rng(&mut seeds);
-            readers.push(crate::task::spawn(async move {
+            readers.push(crate::runtime::task::spawn(async move {
                 let mut after = server.instance.header().revision;
                 let mut compared = 0;
                 for _ in 0..READS {

@@ -141,7 +141,9 @@ impl Hub {
             ready: Notify::new(),
             memory: resources.memory.clone(),
         });
-        crate::task::spawn(Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run());
+        crate::runtime::task::spawn(
+            Dispatcher::new(inbox.clone(), state, limits, resources.clone()).run(),
+        );
 
         Self {
             inbox,

@@ -110,7 +110,7 @@ impl<T: Default> Node<T> {
             start,
             furthest: end.clone(),
             end,
-            priority: crate::random::random(),
+            priority: crate::runtime::random::random(),
             left: None,
             right: None,
             value: T::default(),

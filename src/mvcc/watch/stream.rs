@@ -406,7 +406,7 @@ async fn next_request(requests: &mut Option<Requests>) -> Option<(WatchRequest, 
 }
 
 fn progress_ticks(interval: Duration) -> Interval {
-    let period = interval.mul_f64(1.0 + crate::random::random::<f64>() / 10.0);
+    let period = interval.mul_f64(1.0 + crate::runtime::random::random::<f64>() / 10.0);
     let mut ticks = interval_at(Instant::now() + period, period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     ticks

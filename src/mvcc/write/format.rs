@@ -93,7 +93,7 @@ async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Ba
     let layout = &job.layout;
     // The sequencer resolves unknown outcomes by its writer record, so this batch has its own
     // writer.
-    let after = before.with_format(format, crate::random::random::<u64>() >> 1);
+    let after = before.with_format(format, crate::runtime::random::random::<u64>() >> 1);
     let mut ops = vec![identity::format(layout, format)];
 
     // No other server can have an unshared store open, and no tailer would publish the new state.

@@ -94,7 +94,7 @@ impl Call {
     pub fn new(caller: Caller, mut request: Request) -> Self {
         if let Request::LeaseGrant(grant) = &mut request {
             while grant.id == 0 {
-                grant.id = crate::random::random::<i64>() & i64::MAX;
+                grant.id = crate::runtime::random::random::<i64>() & i64::MAX;
             }
         }
         Self {

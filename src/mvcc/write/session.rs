@@ -64,7 +64,7 @@ impl Session {
         };
         while link.wait_for(detects_duplicates).await.is_ok() {
             // The highest IDs are reserved; see `keyspace::partial`.
-            let id = (crate::random::random::<u64>() >> 1).max(1);
+            let id = (crate::runtime::random::random::<u64>() >> 1).max(1);
             let key = job.layout.writer(id);
             let record = SessionRecord::default().encode(clock::now_ms());
             let create = || vec![Op::Set(key.clone(), record.clone())];

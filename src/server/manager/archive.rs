@@ -348,7 +348,8 @@ impl Manager {
         ensure!(options.at.is_none(), UsageError::new(problem));
 
         let path = snapshot_of(options).context("the snapshot has disappeared")?;
-        let opened = crate::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
+        let opened =
+            crate::runtime::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
         load_instance(store, &self.instance, opened.0, 0, &options.url).await
     }
 }

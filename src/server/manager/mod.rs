@@ -223,7 +223,7 @@ impl Manager {
         let member = raft.clone();
         let traffic = port.traffic();
         self.advance(Event::Started);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
                 never = manager.report_connections(&member, &traffic) => match never {},
@@ -448,7 +448,7 @@ impl Manager {
         work: impl FnOnce(&Path) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T> {
         let path = self.path.clone();
-        Ok(crate::task::spawn_blocking(move || work(&path))
+        Ok(crate::runtime::task::spawn_blocking(move || work(&path))
             .await?
             .map_err(Error::from)?)
     }
@@ -500,7 +500,9 @@ pub(super) async fn check_sole_voter(
 
     let directory = path.to_owned();
     // Opening the member reports the error.
-    let Ok(facts) = crate::task::spawn_blocking(move || Stopped::facts(&directory)).await? else {
+    let Ok(facts) =
+        crate::runtime::task::spawn_blocking(move || Stopped::facts(&directory)).await?
+    else {
         return Ok(());
     };
 

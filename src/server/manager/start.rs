@@ -8,10 +8,10 @@ use crate::api::raft::{Described, Report, serve_waiting};
 use crate::api::transport::listener::Listener;
 use crate::error::Error;
 use crate::mvcc::keyspace::clock::now_ms;
+use crate::runtime::timers;
 use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::{Generation, Member, Members, cluster_id, record_generation};
-use crate::timers;
 use anyhow::{Result, anyhow};
 use std::convert::Infallible;
 use tokio::sync::watch;
@@ -220,7 +220,8 @@ impl Manager {
         let generation = Generation::first(cluster, now_ms());
 
         let path = self.path.clone();
-        let recorded = crate::task::spawn_blocking(move || record_generation(&path, generation));
+        let recorded =
+            crate::runtime::task::spawn_blocking(move || record_generation(&path, generation));
         recorded.await?.map_err(Error::from)?;
 
         self.advance(Event::Bootstrapped);

@@ -4,7 +4,7 @@ use super::fdb::foundationdb;
 use super::layers::{Layers, Source};
 use super::{FdbArgs, RawSettings, non_empty, parse};
 use crate::error::UsageError;
-use crate::input::temp_dir;
+use crate::files::input::temp_dir;
 use crate::store::fdb;
 use std::path::{Path, PathBuf};
 

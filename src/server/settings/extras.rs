@@ -8,7 +8,7 @@ use super::standby::standby;
 use super::{Backend, Layers, Settings, parse};
 use crate::api::tenant::{Access, KAMAJI};
 use crate::error::UsageError;
-use crate::input::Input;
+use crate::files::input::Input;
 use crate::store::disk_cache;
 use crate::units::duration;
 use std::io::{self, Read};

@@ -3,8 +3,8 @@
 use super::defaults::{ALIASES, DEFAULTS};
 use super::spelling;
 use crate::error::UsageError;
+use crate::files::yaml::{self, Document, Node};
 use crate::output::one_line;
-use crate::yaml::{self, Document, Node};
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -2,7 +2,7 @@
 
 use super::{Backend, ClusterConfig, HostUrl, Layers, Settings, parse};
 use crate::error::UsageError;
-use crate::input::Input;
+use crate::files::input::Input;
 use crate::store::raft::{Member, Members};
 use crate::units::duration;
 use std::io::{self, Read};

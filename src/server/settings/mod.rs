@@ -240,7 +240,7 @@ fn keyspace_options(
         auto_compaction: parse(layers.get("auto-compaction-retention"), |retention| {
             values::auto_compaction(compaction_mode, retention)
         })?,
-        request_timeout: crate::timers::request_timeout_min().max(cluster_timeout),
+        request_timeout: crate::runtime::timers::request_timeout_min().max(cluster_timeout),
         min_ttl_seconds: cluster.map_or(0, ClusterConfig::min_ttl_seconds),
         quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
         cache_bytes,

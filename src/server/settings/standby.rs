@@ -4,7 +4,7 @@ use super::{Layers, Settings, parse};
 use crate::client::Dialer;
 use crate::client::sharded::default_args;
 use crate::error::UsageError;
-use crate::input::password;
+use crate::files::input::password;
 use crate::standby::{Options, describe};
 use std::path::Path;
 

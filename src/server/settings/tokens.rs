@@ -2,8 +2,8 @@
 
 use super::{Layers, duration, parse};
 use crate::error::UsageError;
+use crate::files::pem::{self, Content};
 use crate::mvcc::auth::{Jwt, TokenError, TokenOptions};
-use crate::pem::{self, Content};
 use std::path::Path;
 use std::time::Duration;
 

@@ -367,7 +367,7 @@ async fn finish_copy(
     if let Some((id, cluster)) = cluster {
         let path = new.to_owned();
         let bootstrap = move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
-        crate::task::spawn_blocking(bootstrap).await??;
+        crate::runtime::task::spawn_blocking(bootstrap).await??;
     }
 
     let mut note = File::create_new(new.join(PROGRESS))?;

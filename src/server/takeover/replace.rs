@@ -6,7 +6,7 @@
 
 use super::neighbor::{RESTORED, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER};
-use crate::permissions::restrict_data_dir;
+use crate::files::permissions::restrict_data_dir;
 use crate::server::member::awaited_id;
 use crate::server::settings::ClusterConfig;
 use crate::store::StoreError;

@@ -145,7 +145,8 @@ pub(super) async fn cluster(
 
     let database = database.clone();
     let instance = instance.to_owned();
-    let reading = crate::task::spawn_blocking(move || keyspace_digest(&database, &instance));
+    let reading =
+        crate::runtime::task::spawn_blocking(move || keyspace_digest(&database, &instance));
     let cluster = cluster_id(ids().chain([reading.await??]));
     Ok((own, Members::initial(cluster, &members)))
 }

@@ -29,7 +29,7 @@ pub(crate) async fn check_space_in(
 
     let read = database.clone();
     // The check may read the whole database, so it runs on a blocking thread.
-    crate::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
+    crate::runtime::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
 }
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.

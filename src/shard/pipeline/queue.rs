@@ -105,8 +105,8 @@ impl Queues {
 
         let (queue, queued) = mpsc::channel(QUEUED_MAX);
         let (staged, to_commit) = mpsc::channel(2 * TOGETHER_MAX);
-        crate::task::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
-        crate::task::spawn(commit_all(router.clone(), to_commit));
+        crate::runtime::task::spawn(run_stages(self.pipeline.clone(), partition, queued, staged));
+        crate::runtime::task::spawn(commit_all(router.clone(), to_commit));
         queues.insert(partition, queue.clone());
         queue
     }

@@ -28,7 +28,7 @@ async fn blocking<T: Send + 'static>(
     name: &str,
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T> {
-    let result = crate::task::spawn_blocking(work).await;
+    let result = crate::runtime::task::spawn_blocking(work).await;
     let result = result.unwrap_or_else(|error| Err(io::Error::other(error)));
     result.map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => {

@@ -111,7 +111,8 @@ async fn writes_apply_exactly_once_while_partitions_move() {
     println!("KVTOOL_TEST_SEED={seed}");
     let network = with_groups(seed).await;
     network.set_faults(20);
-    let shuffling = [1, 2].map(|it| crate::task::spawn(shuffle(network.operator(), seed ^ it)));
+    let shuffling =
+        [1, 2].map(|it| crate::runtime::task::spawn(shuffle(network.operator(), seed ^ it)));
     let clients = [0, 1, 2, 3].map(|client| {
         // Each pair of clients shares a session.
         let router = network.router();
@@ -122,7 +123,7 @@ async fn writes_apply_exactly_once_while_partitions_move() {
                 seed ^ (part as u64 + 10 * client as u64),
             )
         };
-        crate::task::spawn(futures_util::future::join(work(0), work(1)))
+        crate::runtime::task::spawn(futures_util::future::join(work(0), work(1)))
     });
     let mut written = Vec::new();
     for client in clients {

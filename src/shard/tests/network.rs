@@ -135,7 +135,7 @@ impl Keyspace for Network {
             2 => {
                 // The request arrives after the caller has given up.
                 let instance = self.instance()?;
-                crate::task::spawn(async move {
+                crate::runtime::task::spawn(async move {
                     tokio::time::sleep(Duration::from_millis(20)).await;
                     let _ = instance.txn(request).await;
                 });

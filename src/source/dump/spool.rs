@@ -1,7 +1,7 @@
 //! Keeps the records of a dump by key, with their values in a temporary file.
 
 use super::{Record, invalid};
-use crate::input::TemporaryFile;
+use crate::files::input::TemporaryFile;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! The directory of the disk cache. It holds one file, which belongs to one running server.
 
-use crate::permissions::restrict;
+use crate::files::permissions::restrict;
 use crate::store::disk::check_room;
 use rustix::fs::{FallocateFlags, fallocate, fstatvfs};
 use rustix::io::Errno;

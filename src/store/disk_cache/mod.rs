@@ -212,7 +212,7 @@ impl Disk {
 
         self.overdue_reads.fetch_add(1, Ordering::Relaxed);
         let disk = self.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             load.await;
             disk.overdue_reads.fetch_sub(1, Ordering::Relaxed);
         });

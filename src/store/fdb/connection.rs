@@ -116,7 +116,7 @@ async fn first_response(database: &Database) -> Result<(), FdbError> {
 
 /// Writes a connection string to a temporary cluster file, which is deleted with the store.
 fn connection_file(connection: &str) -> Result<NamedTempFile, StoreError> {
-    let created = NamedTempFile::with_prefix_in("kvtool-fdb-", crate::input::temp_dir());
+    let created = NamedTempFile::with_prefix_in("kvtool-fdb-", crate::files::input::temp_dir());
     let written = created.and_then(|mut file| {
         writeln!(file, "{connection}")?;
         Ok(file)

@@ -62,7 +62,7 @@ impl Elections {
             has_changed: false,
             own: None,
         };
-        crate::task::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
+        crate::runtime::task::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
         elections.insert(key.clone(), receiver.clone());
         receiver
     }

@@ -2,7 +2,7 @@
 
 use super::{Fdb, Mode, network};
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
-use crate::timers;
+use crate::runtime::timers;
 use foundationdb::options::TransactionOption;
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -36,7 +36,10 @@ impl Fdb {
         let (urgent, usual, _) = tokio::join!(
             timeout(WAIT_MAX, self.fresh_view(Mode::Urgent, None)),
             timeout(WAIT_MAX, self.fresh_view(Mode::Direct, None)),
-            timeout(WAIT_MAX, crate::task::spawn(self.clone().refresh_status())),
+            timeout(
+                WAIT_MAX,
+                crate::runtime::task::spawn(self.clone().refresh_status())
+            ),
         );
 
         let mut status = self.0.status.within(AGE_MAX).unwrap_or_default();

@@ -66,7 +66,7 @@ impl Watches {
                 let (sender, receiver) = watch::channel(ChangeCounts::default());
                 let key = Bytes::copy_from_slice(key);
                 keys.insert(key.clone(), sender.clone());
-                crate::task::spawn(watch_key(Arc::downgrade(shared), key, wanted, sender));
+                crate::runtime::task::spawn(watch_key(Arc::downgrade(shared), key, wanted, sender));
                 receiver
             }
         };

@@ -29,7 +29,7 @@
 
 use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
 use super::{aside, errors};
-use crate::permissions::{restrict, restrict_data_dir};
+use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::store::StoreError;
 use std::ffi::OsString;
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};

@@ -514,7 +514,7 @@ impl Local {
         if is_outdated() == Ok(true) {
             let shared = self.shared.clone();
             // A panic has been logged, and leaves the size as it was.
-            let _ = crate::task::spawn_blocking(move || {
+            let _ = crate::runtime::task::spawn_blocking(move || {
                 shared.measure(urgency);
                 drop(caller);
             })
@@ -544,7 +544,7 @@ impl Local {
 
         let begun = Instant::now();
         let shared = self.shared.clone();
-        let reclaiming = crate::task::spawn_blocking(move || {
+        let reclaiming = crate::runtime::task::spawn_blocking(move || {
             // The lock is held until the compaction ends, even if the caller is cancelled.
             shared.reclaim().inspect(|()| *last = Some(begun))
         });

@@ -4,8 +4,8 @@
 use super::Shared;
 use super::engine::Engine;
 use super::tree::{Measurement, entry_bytes};
+use crate::runtime::timers;
 use crate::store::apply::ChangeSet;
-use crate::timers;
 use parking_lot::Mutex;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};

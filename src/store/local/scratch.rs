@@ -58,7 +58,7 @@ impl Scratch {
         let directory = tempfile::Builder::new()
             .prefix("kvtool-")
             .permissions(Permissions::from_mode(0o700))
-            .tempdir_in(crate::input::temp_dir());
+            .tempdir_in(crate::files::input::temp_dir());
         Ok(Self {
             directory: directory.map_err(failed)?,
             _lock: lock,

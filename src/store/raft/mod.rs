@@ -119,8 +119,8 @@ use super::{
     ApplyError, Batch, Consistency, Leadership, Limits, Progress, Replica, StoreError, Usage,
     closed,
 };
+use crate::runtime::timers;
 use crate::stats::{Distribution, Histogram};
-use crate::timers;
 use ::raft::eraftpb::Message;
 use driver::{DriverHandle, DriverRequest};
 use failure::Failure;
@@ -431,7 +431,7 @@ impl Raft {
         let local = self.local.clone();
         let measuring = async {
             let running = status.measuring.clone().lock_owned().await;
-            let task = crate::task::spawn_blocking(move || (local.usage(), running));
+            let task = crate::runtime::task::spawn_blocking(move || (local.usage(), running));
             task.await.ok().map(|(usage, _)| usage)
         };
 

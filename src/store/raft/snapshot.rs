@@ -87,7 +87,7 @@ impl Outgoing {
     /// Like [`after`](Self::after), on a thread that may block.
     pub(crate) async fn read_after(&self, key: Bytes) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         let view = self.view.clone();
-        let page = crate::task::spawn_blocking(move || page_after(&view, &key)).await;
+        let page = crate::runtime::task::spawn_blocking(move || page_after(&view, &key)).await;
         page.unwrap_or_else(|_| Err(StoreError::Fatal(closed())))
     }
 

@@ -96,7 +96,7 @@ impl Raft {
 
         // A stale snapshot would only waste disk space. Anything left after an error is removed at
         // the next start.
-        let _ = crate::task::spawn_blocking(move || stage.discard()).await;
+        let _ = crate::runtime::task::spawn_blocking(move || stage.discard()).await;
         Ok(())
     }
 }

@@ -132,7 +132,7 @@ impl Wal {
         let synced = Arc::new(recovery::recover(directory)?);
         let fault = |error| fault("being opened", &error);
         let engine = Engine::open_with_listeners(config, vec![synced.clone()]).map_err(fault)?;
-        crate::permissions::restrict(directory);
+        crate::files::permissions::restrict(directory);
 
         recovery::remove_leaked_files(directory, &engine)?;
         // Earlier versions rewrote live data from old files. Purge those rewrites once they are

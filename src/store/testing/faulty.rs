@@ -341,7 +341,7 @@ impl Faulty {
         }
 
         // As in a log, a batch proceeds without its caller.
-        let outcome = crate::task::spawn(commit).await;
+        let outcome = crate::runtime::task::spawn(commit).await;
         outcome.unwrap_or(Err(ApplyError::Unknown))
     }
 

@@ -199,7 +199,7 @@ impl RemoteStore for Peer {
             let mut responses = opened.ok()?.into_inner();
             let index = responses.message().await.ok()??.index;
 
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 // Reading to the end avoids a reset, of which a connection tolerates only so many.
                 while let Ok(Some(response)) = responses.message().await
                     && let Some(reply) = replies.recv().await

@@ -99,7 +99,7 @@ impl remote_server::Remote for Service {
             async move {
                 let _permit = READ_TASKS.acquire().await;
                 let all = move || Vec::from_iter(requests.into_iter().map(respond));
-                let responses = crate::task::spawn_blocking(all).await;
+                let responses = crate::runtime::task::spawn_blocking(all).await;
                 stream::iter(responses.unwrap_or_else(|error| vec![Err(unavailable(error))]))
             }
         });

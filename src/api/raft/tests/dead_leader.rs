@@ -25,7 +25,7 @@ async fn leader_is_replaced_when_it_ends_but_not_when_its_proxy_does() {
     // No other test can take the port on this address once it is free.
     let front = TcpListener::bind("127.0.0.119:0").await.unwrap();
     let url = format!("http://{}", front.local_addr().unwrap());
-    let proxy = crate::task::spawn(proxy(front, std::mem::replace(&mut urls[0], url)));
+    let proxy = crate::runtime::task::spawn(proxy(front, std::mem::replace(&mut urls[0], url)));
     // Only the first member's election timeout ever passes.
     let timeouts = [(1, 60), (2, 100_000), (3, 100_000)]
         .into_iter()

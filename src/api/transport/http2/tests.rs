@@ -96,7 +96,7 @@ async fn connect(
     stopping: impl Future + Send + 'static,
 ) -> (SendRequest<Bytes>, JoinHandle<Result<(), h2::Error>>) {
     let (here, there) = duplex(1 << 20);
-    let serving = crate::task::spawn(async move {
+    let serving = crate::runtime::task::spawn(async move {
         let handler = move |request: Request<RequestBody>| match request.uri().path() {
             "/short" => Dispatch::Short(handler(request)),
             _ => Dispatch::Long(handler(request)),
@@ -112,7 +112,7 @@ async fn connect(
         .await
     });
     let (client, connection) = client::handshake(here).await.unwrap();
-    crate::task::spawn(connection);
+    crate::runtime::task::spawn(connection);
     (client, serving)
 }
 
@@ -221,7 +221,7 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
     };
     let (here, there) = duplex(1 << 20);
     let watched = polled.clone();
-    crate::task::spawn(async move {
+    crate::runtime::task::spawn(async move {
         let mut serving = pin!(serve(
             there,
             Meter::default(),
@@ -241,7 +241,7 @@ async fn a_call_that_waits_does_not_wake_its_connection() {
         .await
     });
     let (mut client, connection) = client::handshake(here).await.unwrap();
-    crate::task::spawn(connection);
+    crate::runtime::task::spawn(connection);
     for round in 0..3 {
         let (response, _) = client.send_request(request("/"), true).unwrap();
         let go = calls.recv().await.unwrap();
@@ -448,7 +448,7 @@ async fn finished_connection_lingers_for_client() {
         let handler = |_| {
             Dispatch::<_, ResponseFuture>::Short(ready(Response::<ChunkedBody>::default()).boxed())
         };
-        let serving = crate::task::spawn(async move {
+        let serving = crate::runtime::task::spawn(async move {
             serve(
                 there,
                 Meter::default(),

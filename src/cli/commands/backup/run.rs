@@ -138,6 +138,6 @@ async fn serve_metrics(address: SocketAddr, status: Arc<Status>) -> Result<()> {
     let (listener, _) = listener.with_context(|| format!("cannot listen on {address}"))?;
     let page = move || std::future::ready(([("content-type", CONTENT_TYPE)], status.page()));
     let routes = Router::new().route("/metrics", get(page));
-    crate::task::spawn(axum::serve(listener, routes).into_future());
+    crate::runtime::task::spawn(axum::serve(listener, routes).into_future());
     Ok(())
 }

@@ -159,7 +159,7 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             let snapshot = snapshot.clone();
             let mut taken = std::mem::take(report);
             let checking = move || (etcd::check(&snapshot, needs_hash, &mut taken), taken);
-            let (checked, returned) = crate::task::spawn_blocking(checking).await?;
+            let (checked, returned) = crate::runtime::task::spawn_blocking(checking).await?;
             *report = returned;
             checked?;
         }
@@ -206,7 +206,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
         let local = local.clone();
         let shown = bar.clone();
         let verify = move || local.verify_files(&|bytes| shown.inc(bytes));
-        let verified = crate::task::spawn_blocking(verify).await?;
+        let verified = crate::runtime::task::spawn_blocking(verify).await?;
         bar.finish_and_clear();
         for error in verified.map_err(|error| stored.explain(Error::from(error).into()))? {
             findings.add(Kind::Checksum, error.to_string());

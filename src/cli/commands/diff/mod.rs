@@ -15,7 +15,7 @@ use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
 use crate::client::{ServerKind, kine};
 use crate::error::{EXIT_FAILURE, UsageError};
-use crate::input::STDIN;
+use crate::files::input::STDIN;
 use crate::mvcc::check::quoted;
 use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};

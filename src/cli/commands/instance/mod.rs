@@ -6,6 +6,7 @@ mod restore;
 
 use super::confirm::confirm;
 use crate::client::tenant::{explain, tenants_client};
+use crate::error::retry::is_transient;
 use crate::error::{Error, UsageError};
 use crate::mvcc::instance::open;
 use crate::mvcc::keyspace::Layout;
@@ -14,7 +15,6 @@ use crate::pb::kvtool::admin::v1::SuspendTenantRequest;
 use crate::pb::kvtool::control::v1::{
     AllowRequest, Allowance, CreateRequest, DeleteRequest, Instance,
 };
-use crate::retry::is_transient;
 use crate::server::open_store;
 use crate::server::settings::{Backend, FdbArgs};
 use crate::store::local::BlockCache;

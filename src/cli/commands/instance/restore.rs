@@ -274,7 +274,7 @@ impl Source<'_> {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
-                let opening = crate::task::spawn_blocking(move || {
+                let opening = crate::runtime::task::spawn_blocking(move || {
                     crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = opening.await??;
@@ -291,7 +291,7 @@ impl Source<'_> {
             Self::Archive(archive, args) => {
                 let archive = archive.of_tenant(tenant);
                 let target = args.at.unwrap_or_default();
-                let file = crate::input::TemporaryFile::new(Path::new(""))?.file;
+                let file = crate::files::input::TemporaryFile::new(Path::new(""))?.file;
                 let identities = args.identities.load()?;
                 let output = file.try_clone()?;
 

@@ -4,7 +4,7 @@ use super::objects::Objects;
 use super::rewrite::Rewrite;
 use crate::cli::commands::decryption::Decryption;
 use crate::error::UsageError;
-use crate::input::Input;
+use crate::files::input::Input;
 use crate::output::progress;
 use crate::source::dump::{self, Record, invalid};
 use anyhow::{Result, bail};

@@ -24,7 +24,7 @@ use super::decryption::{Decryption, DecryptionArgs};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, ServerKind};
 use crate::error::UsageError;
-use crate::input::{Input, STDIN};
+use crate::files::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress, table};
@@ -162,7 +162,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
 
     let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
     let input = bar.wrap_read(input);
-    let reading = crate::task::spawn_blocking(move || {
+    let reading = crate::runtime::task::spawn_blocking(move || {
         let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
         input::read(input, rules, &sender)
     });

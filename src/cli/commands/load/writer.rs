@@ -9,6 +9,7 @@ use crate::cli::commands::refusal;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, ConnectError, Dialer, ServerKind, header};
 use crate::error::Error;
+use crate::error::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
 use crate::mvcc::check::quoted;
 use crate::output::encoding::Name;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -18,7 +19,6 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
 use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;

@@ -76,7 +76,7 @@ pub(super) async fn save(
     };
 
     let (parts, unwritten) = mpsc::channel(UNSENT_PARTS_MAX);
-    let writing = crate::task::spawn_blocking(move || write(unwritten, file));
+    let writing = crate::runtime::task::spawn_blocking(move || write(unwritten, file));
     let sent = send(
         store,
         layout,

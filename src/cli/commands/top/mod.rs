@@ -245,7 +245,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     });
     if !args.no_watch {
         let range = KeyRange::prefix(args.prefix.as_bytes());
-        crate::task::spawn(writes.clone().watch(dialer.clone(), client, range));
+        crate::runtime::task::spawn(writes.clone().watch(dialer.clone(), client, range));
     }
 
     let mut sampler = Sampler {

@@ -2,9 +2,9 @@
 //!
 //! Only the configured signing method is used. The `alg` header of a token is ignored.
 
+use crate::files::pem;
 use crate::mvcc::auth::Caller;
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::pem;
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{
     self, EcdsaKeyPair, Ed25519KeyPair, KeyPair, ParsedPublicKey, RsaKeyPair,

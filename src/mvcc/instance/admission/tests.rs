@@ -223,7 +223,7 @@ async fn quota_of_another_server_stops_writes() {
         ..Options::default()
     };
     let two = Server::open_with(Store::Memory(memory), Some(FOLLOWS), options).await;
-    let watching = crate::task::spawn(two.instance.clone().watch_space());
+    let watching = crate::runtime::task::spawn(two.instance.clone().watch_space());
     let put = || PutRequest {
         key: "key".into(),
         ..PutRequest::default()

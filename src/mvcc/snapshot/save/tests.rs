@@ -178,7 +178,7 @@ async fn concurrent_compaction_does_not_resurrect_deleted_keys() {
     };
     let brief = Store::Faulty(Faulty::new(store.clone(), 1, rates));
     let lock = Arc::new(Mutex::new(()));
-    let writing = crate::task::spawn(write(instance.clone(), lock.clone()));
+    let writing = crate::runtime::task::spawn(write(instance.clone(), lock.clone()));
     while instance.state().revision < 3 * KEPT_REVISIONS {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }

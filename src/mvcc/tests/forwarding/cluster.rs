@@ -20,7 +20,7 @@ pub(super) fn simulate<T>(seeds: u64, test: impl AsyncFn(&Cluster, u64) -> T) ->
         runtime.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_be_bytes()));
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
         runtime.block_on(async {
-            crate::random::seed_thread(seed);
+            crate::runtime::random::seed_thread(seed);
             clock::restart_on_thread();
             let cluster = Cluster {
                 memory: Memory::shared(),

@@ -110,7 +110,7 @@ impl Peers for Wire {
             let to = to.ok_or("the server is unreachable")?;
             let wire = self.clone();
             let mut relayed = to.relayed().unwrap();
-            crate::task::spawn(async move {
+            crate::runtime::task::spawn(async move {
                 let has_readers = tailer.has_readers();
                 while let Ok(batch) = relayed.recv().await {
                     if *wire.0.link_state.lock() == LinkState::Open {
@@ -162,7 +162,7 @@ impl WireLink {
             }
         };
         if let LinkState::DelaysRequests(delay) = link_state {
-            crate::task::spawn(sleep(delay).then(|()| outcome));
+            crate::runtime::task::spawn(sleep(delay).then(|()| outcome));
             return ForwardOutcome::Lost;
         }
         let outcome = outcome.await;
@@ -192,7 +192,7 @@ impl Link for WireLink {
     fn call_with_id(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
         let forwarded = self.clone().forward(call, id);
-        crate::task::spawn(async move { reply.send(forwarded.await) });
+        crate::runtime::task::spawn(async move { reply.send(forwarded.await) });
         outcome
     }
 

@@ -111,7 +111,7 @@ async fn deletion_waits_for_a_synced_watcher_on_any_server_while_it_reads() {
             servers[watched].put("k", "v", 0).await;
         }
         let newest = servers[watched].instance.state().revision;
-        let compacting = crate::task::spawn({
+        let compacting = crate::runtime::task::spawn({
             let instance = servers[0].instance.clone();
             let request = CompactionRequest {
                 revision: newest,

@@ -92,7 +92,7 @@ impl Oversized {
         });
 
         let held = Arc::downgrade(&oversized);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
             if let Some(oversized) = held.upgrade() {
                 *oversized.view.lock() = None;

@@ -70,7 +70,7 @@ impl Contention {
             ops: vec![Op::Set(layout.meta(META_STARVED), seen.to_vec().into())],
         };
         // If this write fails, a later conflict repeats it.
-        crate::task::spawn(async move { store.apply(batch).await });
+        crate::runtime::task::spawn(async move { store.apply(batch).await });
     }
 
     /// Records that another server committed first.
@@ -96,7 +96,7 @@ impl Contention {
         if std::mem::take(&mut self.owes_turn) {
             sleep(turn).await;
         } else if self.is_active() {
-            let pause = latency.mul_f64(2.0 * crate::random::random::<f64>());
+            let pause = latency.mul_f64(2.0 * crate::runtime::random::random::<f64>());
             sleep(pause.min(MAX_YIELD)).await;
         } else if context.tailer.is_some() && !context.job.store.is_on_disk() {
             self.look_for_others(turn + latency, context).await;
@@ -120,7 +120,7 @@ impl Contention {
         } else if now - busy.first_at >= BUSY_MAX && self.looking.is_none() {
             let looking = is_starved_since(context.job.clone(), busy.first_batch);
             self.busy = None;
-            self.looking = Some(crate::task::spawn(looking));
+            self.looking = Some(crate::runtime::task::spawn(looking));
         }
     }
 }
@@ -161,5 +161,5 @@ fn conflict_pause(doublings: u32) -> Duration {
     let doubled = CONFLICT_PAUSE.saturating_mul(2u32.saturating_pow(doublings - 1));
     doubled
         .min(CONFLICT_PAUSE_MAX)
-        .mul_f64(crate::random::random())
+        .mul_f64(crate::runtime::random::random())
 }

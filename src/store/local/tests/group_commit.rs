@@ -71,7 +71,7 @@ async fn concurrent_callers_share_commits() {
     // More than fit in the queue and in one commit group.
     let callers = (0..QUEUE_BATCHES as u32 * 3).map(|number| {
         let store = store.clone();
-        crate::task::spawn(async move { write(&store, number, 10).await })
+        crate::runtime::task::spawn(async move { write(&store, number, 10).await })
     });
     for result in futures_util::future::join_all(callers).await {
         result.unwrap().unwrap();

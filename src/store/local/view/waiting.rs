@@ -117,7 +117,7 @@ impl LocalView {
     ) -> BoxFuture<'_, Result<T, StoreError>> {
         let view = self.clone();
         Box::pin(async move {
-            let mut reading = pin!(crate::task::read_blocking(move || read(&view)));
+            let mut reading = pin!(crate::runtime::task::read_blocking(move || read(&view)));
             loop {
                 match timeout(CHECK_INTERVAL, &mut reading).await {
                     Ok(Some(result)) => return result,

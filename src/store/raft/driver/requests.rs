@@ -2,13 +2,13 @@
 
 use super::waiters::Waiter;
 use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
+use crate::runtime::timers;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::conf_change::{Change, NotChanged, Refused};
 use crate::store::raft::failure::{Failure, removed};
 use crate::store::raft::transfer::Reason;
 use crate::store::raft::{Facts, NotProposed, Policy, Role, encode, quorum_timeout};
 use crate::store::{ApplyError, StoreError};
-use crate::timers;
 use bytes::Bytes;
 use std::time::Instant;
 use tokio::sync::{mpsc, oneshot};

@@ -86,7 +86,7 @@ impl Driver {
             let stage = Stage::new(slot, state);
             // Discarding blocks on the disk. The lock prevents another snapshot from starting until
             // it is done.
-            crate::task::spawn_blocking(move || stage.discard());
+            crate::runtime::task::spawn_blocking(move || stage.discard());
         }
     }
 }

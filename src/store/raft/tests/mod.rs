@@ -583,7 +583,7 @@ async fn leader_keeps_leading_during_short_write_stall() {
     let engine = fill(&leader).await;
     let term = leader.leadership().borrow().term;
     let writer = leader.clone();
-    let written = crate::task::spawn(async move { writer.apply(batch("b", "1")).await });
+    let written = crate::runtime::task::spawn(async move { writer.apply(batch("b", "1")).await });
     // Each of these reads sends ReadIndex to the leader.
     while read(&follower, "b", Consistency::Linearizable)
         .await
@@ -605,7 +605,7 @@ async fn long_write_stall_transfers_leadership() {
     let (id, leader) = trio.leader().await;
     let engine = fill(&leader).await;
     let writer = leader.clone();
-    let written = crate::task::spawn(async move { writer.apply(batch("b", "1")).await });
+    let written = crate::runtime::task::spawn(async move { writer.apply(batch("b", "1")).await });
     let mut leadership = leader.leadership();
     let other = leadership.wait_for(|now| now.leader.is_some_and(|leader| leader != id));
     let new_leader = tokio::time::timeout(WAIT_MAX, other).await.unwrap();

@@ -162,7 +162,8 @@ async fn log_is_kept_during_snapshot_transfer() {
     let state = tokio::time::timeout(WAIT_MAX, sent).await.unwrap();
     write(&leader, "2", 40).await;
     let to = trio.get(away);
-    let taking = crate::task::spawn_blocking(move || transfer_snapshot(&to, state, usize::MAX));
+    let taking =
+        crate::runtime::task::spawn_blocking(move || transfer_snapshot(&to, state, usize::MAX));
     taking.await.unwrap();
     // Trigger another compaction check while the log is still over its normal limit.
     leader.apply(batch("after", "1")).await.unwrap();

@@ -186,7 +186,7 @@ async fn all_or_nothing(space: &Space) {
     let mut writer = Writer::new(space);
     let writing = {
         let space = space.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             for number in 1..=BATCHES {
                 let ops = keys.map(|key| space.set(key, number.to_be_bytes()));
                 writer.write(ops.to_vec()).await;
@@ -231,7 +231,7 @@ async fn no_lost_increments(space: &Space) {
     const INCREMENTS: u64 = 12;
     let writers = (0..WRITERS).map(|_| {
         let mut writer = Writer::new(space);
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             for _ in 0..INCREMENTS {
                 writer.increment(b"counter").await;
             }
@@ -293,7 +293,7 @@ async fn views_while_reclaiming(space: &Space) {
     let is_over = Arc::new(AtomicBool::new(false));
     let reclaiming = {
         let (store, is_over) = (space.store.clone(), is_over.clone());
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             while !is_over.load(Ordering::Relaxed) {
                 store.reclaim().await.unwrap();
                 tokio::task::yield_now().await;
@@ -302,7 +302,7 @@ async fn views_while_reclaiming(space: &Space) {
     };
     let readers = [(); 2].map(|()| {
         let (space, is_over) = (space.clone(), is_over.clone());
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             while !is_over.load(Ordering::Relaxed) {
                 let view = space.view().await;
                 let range = (b"".as_slice(), [0xff].as_slice());

@@ -64,7 +64,7 @@ async fn one_of_many_wins(space: &Space) {
     const WRITERS: usize = 16;
     let writers = (0..WRITERS).map(|writer| {
         let space = space.clone();
-        crate::task::spawn(async move {
+        crate::runtime::task::spawn(async move {
             let guard = Guard {
                 key: space.key("winner"),
                 expected: None,
@@ -155,7 +155,7 @@ async fn changes_wake(space: &Space) {
         assert_eq!(look.unwrap().1.unwrap(), "1");
     }
     // A waiter that is already being polled also wakes.
-    let waiting = crate::task::spawn(space.store.changed(&space.key("a")));
+    let waiting = crate::runtime::task::spawn(space.store.changed(&space.key("a")));
     tokio::task::yield_now().await;
     let batch = space.batch(None, vec![space.clear("a")]);
     assert_eq!(space.store.apply(batch).await, Ok(()));
@@ -189,7 +189,9 @@ async fn names(store: &Store) {
     }
     let makers = (0..8).map(|_| {
         let store = store.clone();
-        crate::task::spawn(async move { store.instance_prefix("contested").await.unwrap() })
+        crate::runtime::task::spawn(
+            async move { store.instance_prefix("contested").await.unwrap() },
+        )
     });
     let made = futures_util::future::join_all(makers).await;
     let made: Vec<Bytes> = made.into_iter().map(Result::unwrap).collect();

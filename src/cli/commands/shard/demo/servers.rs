@@ -130,7 +130,7 @@ pub(super) struct Servers {
 
 impl Servers {
     pub(super) fn start() -> Result<Self> {
-        let root = TempDir::with_prefix_in("kvtool-demo-", crate::input::temp_dir());
+        let root = TempDir::with_prefix_in("kvtool-demo-", crate::files::input::temp_dir());
         let root = root.context("cannot create a temporary directory")?;
 
         let first = rand::random_range(PORTS);

@@ -3,7 +3,7 @@
 //! A request never waits for the file. If the file is too slow or cannot be written, lines are
 //! dropped and counted, and the next line that reaches the file says how many.
 
-use crate::line_queue::LineQueue;
+use crate::logs::line_queue::LineQueue;
 use rustix::fs::{OFlags, fcntl_setfl};
 use serde_json::json;
 use std::fs::{self, File};

@@ -1,0 +1,11 @@
+//! Reads the files that people give to kvtool, and protects those that it writes.
+//!
+//! - `input`: backups that are compressed, in another encoding or in a pipe, and temporary files.
+//! - `pem`: certificates and keys.
+//! - `permissions`: the modes of files that hold keys or values.
+//! - `yaml`: configuration files and dumps.
+
+pub(crate) mod input;
+pub(crate) mod pem;
+pub(crate) mod permissions;
+pub(crate) mod yaml;

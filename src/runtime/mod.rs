@@ -1,0 +1,9 @@
+//! Tasks, timers and random numbers, in forms that tests and simulations can control.
+//!
+//! - `random`: numbers that a simulation can seed.
+//! - `task`: starts tasks.
+//! - `timers`: the long intervals and timeouts, which tests can shorten.
+
+pub(crate) mod random;
+pub(crate) mod task;
+pub(crate) mod timers;
