@@ -5,9 +5,9 @@ use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::mvcc::snapshot::BUMP_MAX;
+use crate::mvcc::snapshot::tenant_restore::{Restore, Settings};
 use crate::mvcc::tenant::catalog::{self, Details, Entry};
 use crate::mvcc::tenant::replace::original_of;
-use crate::mvcc::tenant::restore::{Restore, Settings};
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::pb::kvtool::admin::v1::selection_server::{self, SelectionServer};
 use crate::pb::kvtool::admin::v1::{

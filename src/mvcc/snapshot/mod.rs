@@ -15,6 +15,7 @@ pub(crate) mod reader;
 mod restore;
 mod save;
 mod space;
+pub(crate) mod tenant_restore;
 
 pub(crate) use super::lease::UNKNOWN_LEASE_SECONDS;
 pub use first_open::initialize_restored;

@@ -5,7 +5,6 @@ pub(crate) mod limits;
 pub(crate) mod quota;
 pub(crate) mod rate_limit;
 pub(crate) mod replace;
-pub(crate) mod restore;
 pub(crate) mod suspension;
 pub(crate) mod usage;
 pub(crate) mod wanted;

@@ -1,9 +1,5 @@
 //! Restores a snapshot into a tenant's instance while servers use the store.
 
-use super::catalog;
-use super::limits::Overrides;
-use super::replace::Original;
-use super::suspension::Suspension;
 use crate::bolt::Database;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::bump::{
@@ -11,6 +7,10 @@ use crate::mvcc::keyspace::bump::{
 };
 use crate::mvcc::keyspace::{Layout, clock};
 use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
+use crate::mvcc::tenant::catalog;
+use crate::mvcc::tenant::limits::Overrides;
+use crate::mvcc::tenant::replace::Original;
+use crate::mvcc::tenant::suspension::Suspension;
 use crate::store::{Consistency, Store, StoreError};
 use std::sync::Arc;
 
