@@ -1,4 +1,8 @@
-"""Checks that each module imports only from the layers below it in docs/ARCHITECTURE.md."""
+"""Checks that each module imports only from the layers below it.
+
+docs/ARCHITECTURE.md gives the order of the top-level modules. The comments at the top
+of `mvcc/mod.rs` and `api/mod.rs` give the order inside those two.
+"""
 
 import re
 import sys
@@ -6,16 +10,21 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
+ARCHITECTURE = "docs/ARCHITECTURE.md"
+ORDERED_MODULES = ["mvcc", "api"]
 # Tests may use any layer, and `compat.rs` keeps released paths valid.
 EXEMPT = {"bin", "lib", "tests", "testing", "compat"}
 TEST_MODULE = re.compile(
     r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{(?s:.*?)^\}", re.MULTILINE
 )
 
+# The position of each module, counted from the top.
+Layers = dict[str, int]
 
-def read_layers() -> dict[str, int]:
-    """Returns the row of each module in the table of layers, counted from the top."""
-    page = (ROOT / "docs/ARCHITECTURE.md").read_text()
+
+def top_layers() -> Layers:
+    """Reads the table of layers, in which several modules may share a row."""
+    page = (ROOT / ARCHITECTURE).read_text()
     section = page.split("## Layers")[1].split("\n## ")[0]
     cells = re.findall(r"^\| (`.*?) \|", section, re.MULTILINE)
     return {
@@ -23,32 +32,70 @@ def read_layers() -> dict[str, int]:
     }
 
 
-def imports(source: str, depth: int) -> Iterator[str]:
-    """Yields the top-level modules that a file names. It is `depth` modules below the root."""
+def inner_layers(source: str) -> Layers:
+    """Reads the list of modules in the comment at the top of a `mod.rs`."""
+    names = re.findall(r"^//! - \[?`(\w+)`", source, re.MULTILINE)
+    return {name: row for row, name in enumerate(names)}
+
+
+def imports(source: str, parent: str, depth: int) -> Iterator[str]:
+    """Yields the items of `parent` that a file names. It is `depth` modules below that."""
     code = re.sub(r"(^|\s)//.*", "", TEST_MODULE.sub("", source))
-    root = rf"\b(?:crate::|(?:super::){{{depth},}})"
-    yield from re.findall(root + r"(\w+)", code)
-    for group in re.findall(root + r"\{([^;]*)\};", code):
+    start = rf"(?<![\w:])(?:{parent}::|(?:super::){{{depth}}})"
+    yield from re.findall(start + r"(\w+)", code)
+
+    for group in re.findall(start + r"\{([^;]*)\};", code):
         while "{" in group:
             group = re.sub(r"\{[^{}]*\}", "", group)
         yield from re.findall(r"(?:^|,)\s*(\w+)", group)
 
 
-def violations() -> Iterator[str]:
-    layers = read_layers()
-    for path in sorted((ROOT / "src").rglob("*.rs")):
+def reexports(source: str) -> dict[str, str]:
+    """Returns the module from which a `mod.rs` takes each item that it re-exports."""
+    statements = re.findall(r"^pub\S* use (\w+)::([^;]*);", source, re.MULTILINE)
+    return {
+        item: module
+        for module, items in statements
+        for item in re.findall(r"(\w+)\s*(?:[,}]|$)", items)
+    }
+
+
+def violations(
+    folder: Path, parent: str, layers: Layers, origins: dict[str, str], listed_in: str
+) -> Iterator[str]:
+    """Yields the imports among the modules in `folder` that do not point down."""
+    for path in sorted(folder.rglob("*.rs")):
         name = path.relative_to(ROOT)
-        parts = [part for part in name.with_suffix("").parts[1:] if part != "mod"]
-        if EXEMPT.intersection(parts):
+        relative = path.relative_to(folder).with_suffix("")
+        parts = [part for part in relative.parts if part != "mod"]
+        if not parts or EXEMPT.intersection(parts):
             continue
+
         own = parts[0]
         if own not in layers:
-            yield f"{name}: add `{own}` to the layers in docs/ARCHITECTURE.md"
+            yield f"{name}: add `{own}` to the layers in {listed_in}"
             continue
-        for other in sorted(set(imports(path.read_text(), len(parts))) - {own}):
+
+        items = imports(path.read_text(), parent, len(parts))
+        for other in sorted({origins.get(item, item) for item in items} - {own}):
             if other in layers and layers[other] <= layers[own]:
                 yield f"{name}: `{own}` imports `{other}`, which is not in a lower layer"
 
 
+def all_violations() -> Iterator[str]:
+    yield from violations(ROOT / "src", "crate", top_layers(), {}, ARCHITECTURE)
+
+    for module in ORDERED_MODULES:
+        listed_in = f"src/{module}/mod.rs"
+        source = (ROOT / listed_in).read_text()
+        yield from violations(
+            ROOT / "src" / module,
+            f"crate::{module}",
+            inner_layers(source),
+            reexports(source),
+            listed_in,
+        )
+
+
 if __name__ == "__main__":
-    sys.exit("\n".join(violations()) or None)
+    sys.exit("\n".join(all_violations()) or None)
