@@ -272,7 +272,7 @@ impl Instance {
         let credentials = Arc::new(credentials);
         let requests = requests.then(move |request| {
             let instance = instance.clone();
-let credentials = credentials.clone();
+            let credentials = credentials.clone();
             async move {
                 // A watcher without a start revision must begin after every revision that its
                 // client has seen. If the store is unavailable, it begins slightly earlier.
