@@ -11,7 +11,7 @@ use crate::server::takeover::check_beside;
 use crate::store::fdb::Fdb;
 use crate::store::local::ETCD_DATABASE;
 use crate::store::local::scratch::Scratch;
-use crate::store::raft::offline::open_copy;
+use crate::store::raft::directory::offline::open_copy;
 use crate::store::{Store, StoreError};
 use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};

@@ -21,7 +21,7 @@ use crate::server::settings::{
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::Raft;
-use crate::store::raft::force_new_cluster::{Force, force_with};
+use crate::store::raft::directory::force_new_cluster::{Force, force_with};
 use crate::units::duration;
 use anyhow::{Result, anyhow};
 use discovery::DiscoveryFlags;

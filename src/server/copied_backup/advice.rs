@@ -3,8 +3,8 @@
 use crate::advice::copy_directory;
 use crate::output::encoding::shell_word;
 use crate::store::StoreError;
-use crate::store::raft::marker::ROLLED_BACK;
-use crate::store::raft::mixed::{Extent, Sign};
+use crate::store::raft::directory::marker::ROLLED_BACK;
+use crate::store::raft::directory::mixed::{Extent, Sign};
 use std::path::Path;
 
 /// The command for each choice. Each begins by saving the directory as it is.

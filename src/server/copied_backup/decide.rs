@@ -1,6 +1,6 @@
 //! The rule for a directory that mixes the files of two states, as a function of checked facts.
 
-use crate::store::raft::mixed::Extent;
+use crate::store::raft::directory::mixed::Extent;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Facts {

@@ -42,10 +42,9 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
-use crate::store::raft::liveness::{Liveness, load_served};
-use crate::store::raft::{
-    Contents, Management, Members, Policy, Raft, Stopped, marker, member_id, replaced,
-};
+use crate::store::raft::directory::{marker, replaced};
+use crate::store::raft::running::liveness::{Liveness, load_served};
+use crate::store::raft::{Contents, Management, Members, Policy, Raft, Stopped, member_id};
 use anyhow::{Result, ensure};
 use decide::phase::{Event, Phase};
 use decide::review::{Verdict, review};

@@ -1,117 +1,46 @@
 //! A store that is replicated across several servers with Raft.
 //!
-//! These modules use no disk, socket or clock, so a simulator can run a whole cluster:
-//!
-//! - `entry`: encodes a batch as a log entry.
-//! - `node`: one Raft node. It takes messages, ticks and proposals.
-//! - `ready`: what the node needs sent, written and applied.
-//! - `pipeline`: the order of those steps.
-//! - `log`: the read interface of the log.
-//! - `proposals`, `read_index`: pending proposals and linearizable reads.
-//! - `validate`: checks messages from peers.
-//! - `fork`: detects that this member's history has forked from the leader's.
-//! - `history`: a member's generation and terms, by which two members compare their logs.
-//! - `conf_change`: validates membership changes.
-//! - `members`: the membership record.
-//! - `apply`: applies committed entries to the state machine.
-//! - `transfer`: decides whether a leader hands over, and to whom.
-//! - `repair`: the rules for replacing a corrupt state with the leader's.
-//! - `queue`: bounded message queues.
-//! - `sim`: a deterministic, single-threaded cluster simulator.
-//!
-//! These modules connect the node to I/O:
-//!
-//! - `wal`, `entry_cache`: the log on disk, and its tail in memory.
-//! - `data_dir`: initializes and loads a member's data directory.
-//! - `marker`: the files that keep a forked or rolled-back member from starting.
-//! - `position`: the file from which a member starts if its state does not open.
-//! - `bootstrap`: starts a cluster from existing data.
-//! - `stopped`: reads a member's directory without starting the member.
-//! - `replaced`: keeps the stores of a server's earlier members.
-//! - `force_new_cluster`: recovers a single-member cluster after quorum loss.
-//! - `offline`: reads the directory of a stopped server without modifying it.
-//! - `mixed`: recognizes a directory that mixes the files of two states, and separates them.
-//! - `open`: opens a member and starts its driver.
-//! - `driver`: the thread that drives the node.
-//! - `remote`: uses another member's state while this member's disk lags.
-//! - `transport`: the interface to the network.
-//! - `snapshot`, `stage`: snapshots for members that need entries already compacted from the log.
-//! - `membership`: changes of membership and leadership, and a member's own removal.
-//! - `management`: what a cluster that manages its own membership reports about that.
-//! - `liveness`: when a server has last seen that the others were alive.
-//! - `failure`: the reasons for which a member stops or does not start.
+//! - `protocol`: the rules of a member, without I/O.
+//! - `running`: the log on disk, the driver's thread and the interface to the network.
+//! - `directory`: the data directory of a member that does not run.
+//! - `sim`: deterministic, single-threaded simulations of a cluster.
 //!
 //! ADR 13 explains why the order of writes, sends and applies is safe.
 
-mod apply;
-mod bootstrap;
-mod conf_change;
-mod data_dir;
-mod driver;
-mod entry;
-mod entry_cache;
-mod failure;
-pub(crate) mod force_new_cluster;
-mod fork;
-mod history;
-pub(crate) mod liveness;
-mod log;
-mod logger;
-mod management;
-pub(crate) mod marker;
-mod members;
-mod membership;
-pub(crate) mod mixed;
-mod node;
-pub(crate) mod offline;
-mod open;
-mod pipeline;
-mod position;
-mod proposals;
-mod queue;
-mod read_index;
-mod ready;
-mod remote;
-mod repair;
-pub(crate) mod replaced;
+pub(crate) mod directory;
+mod protocol;
+pub(crate) mod running;
 #[cfg(test)]
 mod sim;
-mod snapshot;
-mod stage;
-mod stopped;
 #[cfg(test)]
 pub(crate) mod tests;
-mod transfer;
-mod transport;
-mod validate;
-mod wal;
 
-pub use self::entry::{Malformed, decode, encode};
-pub use self::log::{Fit, Log, LogError, Point};
-pub use self::members::{Member, Members, cluster_id, member_id};
-pub use self::proposals::NotProposed;
-pub use self::queue::{MessageReceiver, MessageSender, message_queue};
+pub use self::protocol::entry::{Malformed, decode, encode};
+pub use self::protocol::log::{Fit, Log, LogError, Point};
+pub use self::protocol::members::{Member, Members, cluster_id, member_id};
+pub use self::protocol::proposals::NotProposed;
+pub use self::protocol::queue::{MessageReceiver, MessageSender, message_queue};
 pub use ::raft::eraftpb;
-pub use bootstrap::bootstrap_with_state;
-pub(crate) use bootstrap::{bootstrap_in_term, record_generation};
-pub(crate) use conf_change::quorum;
-pub use conf_change::{Change, NotChanged, Policy, Refused};
-pub use failure::{already_started, is_removal_message, removed};
-pub use force_new_cluster::{ForcedCluster, force_new_cluster};
-pub(crate) use history::{Abandoned, Generation, History, Relation};
-pub(crate) use management::{Management, Summary};
-pub(crate) use marker::HAS_FORKED;
-pub(crate) use node::LeaderDown;
-pub use node::{Node, NodeStatus, Role, Settings};
-pub(crate) use open::Contents;
-pub use open::Options;
-pub use ready::{Committed, Effects, Payload, ReadyBatch, Write};
-pub(crate) use remote::{AtIndex, RemoteStore};
-pub use snapshot::{Incoming, Outgoing};
-pub use stage::Stage;
-pub(crate) use stopped::{Facts, Stopped};
-pub use transport::{NullTransport, RaftTransport};
-pub use validate::Refusal;
+pub use directory::bootstrap::bootstrap_with_state;
+pub(crate) use directory::bootstrap::{bootstrap_in_term, record_generation};
+pub use directory::force_new_cluster::{ForcedCluster, force_new_cluster};
+pub(crate) use directory::marker::HAS_FORKED;
+pub(crate) use directory::stopped::{Facts, Stopped};
+pub(crate) use protocol::conf_change::quorum;
+pub use protocol::conf_change::{Change, NotChanged, Policy, Refused};
+pub(crate) use protocol::history::{Abandoned, Generation, History, Relation};
+pub(crate) use protocol::node::LeaderDown;
+pub use protocol::node::{Node, NodeStatus, Role, Settings};
+pub use protocol::ready::{Committed, Effects, Payload, ReadyBatch, Write};
+pub use protocol::validate::Refusal;
+pub use running::failure::{already_started, is_removal_message, removed};
+pub(crate) use running::management::{Management, Summary};
+pub(crate) use running::open::Contents;
+pub use running::open::Options;
+pub(crate) use running::remote::{AtIndex, RemoteStore};
+pub use running::snapshot::{Incoming, Outgoing};
+pub use running::stage::Stage;
+pub use running::transport::{NullTransport, RaftTransport};
 
 use super::call::call;
 use super::local::{Local, LocalView};
@@ -122,9 +51,9 @@ use super::{
 use crate::runtime::timers;
 use crate::stats::{Distribution, Histogram};
 use ::raft::eraftpb::Message;
-use driver::{DriverHandle, DriverRequest};
-use failure::Failure;
 use futures_util::future::BoxFuture;
+use running::driver::{DriverHandle, DriverRequest};
+use running::failure::Failure;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};

@@ -7,7 +7,8 @@ use super::survey::{Peer, Survey, names};
 use crate::advice::{copy_directory, raise_revision, save_snapshot};
 use crate::output::encoding::shell_word;
 use crate::server::settings::membership::Server;
-use crate::store::raft::{liveness::CONTACT_TIME, quorum};
+use crate::store::raft::quorum;
+use crate::store::raft::running::liveness::CONTACT_TIME;
 use crate::upstream::tenants::some_of;
 use serde::{Deserialize, Serialize};
 

@@ -2,7 +2,7 @@
 
 use super::disk::{Disk, Map};
 use crate::store::apply::ApplyResult;
-use crate::store::raft::members::{MEMBERS_KEY, Member, Members};
+use crate::store::raft::protocol::members::{MEMBERS_KEY, Member, Members};
 use crate::store::raft::{Committed, NodeStatus, Payload, Point, Role, Token, decode};
 use crate::store::{ApplyError, Op};
 use bytes::Bytes;

@@ -2,7 +2,7 @@
 
 use super::random::Random;
 use crate::store::apply::{Base, ChangeSet};
-use crate::store::raft::ready::Write;
+use crate::store::raft::protocol::ready::Write;
 use crate::store::raft::{Fit, Log, LogError, Point};
 use bytes::Bytes;
 use imbl::OrdMap;

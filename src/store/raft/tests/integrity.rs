@@ -7,6 +7,7 @@
 
 use super::*;
 use crate::store::local::tests::corruption::{copy as copy_of, files};
+use crate::store::raft::directory::offline;
 use crate::store::{Direction, PageLimit};
 use rand::rngs::StdRng;
 use rand::{Rng, RngExt, SeedableRng};

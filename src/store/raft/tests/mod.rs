@@ -11,7 +11,7 @@ mod peer_views;
 mod repair;
 mod snapshot;
 
-use super::wal::Wal;
+use super::running::wal::Wal;
 use super::*;
 use crate::store::local::tests::disk::SmallDisk;
 use crate::store::local::{BlockCache, Engine};

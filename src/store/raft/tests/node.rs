@@ -4,8 +4,8 @@
 mod fork;
 mod unsynced;
 
-use crate::store::raft::apply::evaluate;
-use crate::store::raft::node::{Node, Settings};
+use crate::store::raft::protocol::apply::evaluate;
+use crate::store::raft::protocol::node::{Node, Settings};
 use crate::store::raft::sim::disk::{Disk, Shared};
 use crate::store::raft::{Point, Refusal, Role, encode};
 use crate::store::{Batch, BatchId, Op};

@@ -22,7 +22,8 @@ mod store;
 
 use super::phase::{Event, Phase};
 use crate::server::settings::membership::Server;
-use crate::store::raft::{Generation, liveness::Liveness};
+use crate::store::raft::Generation;
+use crate::store::raft::running::liveness::Liveness;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeSet;

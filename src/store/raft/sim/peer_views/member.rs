@@ -5,9 +5,9 @@
 
 use crate::stats::Histogram;
 use crate::store::local::{BlockCache, Local, LocalView, POINT_KEY};
-use crate::store::raft::driver::{DriverHandle, DriverRequest};
+use crate::store::raft::running::driver::{DriverHandle, DriverRequest};
+use crate::store::raft::running::wal::encode_point;
 use crate::store::raft::sim::random::Random;
-use crate::store::raft::wal::encode_point;
 use crate::store::raft::{
     AtIndex, FIRST, Members, NullTransport, Point, Raft, RemoteStore, decode,
 };

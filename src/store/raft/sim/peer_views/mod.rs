@@ -12,7 +12,7 @@
 mod member;
 
 use crate::store::local::{LocalView, POINT_KEY};
-use crate::store::raft::wal::decode_point;
+use crate::store::raft::running::wal::decode_point;
 use crate::store::raft::{self, Members, Raft};
 use crate::store::{Batch, BatchId, Consistency, Op, Replica};
 use crate::test_seed::{is_replay, seeds};

@@ -3,7 +3,7 @@
 use super::super::member::{Input, Sabotage};
 use super::super::seeds;
 use super::{TICK, World};
-use crate::store::raft::node::DiskHealth;
+use crate::store::raft::protocol::node::DiskHealth;
 
 const FOREVER: u64 = u64::MAX;
 

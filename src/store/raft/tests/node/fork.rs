@@ -2,8 +2,8 @@
 //! leader after it was rolled back.
 
 use super::{Member, entries, member, message};
-use crate::store::raft::fork::Fork;
-use crate::store::raft::node::{Node, Settings};
+use crate::store::raft::protocol::fork::Fork;
+use crate::store::raft::protocol::node::{Node, Settings};
 use crate::store::raft::{Log, Refusal, encode};
 use crate::store::{Batch, BatchId, Guard, Op};
 use raft::eraftpb::MessageType::*;

@@ -1,0 +1,110 @@
+//! The files that keep a member from starting once it has found that its log cannot be trusted.
+//!
+//! The evidence comes from peers. Without a file, each restart would let the member serve and vote
+//! until it finds the evidence again, and after a change of leader it might never find it.
+
+use crate::advice::force_stopped;
+use crate::store::StoreError;
+use crate::store::local::sync_directory;
+use crate::store::raft::protocol::fork::Fork;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::Path;
+
+/// The member's history has forked from the cluster's.
+pub(crate) const FORKED: &str = "FORKED";
+/// The member has lost entries that it had acknowledged.
+pub(crate) const ROLLED_BACK: &str = "ROLLED_BACK";
+/// The member has started before, but its directory is as new.
+pub(in crate::store::raft) const ALREADY_STARTED: &str = "ALREADY_STARTED";
+
+/// The start of the error message of a member whose history has forked.
+pub(crate) const HAS_FORKED: &str = "this member's history has forked from the cluster's";
+
+fn fork_advice() -> String {
+    format!(
+        "This happens when another member was started from an older copy of its data directory. \
+         This member may hold acknowledged writes that the others lack, so keep a copy of its \
+         directory. To continue with the cluster's history, run `kvtool member remove` and `kvtool \
+         member add` for this member, start it with an empty data directory, and run `etcdctl \
+         alarm disarm <connection flags>`. To continue with this member's history, stop all \
+         members and {}",
+        force_stopped()
+    )
+}
+
+/// Ends the advice to replace a member, which needs a quorum.
+pub(in crate::store::raft) const AFTER_RESTORE: &str = "If you have just restored a snapshot, a member was probably \
+    left out, and no member can be removed without a quorum: instead stop all members, move their \
+    data directories aside, and restore the snapshot on every one";
+
+/// Returns the error message for a member that has found a fork.
+pub(in crate::store::raft) fn forked(fork: Fork) -> String {
+    format!("{HAS_FORKED}: {fork}. {}. {AFTER_RESTORE}", fork_advice())
+}
+
+/// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
+/// because the member stops in any case.
+pub(crate) fn write(directory: &Path, name: &str, reason: &str) {
+    if let Err(error) = try_write(directory, name, reason) {
+        tracing::error!(%error, "cannot write the file {name}: do not restart this member");
+    }
+}
+
+/// Like [`write()`], for a caller that must not go on without the marker.
+pub(in crate::store::raft) fn try_write(
+    directory: &Path,
+    name: &str,
+    reason: &str,
+) -> io::Result<()> {
+    let mut file = File::create(directory.join(name))?;
+    writeln!(file, "{reason}")?;
+    file.sync_all()?;
+    sync_directory(directory)
+}
+
+/// Fails if the member has forked or was rolled back.
+pub(in crate::store::raft) fn check(directory: &Path) -> Result<(), StoreError> {
+    let message = if directory.join(FORKED).exists() {
+        format!(
+            "{HAS_FORKED}, as the file {FORKED} records. {}",
+            fork_advice()
+        )
+    } else if directory.join(ROLLED_BACK).exists() {
+        format!(
+            "this member's log has lost entries that it had acknowledged, as the file \
+             {ROLLED_BACK} records: run `kvtool member remove` and `kvtool member add` for this \
+             member, move its data directory aside and start it with an empty one; or, if the \
+             other members are lost, {}",
+            force_stopped()
+        )
+    } else {
+        return Ok(());
+    };
+    Err(StoreError::Unreadable(
+        format!("{message}. {AFTER_RESTORE}").into(),
+    ))
+}
+
+/// Returns whether the member may have committed entries that the cluster lacks.
+pub(crate) fn is_forked(directory: &Path) -> bool {
+    directory.join(FORKED).exists()
+}
+
+/// Returns whether the member's peers have found its directory to be an older copy.
+pub(crate) fn is_rolled_back(directory: &Path) -> bool {
+    [ROLLED_BACK, ALREADY_STARTED]
+        .iter()
+        .any(|name| directory.join(name).exists())
+}
+
+/// Removes all markers.
+pub(in crate::store::raft) fn clear(directory: &Path) -> io::Result<()> {
+    for name in [FORKED, ROLLED_BACK, ALREADY_STARTED] {
+        match fs::remove_file(directory.join(name)) {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            removed => removed?,
+        }
+    }
+    sync_directory(directory)
+}

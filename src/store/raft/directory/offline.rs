@@ -1,0 +1,98 @@
+//! Reads the data directory of a stopped server without modifying it.
+
+use super::data_dir::{DataDir, unreadable};
+use super::position;
+use super::stopped::{READ_BYTES, to_committed};
+use crate::store::StoreError;
+use crate::store::local::{Local, POINT_KEY, scratch};
+use crate::store::raft::protocol::apply::{ApplyFailure, evaluate};
+use crate::store::raft::protocol::log::Log;
+use crate::store::raft::running::wal::Wal;
+use crate::store::raft::{GROUP, LOG, Raft};
+use protobuf::Message as _;
+use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, Entry, EntryType};
+use std::path::Path;
+
+/// Opens the store in `original` through the scratch directory `copy`, and returns it with the size
+/// of its tables. After a crash, the committed entries of the Raft log are applied in memory.
+pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), StoreError> {
+    let bytes = scratch::fill(original, copy)?;
+    if !Raft::is_member(copy) {
+        return Ok((Local::open_read_only(copy)?, bytes));
+    }
+    let local = Local::open_for_replay(copy)?;
+    replay(&local, copy)?;
+    Ok((local, bytes))
+}
+
+/// Returns whether the member in a `copy` from [`open_copy`] is itself the only voter.
+pub(crate) fn is_sole_voter(copy: &Path) -> bool {
+    let group = Wal::open(&copy.join(LOG)).and_then(|wal| wal.group(GROUP));
+    let both = group.ok().flatten().zip(position::load(copy));
+    both.is_some_and(|((log, _), (point, _))| point.members.voters == [log.owner])
+}
+
+/// The result of [`replay`].
+pub(in crate::store::raft) struct Replayed {
+    pub(in crate::store::raft) applied_index: u64,
+    /// The last index of the log.
+    pub(in crate::store::raft) last_index: u64,
+}
+
+/// Applies the committed entries in memory.
+pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError> {
+    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let fault = |error| engine.store_error("replaying the Raft log", &error);
+    let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
+        return Err(unreadable("the member's state is missing"));
+    };
+
+    let wal = Wal::open(&path.join(LOG))?;
+    let DataDir {
+        log,
+        hard_state,
+        mut point,
+        ..
+    } = DataDir::load(&engine, &wal, &record)?;
+    let commit = hard_state.commit.max(engine.acknowledged_entry());
+
+    // The stored commit index may lag, but a sole voter commits every entry that it has written.
+    let mut is_alone = point.members.voters == [log.owner];
+    while point.index < log.last_index() {
+        let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);
+        let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
+
+        let is_committed = |entry: &Entry| {
+            is_alone &= !adds_voter(entry, log.owner);
+            is_alone || entry.index <= commit
+        };
+        let entries = entries.into_iter().take_while(is_committed);
+        let entries: Vec<_> = entries.map(to_committed).collect();
+        if entries.is_empty() {
+            break;
+        }
+
+        let outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
+            ApplyFailure::State(error) => fault(error),
+            ApplyFailure::Entry(error) => unreadable(&error.to_string()),
+        })?;
+        engine.apply(outcome.changes, || ()).map_err(fault)?;
+        point = outcome.point;
+    }
+
+    Ok(Replayed {
+        applied_index: point.index,
+        last_index: log.last_index(),
+    })
+}
+
+/// Returns whether an entry may give the member `own` another voter. A member also records its own
+/// name and URLs with a membership change.
+fn adds_voter(entry: &Entry, own: u64) -> bool {
+    let is_other_voter = |change: &ConfChangeSingle| {
+        change.get_change_type() == ConfChangeType::AddNode && change.node_id != own
+    };
+    entry.get_entry_type() != EntryType::EntryNormal
+        && !ConfChangeV2::parse_from_bytes(&entry.data)
+            .is_ok_and(|change| !change.changes.iter().any(is_other_voter))
+}

@@ -1,0 +1,135 @@
+//! Notices that this member is cut off from its cluster, and remembers why a leader was replaced.
+//!
+//! Knowing a leader does not prove contact. A link that loses only large packets breaks and returns
+//! every few seconds, and each time delivers heartbeats but no large entry.
+
+use super::Node;
+use crate::store::raft::protocol::fork;
+use crate::store::raft::protocol::log::Log;
+use crate::store::raft::quorum;
+use raft::eraftpb::{Message, MessageType};
+
+/// After how many election timeouts without progress a member is cut off. One that is connected to a
+/// quorum waits for one more, because an election may be about to succeed.
+const CUT_OFF_TIMEOUTS: u64 = 3;
+
+/// When a member last had evidence that it is part of a working cluster. Times are in ticks.
+#[derive(Default)]
+pub(super) struct Contact {
+    ticks: u64,
+    progressed: u64,
+    /// The term and the highest readable index at the last tick. Neither rises without a quorum.
+    position: (u64, u64),
+    read_from_peer: u64,
+    /// The arrival of the first of a leader's messages since the last long gap.
+    steady_since: u64,
+    /// The arrival of the last message from a leader.
+    heard: u64,
+    /// The last term that has begun with a leadership transfer.
+    transfer_term: u64,
+    /// The last term that a pre-vote has asked for.
+    pre_vote_term: u64,
+}
+
+impl<L: Log> Node<L> {
+    fn position(&self) -> (u64, u64) {
+        let readable = self.committed_index().max(self.contact.read_from_peer);
+        (self.raw.raft.term, readable)
+    }
+
+    fn lacks_entries(&self) -> bool {
+        self.disk.cluster_commit() > self.committed_index()
+    }
+
+    /// Returns whether the member has got newer data, or has seen an election, since the last tick.
+    /// Elections need no large packets, so they prove nothing to a member that lacks entries.
+    fn has_advanced(&self) -> bool {
+        let (last_term, last_index) = self.contact.position;
+        let (term, index) = self.position();
+        index > last_index || (term > last_term && !self.lacks_entries())
+    }
+
+    /// Records the highest index that this member has read from a peer.
+    pub(in crate::store::raft) fn note_read_from_peer(&mut self, index: u64) {
+        self.contact.read_from_peer = index;
+    }
+
+    pub(super) fn tick_contact(&mut self) {
+        self.contact.ticks += 1;
+        if self.has_advanced() {
+            self.contact.progressed = self.contact.ticks;
+        }
+        self.contact.position = self.position();
+    }
+
+    pub(super) fn step_contact(&mut self, message: &Message) {
+        use MessageType::*;
+        let timeout = self.raw.raft.election_timeout() as u64;
+        let lacks_entries = self.lacks_entries();
+        let is_leader = self.is_leader();
+        let contact = &mut self.contact;
+        let now = contact.ticks;
+
+        match message.get_msg_type() {
+            _ if message.term < self.raw.raft.term => {}
+            MsgTimeoutNow => contact.transfer_term = message.term + 1,
+            MsgRequestVote if message.context == raft::CAMPAIGN_TRANSFER => {
+                contact.transfer_term = message.term;
+            }
+            MsgRequestPreVote | MsgRequestPreVoteResponse => contact.pre_vote_term = message.term,
+            // A leader that hears too few members steps down.
+            _ if is_leader => contact.progressed = now,
+            kind if fork::is_from_leader(message) => {
+                // Keepalives arrive steadily while a large entry or a snapshot is on its way, so
+                // steady messages count as progress. Only repeated gaps show a fault, so the first
+                // message after a gap counts too if the messages before the gap were steady.
+                let has_gap = now >= contact.heard + timeout;
+                let steady_until = if has_gap { contact.heard } else { now };
+                let is_steady = steady_until >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
+
+                if has_gap {
+                    contact.steady_since = now;
+                }
+                contact.heard = now;
+                if is_steady || (kind == MsgHeartbeat && !lacks_entries) {
+                    contact.progressed = now;
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns whether this member has been without a working leader for longer than an election takes.
+    pub(in crate::store::raft) fn is_cut_off(&self) -> bool {
+        let contact = &self.contact;
+        let reached = usize::from(self.transfers.own().voters);
+        let reaches_quorum = reached >= quorum(self.point().members.voters.len());
+        let timeouts = CUT_OFF_TIMEOUTS + u64::from(reaches_quorum);
+        let deadline = contact.progressed + timeouts * self.raw.raft.election_timeout() as u64;
+        contact.ticks >= deadline && !self.has_advanced() && !self.is_leader()
+    }
+
+    /// Returns why the current term has begun, if this member knows.
+    pub(in crate::store::raft) fn election_reason(&self) -> Option<String> {
+        let raft = &self.raw.raft;
+        if let Some((term, to, reason)) = self.transfers.last
+            && (term + 1, to) == (raft.term, raft.leader_id)
+        {
+            return Some(reason.to_string());
+        }
+
+        let follows_dead_leader = self
+            .dead_leader_term
+            .is_some_and(|term| term + 1 == raft.term);
+        let reason = if self.contact.transfer_term == raft.term {
+            "the previous leader has handed over"
+        } else if follows_dead_leader {
+            "the previous leader refuses connections"
+        } else if self.contact.pre_vote_term == raft.term {
+            "no leader was heard within the election timeout"
+        } else {
+            return None;
+        };
+        Some(reason.to_owned())
+    }
+}

@@ -1,0 +1,454 @@
+//! Collects the facts for the [decision about leadership](transfer), and carries it out.
+//!
+//! Members exchange them in fields that raft-rs does not use:
+//!
+//! | Message | Field | Meaning |
+//! |---|---|---|
+//! | Heartbeat response | `priority` | The priority |
+//! | | `reject_hint` | The rest of the [`Condition`], or 0 before release 0.7.0 |
+//! | | `index` | For earlier releases, the reach of a sound member, or else 0 |
+//! | `MsgTimeoutNow` | `index` | 1 if the successor is to ignore the priorities for a while |
+//! | | `reject_hint` | [`Leader::recurrences`] |
+
+use super::{Node, unsynced};
+use crate::store::raft::protocol::log::Log;
+use crate::store::raft::protocol::transfer::{
+    self, Condition, Decision, Follower, Health, Leader, Reason, Work,
+};
+use raft::eraftpb::{Entry, Message, MessageType};
+use std::collections::{BTreeMap, VecDeque};
+
+/// After how many election timeouts without a further transfer the earlier ones are forgotten.
+const FORGET_TIMEOUTS: u64 = 1800;
+/// For how many election timeouts a leader that the operator has chosen ignores the priorities.
+const CHOSEN_TIMEOUTS: u64 = 300;
+/// For how many election timeouts a test, or a request for a transfer, is valid.
+const TEST_TIMEOUTS: u64 = 3;
+/// The least ticks from one test to the next.
+const TEST_PAUSE: u64 = 3;
+/// The election timeouts from a transfer that fails to the next automatic one.
+const RETRY_TIMEOUTS: u64 = 5;
+
+/// The last heartbeat response of a follower.
+struct Report {
+    condition: Condition,
+    heard: u64,
+    waits_for_disk: bool,
+    keeps_up: bool,
+    /// Its advantage over the leader, and the tick since which it has had that.
+    advantage: Option<(Reason, u64)>,
+}
+
+/// A number of transfers, and the tick of the last one.
+#[derive(Clone, Copy, Default)]
+struct Recent {
+    count: u32,
+    last: u64,
+}
+
+impl Recent {
+    fn add(&mut self, now: u64) {
+        self.count = self.count.saturating_add(1);
+        self.last = now;
+    }
+}
+
+/// The empty entry that precedes a transfer.
+struct Test {
+    index: u64,
+    /// The tick at which it was appended.
+    begun: u64,
+    /// The ticks after which each member had synced it.
+    passed_after: BTreeMap<u64, u64>,
+}
+
+/// What a leader keeps for its term.
+#[derive(Default)]
+struct Leading {
+    reports: BTreeMap<u64, Report>,
+    /// The commit index at each tick of the last half of an election timeout.
+    commits: VecDeque<u64>,
+    test: Option<Test>,
+    request: Option<(u64, Reason)>,
+    requested_at: u64,
+    paused_until: u64,
+}
+
+impl Leading {
+    /// Notes which followers have an advantage over the leader, and since when.
+    fn update_advantages(&mut self, own: Condition, now: u64) {
+        for report in self.reports.values_mut() {
+            let reason = transfer::advantage(own, report.condition);
+            report.advantage = match (reason, report.advantage) {
+                _ if !report.keeps_up => None,
+                (None, _) => None,
+                (Some(reason), Some((earlier, since))) if reason.continues(earlier) => {
+                    Some((reason, since))
+                }
+                (Some(reason), _) => Some((reason, now)),
+            };
+        }
+    }
+}
+
+/// The term for which an operator has chosen this member as the leader.
+#[derive(Default)]
+struct Chosen {
+    term: u64,
+    /// The tick from which the priorities apply again.
+    until: u64,
+}
+
+/// What a member knows and remembers for its decisions about the leadership.
+#[derive(Default)]
+pub(super) struct Transfers {
+    ticks: u64,
+    election_ticks: u64,
+    /// Whether a tick has passed since the last decision.
+    is_due: bool,
+    pub(super) own: Option<Condition>,
+    leading: Leading,
+    /// This member's automatic transfers to each other member.
+    attempts: BTreeMap<u64, Recent>,
+    /// See [`Leader::recurrences`].
+    recurrences: Recent,
+    chosen: Chosen,
+    /// The term in which this member has last begun a transfer, its target and the reason.
+    pub(super) last: Option<(u64, u64, Reason)>,
+}
+
+impl Transfers {
+    pub(super) fn new(election_ticks: usize) -> Self {
+        Self {
+            election_ticks: election_ticks as u64,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn own(&self) -> Condition {
+        self.own.unwrap_or_default()
+    }
+
+    /// Returns the condition of a follower that keeps up with the log.
+    pub(super) fn of(&self, id: u64) -> Option<Condition> {
+        let report = self.leading.reports.get(&id)?;
+        report.keeps_up.then_some(report.condition)
+    }
+
+    /// Adds this member's part to an outgoing message.
+    pub(super) fn describe(&self, message: &mut Message) {
+        match (message.get_msg_type(), self.own) {
+            (MessageType::MsgHeartbeatResponse, Some(own)) => {
+                message.priority = own.priority;
+                message.reject_hint = own.encode();
+                if own.health == Health::Sound {
+                    message.index = own.reach.into();
+                }
+            }
+            (MessageType::MsgTimeoutNow, _) => {
+                let is_chosen =
+                    matches!(self.last, Some((.., Reason::Requested | Reason::Leaving)));
+                message.index = is_chosen.into();
+                message.reject_hint = self.recurrences.count.into();
+            }
+            _ => {}
+        }
+    }
+
+    /// Advances the clock. `committed` is the commit index of a leader.
+    pub(super) fn tick(&mut self, committed: Option<u64>) {
+        self.ticks += 1;
+        self.is_due = true;
+        self.forget_outdated();
+
+        let commits = &mut self.leading.commits;
+        commits.extend(committed);
+        if commits.len() as u64 > self.election_ticks / 2 + 1 {
+            commits.pop_front();
+        }
+    }
+
+    fn forget_outdated(&mut self) {
+        let is_within = |at: u64, timeouts: u64| self.ticks < at + timeouts * self.election_ticks;
+
+        self.attempts
+            .retain(|_, recent| is_within(recent.last, FORGET_TIMEOUTS));
+        if !is_within(self.recurrences.last, FORGET_TIMEOUTS) {
+            self.recurrences.count = 0;
+        }
+
+        let leading = &mut self.leading;
+        leading
+            .reports
+            .retain(|_, report| is_within(report.heard, 1));
+        leading
+            .test
+            .take_if(|test| !is_within(test.begun, TEST_TIMEOUTS));
+        if !is_within(leading.requested_at, TEST_TIMEOUTS) {
+            leading.request = None;
+        }
+    }
+
+    /// Reads what a leader passes on to this member as its successor.
+    fn read_timeout_now(&mut self, message: &Message) {
+        if message.index != 0 {
+            self.chosen = Chosen {
+                term: message.term + 1,
+                until: self.ticks + CHOSEN_TIMEOUTS * self.election_ticks,
+            };
+        }
+
+        let count = u32::try_from(message.reject_hint).unwrap_or(u32::MAX);
+        if count > self.recurrences.count {
+            self.recurrences = Recent {
+                count,
+                last: self.ticks,
+            };
+        }
+    }
+
+    /// Reads the heartbeat response of a follower whose log matches up to `matched`. It keeps up if
+    /// it has what was committed half an election timeout ago.
+    fn read_report(&mut self, message: &Message, matched: u64) {
+        let condition = Condition::decode(message.reject_hint, message.priority)
+            .unwrap_or_else(|| self.assumed(message.index, message.priority));
+
+        let leading = &mut self.leading;
+        let previous = leading.reports.get(&message.from);
+        let report = Report {
+            condition,
+            heard: self.ticks,
+            waits_for_disk: unsynced::may_come_from_stalled_follower(message),
+            keeps_up: leading.commits.front().is_some_and(|old| matched >= *old),
+            advantage: previous.and_then(|report| report.advantage),
+        };
+        leading.reports.insert(message.from, report);
+    }
+
+    /// Returns whether the leader decides now. It does so once a tick, and after any input while a
+    /// transfer may be near. During the pause after a failed transfer, only a request counts.
+    fn take_due(&mut self) -> bool {
+        let has_ticked = std::mem::take(&mut self.is_due);
+        if self.leading.request.is_some() {
+            return true;
+        }
+        if self.ticks < self.leading.paused_until {
+            return false;
+        }
+        has_ticked || self.leading.test.is_some() || self.own().health == Health::Slow
+    }
+
+    /// Returns what is assumed of a member of an earlier release, or of one that has not reported.
+    /// Such a member reports its reach if it is sound, and otherwise 0.
+    fn assumed(&self, reach: u64, priority: i64) -> Condition {
+        let own = self.own();
+        let Ok(reach @ 1..) = u8::try_from(reach) else {
+            return Condition {
+                health: Health::Unknown,
+                priority,
+                steady_reach: 0,
+                round_trip_ms: 0,
+                ..own
+            };
+        };
+
+        // If it reaches fewer members than the leader, it is assumed to lack the learners first.
+        let learners = own.reach - own.voters;
+        Condition {
+            health: Health::Sound,
+            priority,
+            reach,
+            voters: reach.min(own.voters).max(reach.saturating_sub(learners)),
+            steady_reach: reach,
+            round_trip_ms: 0,
+        }
+    }
+}
+
+impl<L: Log> Node<L> {
+    /// Returns whether a follower of this leader is sound, has caught up and reaches the others.
+    pub(in crate::store::raft) fn is_eligible(&self, id: u64) -> bool {
+        let reach = self.transfers.own().reach;
+        let condition = self.transfers.of(id);
+        condition.is_some_and(|peer| peer.health == Health::Sound && peer.reach >= reach)
+    }
+
+    /// Asks for a transfer, which begins once its target has passed the test.
+    pub(in crate::store::raft) fn request_transfer(&mut self, to: u64, reason: Reason) {
+        if to != self.raw.raft.id {
+            self.transfers.leading.request = Some((to, reason));
+            self.transfers.leading.requested_at = self.transfers.ticks;
+        }
+    }
+
+    /// Reads a peer's part of a message.
+    pub(super) fn step_transfers(&mut self, message: &Message) {
+        let raft = &self.raw.raft;
+        if message.term != raft.term {
+            return;
+        }
+
+        match (message.get_msg_type(), raft.prs().get(message.from)) {
+            (MessageType::MsgTimeoutNow, _) => self.transfers.read_timeout_now(message),
+            (MessageType::MsgHeartbeatResponse, Some(progress)) => {
+                self.transfers.read_report(message, progress.matched);
+            }
+            _ => {}
+        }
+    }
+
+    /// Brings a leader's facts up to date, decides about the leadership, and acts on the decision.
+    pub(super) fn consider_transfer(&mut self) {
+        if !self.is_leader() {
+            self.transfers.leading = Leading::default();
+            return;
+        }
+        let Some(own) = &mut self.transfers.own else {
+            return;
+        };
+
+        // A slow disk is noticed between ticks, and clients wait until the leader acts on it.
+        if self.disk.is_slow() {
+            own.health = own.health.max(Health::Slow);
+        }
+        let own = *own;
+        if !self.transfers.take_due() || self.raw.raft.lead_transferee.is_some() {
+            return;
+        }
+
+        let now = self.transfers.ticks;
+        self.transfers.leading.update_advantages(own, now);
+        self.update_test();
+
+        let leader = self.as_leader();
+        match transfer::decide(&leader, &self.followers()) {
+            Decision::Stay => self.end_test(),
+            Decision::Test => self.begin_test(),
+            Decision::Transfer(to, reason) => self.hand_over(to, reason),
+        }
+    }
+
+    /// Appends the test entry, unless a test is running.
+    fn begin_test(&mut self) {
+        if self.transfers.leading.test.is_some() || self.append(Entry::default()).is_err() {
+            return;
+        }
+        self.transfers.leading.test = Some(Test {
+            index: self.raw.raft.raft_log.last_index(),
+            begun: self.transfers.ticks,
+            passed_after: BTreeMap::new(),
+        });
+    }
+
+    /// Notes which members have synced the test entry by now.
+    fn update_test(&mut self) {
+        let Some(test) = &mut self.transfers.leading.test else {
+            return;
+        };
+        let age = self.transfers.ticks - test.begun;
+        for (id, progress) in self.raw.raft.prs().iter() {
+            if progress.matched >= test.index {
+                test.passed_after.entry(*id).or_insert(age);
+            }
+        }
+    }
+
+    /// Drops a test that is no longer needed. It is kept until the leader has synced its entry,
+    /// because that sync may yet turn out to be late.
+    fn end_test(&mut self) {
+        let own_id = self.raw.raft.id;
+        let now = self.transfers.ticks;
+        self.transfers.leading.test.take_if(|test| {
+            test.passed_after.contains_key(&own_id) && now >= test.begun + TEST_PAUSE
+        });
+    }
+
+    fn passed_after(&self, id: u64) -> Option<u64> {
+        let test = self.transfers.leading.test.as_ref()?;
+        test.passed_after.get(&id).copied()
+    }
+
+    fn as_leader(&self) -> Leader {
+        let transfers = &self.transfers;
+        let test = transfers.leading.test.as_ref();
+        let test_index = test.map_or(0, |test| test.index);
+        let chosen = &transfers.chosen;
+        let is_chosen = chosen.term == self.raw.raft.term && transfers.ticks < chosen.until;
+
+        Leader {
+            condition: transfers.own(),
+            election_timeout: transfers.election_ticks,
+            tick_ms: self.observations.tick.as_millis() as u64,
+            stalled_ms: self.observations.stalled_for.as_millis() as u64,
+            latest_round_trip_ms: self.observations.latest_round_trip_ms,
+            work: self.work(),
+            request: transfers.leading.request,
+            ignores_preferences: is_chosen || self.is_changing(),
+            recurrences: transfers.recurrences.count,
+            is_late: self.disk.lateness(test_index).is_some(),
+            test_age: test.map(|test| transfers.ticks - test.begun),
+            passed_after: self.passed_after(self.raw.raft.id),
+        }
+    }
+
+    fn work(&self) -> Work {
+        let receivers = self.snapshot_receivers();
+        let connected = &self.observations.connected;
+        Work {
+            reads_much: self.observations.reads_much(),
+            sends_snapshot: !receivers.is_empty(),
+            misses_receiver: receivers.iter().any(|id| !connected.contains(id)),
+            is_congested: self.is_congested(),
+        }
+    }
+
+    fn followers(&self) -> Vec<Follower> {
+        let transfers = &self.transfers;
+        let follower = |id: &u64| {
+            let report = transfers.leading.reports.get(id);
+            let advantage = report.and_then(|report| report.advantage);
+            Follower {
+                id: *id,
+                condition: report.map_or(transfers.assumed(0, 0), |report| report.condition),
+                advantage: advantage.map(|(reason, since)| (reason, transfers.ticks - since)),
+                attempts: transfers.attempts.get(id).map_or(0, |recent| recent.count),
+                is_reached: report.is_some() || self.observations.connected.contains(id),
+                // A member that cannot sync this leader's term is silent.
+                waits_for_disk: report.is_none_or(|report| report.waits_for_disk),
+                passed_after: self.passed_after(*id),
+            }
+        };
+
+        let voters = self.point().members.voters.iter();
+        voters
+            .filter(|id| **id != self.raw.raft.id)
+            .map(follower)
+            .collect()
+    }
+
+    /// Begins a transfer, and remembers it so that the next one waits longer.
+    fn hand_over(&mut self, to: u64, reason: Reason) {
+        let member = format!("{to:x}");
+        let transfers = &mut self.transfers;
+        if transfers.own().health > Health::Unknown || reason == Reason::Slow {
+            tracing::warn!(member, "{reason}; transferring leadership");
+        } else {
+            tracing::info!(member, "{reason}; transferring leadership");
+        }
+
+        let now = transfers.ticks;
+        if transfers.leading.request.is_none() {
+            transfers.attempts.entry(to).or_default().add(now);
+        }
+        if reason.may_recur() {
+            transfers.recurrences.add(now);
+        }
+
+        transfers.leading = Leading {
+            paused_until: now + RETRY_TIMEOUTS * transfers.election_ticks,
+            ..Leading::default()
+        };
+        transfers.last = Some((self.raw.raft.term, to, reason));
+        self.transfer(to);
+    }
+}

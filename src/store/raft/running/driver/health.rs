@@ -1,0 +1,165 @@
+//! Observes the disk and the connections, and reports them to the node and to other threads.
+
+use super::Driver;
+use super::compaction::{LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN};
+use crate::store::StoreError;
+use crate::store::local::Shared;
+use crate::store::raft::protocol::node::{APPLY_STALL, Connection, DiskHealth, Observed};
+use futures_util::FutureExt;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+use tokio::task::JoinHandle;
+
+/// How long a write stall may last before the member's clients are served from another member.
+const UNAPPLIED_LAG: Duration = Duration::from_millis(200);
+/// The same for a read that makes no progress.
+const READ_LAG: Duration = Duration::from_millis(400);
+
+/// Checks the data directory and its free space on another thread, because those calls can block.
+pub(super) struct DiskChecks {
+    running: Option<JoinHandle<Result<usize, StoreError>>>,
+    /// The disk had space for at least this many memtables.
+    pub(super) free_memtables: usize,
+    /// How long the oldest read had made no progress at the last tick.
+    read_wait: Duration,
+}
+
+impl DiskChecks {
+    pub(super) fn new(shared: &Shared) -> Self {
+        Self {
+            running: None,
+            read_wait: Duration::ZERO,
+            free_memtables: Self::check_space(shared),
+        }
+    }
+
+    fn check_space(shared: &Shared) -> usize {
+        shared.is_nearly_full();
+        let sizes = [LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN].into_iter();
+        sizes
+            .filter(|memtables| shared.has_disk_for(*memtables))
+            .max()
+            .unwrap_or(0)
+    }
+
+    /// Takes the result of the last check and starts the next one, unless the last is still running.
+    pub(super) fn poll(&mut self, shared: &Arc<Shared>) -> Result<(), StoreError> {
+        match self.running.as_mut().map(FutureExt::now_or_never) {
+            Some(None) => return Ok(()),
+            Some(Some(Ok(checked))) => self.free_memtables = checked?,
+            // A panic has been logged.
+            Some(Some(Err(_))) | None => {}
+        }
+
+        let shared = shared.clone();
+        let check = move || shared.check_usable().map(|()| Self::check_space(&shared));
+        self.running = Some(tokio::task::spawn_blocking(check));
+        Ok(())
+    }
+}
+
+/// Returns how many bytes this process has read from disks, if the system reports that. Only the
+/// kernel knows which reads came from the page cache. Asking it does not touch a disk.
+fn disk_read_bytes() -> Option<u64> {
+    let counters = std::fs::read_to_string("/proc/self/io").ok()?;
+    let mut lines = counters.lines();
+    lines
+        .find_map(|line| line.strip_prefix("read_bytes: "))?
+        .parse()
+        .ok()
+}
+
+impl Driver {
+    /// Publishes how the disk compares with those of the other members, and logs a change.
+    pub(super) fn publish_disk_health(&self) {
+        let status = &self.publisher.status;
+        let health = self.node.disk_health();
+        let stalled_for = self.unapplied.stalled_for();
+        let is_lagging = health != DiskHealth::Good
+            || stalled_for >= UNAPPLIED_LAG
+            || self.disk_checks.read_wait >= READ_LAG;
+        (status.remote.is_lagging)
+            .send_if_modified(|published| std::mem::replace(published, is_lagging) != is_lagging);
+
+        let is_slow = health == DiskHealth::Slow || stalled_for >= APPLY_STALL;
+        let was_slow = status.is_disk_slow.swap(is_slow, Ordering::Relaxed);
+        match (was_slow, is_slow) {
+            (false, true) => {
+                tracing::warn!("the disk is much slower than those of the other members")
+            }
+            (true, false) => tracing::info!("the disk is no longer slow"),
+            _ => {}
+        }
+    }
+
+    /// Tells the node how fit this member is to lead.
+    pub(super) fn report_condition(&mut self) {
+        let status = &self.publisher.status;
+        let management = status.management.get();
+        let is_stopping = management.is_some_and(|own| own.is_stopping.load(Ordering::Relaxed));
+
+        let members = &self.node.point().members;
+        let all = Vec::from_iter(members.voters.iter().chain(&members.learners).copied());
+        status.round_trips.lock().retain(|id, _| all.contains(id));
+
+        let others = all.into_iter().filter(|id| *id != self.id);
+        let connections = others.map(|member| Connection {
+            member,
+            age: self.transport.connected_for(member),
+            round_trip: status.round_trips.lock().get(&member).copied().flatten(),
+        });
+
+        let priority = *status.leader_priority.lock();
+        let observed = Observed {
+            tick: self.tick,
+            priority: if is_stopping { None } else { priority },
+            is_corrupt: self.shared.corruption().is_some(),
+            is_full: self.shared.was_nearly_full(),
+            apply_wait: self.unapplied.stalled_for(),
+            read_wait: self.shared.longest_read(),
+            disk_read_bytes: disk_read_bytes().unwrap_or(0),
+            connections: connections.filter(|to| !to.age.is_zero()).collect(),
+        };
+
+        self.disk_checks.read_wait = observed.read_wait;
+        self.node.observe(&observed);
+        self.node.note_read_from_peer(status.remote.seen());
+    }
+
+    /// Checks whether a quorum has free disk space.
+    pub(super) fn watch_disks(&self) {
+        let is_full = self.shared.was_nearly_full();
+        let free_space = |id: u64| {
+            if id == self.id {
+                Some(!is_full)
+            } else {
+                self.transport.has_room(id)
+            }
+        };
+        let has_space = |id: u64| free_space(id) == Some(true);
+
+        let is_cluster_full = {
+            let members = self.members();
+            // An unreachable member accepts no writes either, which matters once another member is
+            // full.
+            members
+                .voters()
+                .any(|voter| free_space(voter.id) == Some(false))
+                && !members.have_quorum(has_space)
+        };
+        self.publish_cluster_full(is_cluster_full);
+    }
+
+    /// Publishes whether too few voters have free disk space to form a quorum, and logs a change.
+    fn publish_cluster_full(&self, is_full: bool) {
+        let published = &self.publisher.status.is_full;
+        match (published.swap(is_full, Ordering::Relaxed), is_full) {
+            (false, true) => {
+                tracing::warn!("no quorum has free disk space; rejecting writes that add data")
+            }
+            (true, false) => tracing::info!("a quorum has free disk space again; accepting writes"),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Gives peer messages to the node, and handles those that it rejects.
+
+use super::Driver;
+use crate::store::StoreError;
+use crate::store::raft::directory::marker;
+use crate::store::raft::protocol::fork::Fork;
+use crate::store::raft::running::failure::Failure;
+use crate::store::raft::{History, Refusal, Relation};
+use raft::eraftpb::{Message, MessageType};
+use std::sync::Arc;
+
+impl Driver {
+    /// Gives a message to the node. Fails if the message shows that the member must stop.
+    pub(super) fn step(&mut self, message: Message) -> Result<(), Failure> {
+        if message.get_msg_type() == MessageType::MsgSnapshot && self.snapshots.arrived.is_none() {
+            tracing::warn!("ignoring a snapshot message that arrived without snapshot data");
+            return Ok(());
+        }
+
+        let from = message.from;
+        if let Some((own, leader)) = self.history.as_ref().zip(self.history_in(&message))
+            && leader.compare(own) == Relation::Forked
+        {
+            // After force-new-cluster, the sender may lead what is left of the old cluster.
+            if own.generation.ancestors.contains(&leader.generation.id) {
+                return Ok(());
+            }
+            let index = own.committed;
+            return Err(self.stop_forked(from, Fork::Snapshot { index }));
+        }
+
+        if self.would_elect_outdated_log(&message) {
+            return Ok(());
+        }
+
+        match self.node.step(message) {
+            Ok(()) => {
+                self.handle_forwarded_changes();
+                Ok(())
+            }
+            Err(refusal) => self.handle_refusal(from, refusal),
+        }
+    }
+
+    /// Returns the history of a snapshot that could replace this member's state.
+    fn history_in(&self, message: &Message) -> Option<History> {
+        let is_current = message.get_msg_type() == MessageType::MsgSnapshot
+            && message.term >= self.node.status().term;
+        if !is_current {
+            return None;
+        }
+        History::from_record(&message.get_snapshot().data)
+    }
+
+    /// Returns whether a message helps to elect a member that lacks an entry which another server is
+    /// known to have committed. Only votes from old copies of directories can elect such a member.
+    fn would_elect_outdated_log(&self, message: &Message) -> bool {
+        use MessageType::*;
+        let candidate = match message.get_msg_type() {
+            MsgRequestPreVote | MsgRequestVote => (message.log_term, message.index),
+            MsgRequestPreVoteResponse | MsgRequestVoteResponse if !message.reject => {
+                self.node.log().last_entry()
+            }
+            _ => return false,
+        };
+
+        let management = self.publisher.status.management.get();
+        management.is_some_and(|management| candidate < *management.committed_elsewhere.lock())
+    }
+
+    /// Stops the member for good if a rejected message shows that its log cannot be trusted.
+    fn handle_refusal(&mut self, from: u64, refusal: Refusal) -> Result<(), Failure> {
+        // A failed read of the log proves nothing about its history.
+        self.node.log().check_reads()?;
+        match (self.node.fork(), refusal) {
+            (Some(fork), _) => Err(self.stop_forked(from, fork)),
+            (None, Refusal::LogLost) => {
+                let reason = self.mark(from, marker::ROLLED_BACK, refusal.to_string());
+                Err(StoreError::Fatal(reason).into())
+            }
+            (None, _) => {
+                self.log_refusal(from, refusal);
+                Ok(())
+            }
+        }
+    }
+
+    fn stop_forked(&self, from: u64, fork: Fork) -> Failure {
+        Failure::Forked(self.mark(from, marker::FORKED, marker::forked(fork)))
+    }
+
+    /// Logs `reason`, and writes it to the file that keeps the member from starting.
+    fn mark(&self, leader: u64, file: &str, reason: String) -> Arc<str> {
+        tracing::error!(leader = format!("{leader:x}"), "{reason}");
+        marker::write(&self.path, file, &reason);
+        reason.into()
+    }
+
+    /// Logs a rejected message, once per sender and reason.
+    fn log_refusal(&mut self, from: u64, refusal: Refusal) {
+        let member = self.members().members.get(&from).cloned();
+        // All non-members share one entry, which keeps the set small.
+        let member = member.unwrap_or_default();
+        if self.refused.insert((member.id, refusal)) {
+            let from = format!("{from:x}");
+            let name = member.name;
+            tracing::warn!(from, name, "{refusal}");
+        }
+    }
+}

@@ -1,0 +1,203 @@
+//! Changes the membership and the leadership, and handles what peers report about this member.
+
+use super::driver::DriverRequest;
+use super::failure::{already_started, bootstrapped_again};
+use crate::store::Leadership;
+use crate::store::raft::RaftTransport;
+use crate::store::raft::directory::marker::{self, ALREADY_STARTED};
+use crate::store::raft::protocol::transfer::Reason;
+use crate::store::raft::{Change, Member, NotChanged, Raft, Refused};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
+
+/// How long a member that is shutting down waits for its leadership transfer. While all members
+/// are connected, it adds an election timeout for their syncs.
+const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
+/// The delay before retrying a membership change that was blocked by another one.
+const CHANGE_PAUSE: Duration = Duration::from_millis(100);
+
+impl Raft {
+    /// Returns another member that is not known to support `version`, if there is one. A member that
+    /// has not been reached since this one started may have any version.
+    pub(crate) fn member_older_than(&self, version: u32) -> Option<Member> {
+        self.member_unless(|transport, id| transport.version_of(id) >= Some(version))
+    }
+
+    /// Returns another member to which this one has no connection, if there is one.
+    pub(crate) fn disconnected_member(&self) -> Option<Member> {
+        self.member_unless(|transport, id| !transport.connected_for(id).is_zero())
+    }
+
+    fn member_unless(&self, is_fit: impl Fn(&dyn RaftTransport, u64) -> bool) -> Option<Member> {
+        let transport = self.transport.upgrade();
+        // The transport takes locks of its own, so the membership is copied instead of borrowed.
+        let members = self.driver.members.borrow().members.clone();
+        let mut others = members.into_values().filter(|member| member.id != self.id);
+        others.find(|member| {
+            !transport
+                .as_ref()
+                .is_some_and(|transport| is_fit(&**transport, member.id))
+        })
+    }
+
+    /// Changes the membership through the leader. Returns once the change is visible in
+    /// [`members`](Self::members).
+    ///
+    /// # Errors
+    ///
+    /// Fails if the change is rejected, there is no leader, the outcome is unknown or the store has
+    /// stopped.
+    pub async fn change(&self, change: Change) -> Result<(), NotChanged> {
+        let deadline = Instant::now() + self.quorum_timeout();
+        let mut members = self.members();
+        loop {
+            members.mark_unchanged();
+            let (reply, response) = oneshot::channel();
+            let received = self
+                .call_driver(DriverRequest::Change(change.clone(), reply), response)
+                .await;
+
+            match received.map_err(NotChanged::Fatal)? {
+                Err(NotChanged::Refused(Refused::Busy) | NotChanged::NoLeader)
+                    if Instant::now() < deadline =>
+                {
+                    // The usual cause is another change, so retry as soon as the membership
+                    // changes.
+                    let _ = tokio::time::timeout(CHANGE_PAUSE, members.changed()).await;
+                }
+                response => return response,
+            }
+        }
+    }
+
+    /// Stops the member because peers report that it was removed. A member that has applied its own
+    /// removal is left running: it stops by itself after a grace period in which it still votes.
+    pub async fn expel(&self) {
+        if !self.driver.members.borrow().was_removed(self.id) {
+            self.stop(DriverRequest::StopRemoved).await;
+        }
+    }
+
+    /// Handles a peer's report that this member has started before. A member with no record of that
+    /// has lost its disk, including its acknowledged entries and its vote, so it is stopped.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the member was stopped or cannot decide yet.
+    pub(crate) async fn handle_started_before(&self) -> Result<(), String> {
+        // Read the progress before the membership: a member added in between can only connect
+        // later.
+        let progress = self.progress();
+        let is_new = |begin: u64| progress.applied <= begin;
+        let reason = if self.has_never_had_peers() {
+            if progress.alone_since.is_none() {
+                return Err(
+                    "the Raft log may contain member additions that are not applied yet".to_owned(),
+                );
+            }
+            bootstrapped_again(self.id)
+        } else if self.empty_log_start.is_some_and(is_new) {
+            already_started(self.id)
+        } else {
+            return Ok(());
+        };
+
+        marker::write(&self.path, ALREADY_STARTED, &reason);
+        self.stop(DriverRequest::Stop(reason.as_str().into())).await;
+        Err(reason)
+    }
+
+    /// Returns whether this member bootstrapped alone and never added a member, so that no peer can
+    /// know it. After force-new-cluster a member may have missed additions, but it has removed
+    /// members.
+    fn has_never_had_peers(&self) -> bool {
+        let members = self.driver.members.borrow();
+        members.members.keys().eq([&self.id]) && members.removed.is_empty()
+    }
+
+    async fn stop(&self, request: DriverRequest) {
+        // A send fails only if the member has already stopped.
+        let _ = self.driver.requests.send(request).await;
+    }
+
+    /// Transfers leadership to `to`, if this member is the leader. Returns `false` if `to` does not
+    /// become the leader in time.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the store has stopped.
+    pub async fn transfer(&self, to: u64) -> Result<bool, Arc<str>> {
+        self.transfer_for(to, Reason::Requested).await
+    }
+
+    async fn transfer_for(&self, to: u64, reason: Reason) -> Result<bool, Arc<str>> {
+        let mut leadership = self.leadership();
+        let (reply, response) = oneshot::channel();
+        self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
+            .await?;
+
+        let is_leading = |now: &Leadership| {
+            if to == self.id {
+                now.is_leader
+            } else {
+                now.leader == Some(to)
+            }
+        };
+        // The wait outlasts the driver's attempt. Otherwise the leadership could still move after
+        // this function has reported that the transfer failed.
+        let limit = self.quorum_timeout().max(5 * self.election_timeout);
+        let led = tokio::time::timeout(limit, leadership.wait_for(is_leading)).await;
+        Ok(matches!(led, Ok(Ok(_))))
+    }
+
+    /// Like [`transfer`](Self::transfer), but chooses a healthy member if `preferred` is not one.
+    pub(crate) async fn transfer_to_healthy(&self, preferred: u64) -> Result<bool, Arc<str>> {
+        let (reply, response) = oneshot::channel();
+        let request = DriverRequest::Successor(preferred, reply);
+        let successor = self.call_driver(request, response).await?;
+        self.transfer_for(successor, Reason::Leaving).await
+    }
+
+    /// Records the last round trip to a member, or that it is unknown.
+    pub(crate) fn note_round_trip(&self, id: u64, time: Option<Duration>) {
+        self.driver.status.round_trips.lock().insert(id, time);
+    }
+
+    /// Sets the value of `--leader-priority`, or `None` while the server serves no clients.
+    pub(crate) fn set_leader_priority(&self, priority: Option<i64>) {
+        *self.driver.status.leader_priority.lock() = priority;
+    }
+
+    /// Transfers leadership to the best candidate, if this member is the leader. Call this before
+    /// shutdown so that the cluster does not have to wait for an election timeout.
+    pub async fn step_down(&self) {
+        let (reply, response) = oneshot::channel();
+        let transfer = async {
+            if let Ok(Some(_)) = self
+                .call_driver(DriverRequest::StepDown(reply), response)
+                .await
+            {
+                let _ = self
+                    .leadership()
+                    .wait_for(|now| now.leader.is_some_and(|leader| leader != self.id))
+                    .await;
+            }
+        };
+
+        let overdue = async {
+            tokio::time::sleep(STEP_DOWN_TIMEOUT).await;
+            let deadline = Instant::now() + self.election_timeout;
+            // The successor may have stopped too, and writes wait until the transfer ends.
+            while Instant::now() < deadline && self.disconnected_member().is_none() {
+                tokio::time::sleep(STEP_DOWN_TIMEOUT / 10).await;
+            }
+        };
+
+        // If the transfer fails, the other members fall back to an election.
+        tokio::select! {
+            () = transfer => {}
+            () = overdue => {}
+        }
+    }
+}

@@ -1,0 +1,399 @@
+//! Lets a member whose disk lags use the state of another member, so that its clients do not wait.
+//!
+//! All members pass through the same states, so a view of another member is as good as one of this
+//! member if it is not older than any view before it. The member therefore remembers the highest log
+//! index that it has seen elsewhere, and every later view waits for that index, wherever it is opened.
+//! Only a caller that asks for another [`Replica`] can get older data.
+
+use super::wal::decode_point;
+use crate::store::local::{LocalView, POINT_KEY, Waiting};
+use crate::store::raft::protocol::members::{MEMBERS_KEY, Members};
+use crate::store::raft::{READ_TIMEOUT, Raft, encode};
+use crate::store::{ApplyError, Batch, Consistency, RemoteView, Replica, StoreError, View};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use prost::Message as _;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::{Notify, broadcast, watch};
+use tokio::time::{sleep, timeout};
+
+/// The member also lags if its driver has been busy with one step for this long.
+const BLOCKED_AFTER: Duration = Duration::from_secs(1);
+/// How long a batch that was proposed before the switch to another member still waits for this one.
+const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
+/// How long a view of [`Replica::Available`] waits for another member.
+const PEER_WAIT: Duration = Duration::from_secs(2);
+/// A member that opens a view in less than this time is as quick to read as the own disk.
+const DISTANT: Duration = Duration::from_millis(5);
+/// A large read waits for this member's disk for this many round trips to another member, but at
+/// most for [`PEER_WAIT`].
+const LARGE_READ_ROUND_TRIPS: u32 = 10;
+/// The most changes that wait to be reported to another member. A member that misses a change
+/// checks all keys.
+const CHANGES_MAX: usize = 1024;
+
+/// The keys that waiters are notified of, or `None` if any key may have changed.
+pub(crate) type ChangedKeys = Option<Vec<Bytes>>;
+/// A result of another member, with the log index that it reflects.
+pub(crate) type AtIndex<T> = (T, u64);
+
+/// The store of another member.
+pub(crate) trait RemoteStore: Send + Sync {
+    /// Opens a view that includes the entry `index`. Returns `None` if that fails.
+    fn view(
+        &self,
+        consistency: Consistency,
+        index: u64,
+    ) -> BoxFuture<'_, Option<AtIndex<Arc<dyn RemoteView>>>>;
+
+    /// Proposes an encoded batch, and waits until the other member has applied it.
+    fn apply(&self, batch: Bytes) -> BoxFuture<'_, AtIndex<Result<(), ApplyError>>>;
+}
+
+/// What a member needs to use another member's state, and to offer its own.
+pub(in crate::store::raft) struct Remote {
+    store: watch::Sender<Option<Arc<dyn RemoteStore>>>,
+    /// The highest index in the results of other members.
+    seen: AtomicU64,
+    /// The index at which the own copy has a deletion that it has not been told of, or 0.
+    deleted_at: AtomicU64,
+    changes: broadcast::Sender<ChangedKeys>,
+    /// Whether committed entries wait for this member's disk.
+    pub(in crate::store::raft) is_lagging: watch::Sender<bool>,
+    /// When the driver has begun its current step.
+    pub(in crate::store::raft) busy_since: Mutex<Option<Instant>>,
+    /// Notified when the applied index may have advanced.
+    pub(in crate::store::raft) progressed: Notify,
+}
+
+impl Remote {
+    pub(in crate::store::raft) fn new() -> Self {
+        Self {
+            store: watch::Sender::new(None),
+            seen: AtomicU64::new(0),
+            deleted_at: AtomicU64::new(0),
+            changes: broadcast::Sender::new(CHANGES_MAX),
+            is_lagging: watch::Sender::new(false),
+            busy_since: Mutex::default(),
+            progressed: Notify::new(),
+        }
+    }
+
+    pub(in crate::store::raft) fn seen(&self) -> u64 {
+        self.seen.load(Ordering::Acquire)
+    }
+
+    fn see<T>(&self, (result, index): AtIndex<T>) -> T {
+        self.seen.fetch_max(index, Ordering::AcqRel);
+        result
+    }
+
+    /// Reports applied changes to the members that use this member's state.
+    pub(in crate::store::raft) fn report(&self, keys: Option<&[Bytes]>) {
+        if self.changes.receiver_count() > 0 {
+            // A slice would keep its whole log entry in memory.
+            let copy = |keys: &[Bytes]| keys.iter().map(|key| key.to_vec().into()).collect();
+            let _ = self.changes.send(keys.map(copy));
+        }
+    }
+}
+
+/// A member uses another member's store until this is dropped.
+pub(crate) struct RemoteUse<'a>(&'a Raft);
+
+impl RemoteUse<'_> {
+    /// Wakes the tasks that wait for keys which have changed on the other member.
+    pub(crate) fn notify(&self, keys: ChangedKeys) {
+        let elsewhere = &self.0.driver.status.remote_changes;
+        for notifier in [&self.0.local.shared().changes, elsewhere] {
+            match &keys {
+                Some(keys) => notifier.notify_keys(keys),
+                None => notifier.notify(),
+            }
+        }
+    }
+}
+
+impl Drop for RemoteUse<'_> {
+    fn drop(&mut self) {
+        self.0.set_remote(None);
+    }
+}
+
+impl Raft {
+    pub(in crate::store::raft) fn remote(&self) -> &Remote {
+        &self.driver.status.remote
+    }
+
+    /// Returns whether this member's clients would have to wait for its disk.
+    pub(crate) fn is_lagging(&self) -> bool {
+        let since = *self.remote().busy_since.lock();
+        *self.remote().is_lagging.borrow()
+            || since.is_some_and(|since| since.elapsed() >= BLOCKED_AFTER)
+    }
+
+    /// Completes once the member [lags](Self::is_lagging).
+    pub(crate) async fn wait_until_lagging(&self) {
+        let mut is_lagging = self.remote().is_lagging.subscribe();
+        while !self.is_lagging() {
+            // A blocked driver cannot report that it lags, so the wait ends early for another check.
+            let _ = timeout(BLOCKED_AFTER / 2, is_lagging.changed()).await;
+        }
+    }
+
+    pub(crate) fn use_remote(&self, store: Arc<dyn RemoteStore>) -> RemoteUse<'_> {
+        self.set_remote(Some(store));
+        let remote_use = RemoteUse(self);
+        remote_use.notify(None);
+        remote_use
+    }
+
+    fn set_remote(&self, store: Option<Arc<dyn RemoteStore>>) {
+        let is_used = store.is_some();
+        self.remote().store.send_replace(store);
+        self.local
+            .shared()
+            .uses_remote
+            .store(is_used, Ordering::Relaxed);
+        self.announce_applied_deletion();
+    }
+
+    /// Announces a deletion to the own copy. One that was seen elsewhere must be applied first.
+    pub(in crate::store) fn announce_deletion(&self) {
+        let index = self.remote().seen().max(1);
+        self.remote().deleted_at.fetch_max(index, Ordering::Relaxed);
+        self.announce_applied_deletion();
+    }
+
+    pub(in crate::store::raft) fn announce_applied_deletion(&self) {
+        let deleted_at = &self.remote().deleted_at;
+        let index = deleted_at.load(Ordering::Relaxed);
+        if (1..=self.progress().applied).contains(&index) {
+            self.local.announce_deletion();
+            // This fails if there has been another deletion.
+            let _ = deleted_at.compare_exchange(index, 0, Ordering::Relaxed, Ordering::Relaxed);
+        }
+    }
+
+    pub(in crate::store) fn has_other_members(&self) -> bool {
+        self.driver.members.borrow().members.len() > 1
+    }
+
+    /// Returns the index that a view of another member must include.
+    pub(crate) fn required_index(&self) -> u64 {
+        self.remote().seen().max(self.progress().committed)
+    }
+
+    /// Opens a view of what this member has applied.
+    pub(in crate::store::raft) fn own_view(&self) -> Result<LocalView, StoreError> {
+        let view = self.local.view()?;
+        let waiting = match self.replica {
+            _ if !self.has_other_members() => Waiting::Blocks,
+            Replica::Own | Replica::Lasting => Waiting::Suspends,
+            _ => Waiting::Expires,
+        };
+        Ok(view.waiting(waiting))
+    }
+
+    pub(crate) fn uses_remote(&self) -> bool {
+        self.remote().store.borrow().is_some()
+    }
+
+    pub(in crate::store) fn is_own_copy_behind(&self) -> bool {
+        self.progress().applied < self.remote().seen()
+    }
+
+    /// Returns how many entries this member knows to be committed, but has not applied.
+    pub(crate) fn missing_entries(&self) -> u64 {
+        let progress = self.progress();
+        let committed = progress.committed.max(self.remote().seen());
+        committed.saturating_sub(progress.applied)
+    }
+
+    pub(in crate::store) fn reading(&self, replica: Replica) -> Self {
+        Self {
+            replica,
+            ..self.clone()
+        }
+    }
+
+    /// Opens a view of this handle's [`Replica`].
+    pub(in crate::store) async fn any_view(
+        &self,
+        consistency: Consistency,
+    ) -> Result<LocalView, StoreError> {
+        match (self.replica, consistency) {
+            (Replica::Own, Consistency::Serializable) => self.own_view(),
+            (Replica::Own, Consistency::Linearizable) => self.view(consistency).await,
+            (Replica::Available, Consistency::Serializable) => {
+                if self.uses_remote()
+                    && let Ok(Ok(view)) =
+                        Box::pin(timeout(PEER_WAIT, self.current_view(consistency))).await
+                {
+                    return Ok(view);
+                }
+                self.own_view()
+            }
+            _ => self.current_view(consistency).await,
+        }
+    }
+
+    /// Like [`view`](Self::view), but opens the view on another member while this one lags.
+    async fn current_view(&self, consistency: Consistency) -> Result<LocalView, StoreError> {
+        let mut stores = self.remote().store.subscribe();
+        if stores.borrow().is_none() {
+            tokio::select! {
+                biased;
+                view = self.view(consistency) => return view,
+                _ = stores.changed() => {}
+            }
+        }
+
+        let retrying = async {
+            loop {
+                let store = stores.borrow_and_update().clone();
+                tokio::select! {
+                    biased;
+                    view = self.view_of(store, consistency) => return view,
+                    _ = stores.changed() => {}
+                }
+            }
+        };
+        let view = Box::pin(timeout(self.quorum_timeout(), retrying)).await;
+        view.unwrap_or_else(|_| Err(behind()))
+    }
+
+    async fn view_of(
+        &self,
+        store: Option<Arc<dyn RemoteStore>>,
+        consistency: Consistency,
+    ) -> Result<LocalView, StoreError> {
+        // This is Tokio's clock, like that of the timeouts, so that a simulation can pause it.
+        let began = tokio::time::Instant::now();
+        if let Some(store) = store
+            && let Some((view, index)) = store.view(consistency, self.required_index()).await
+        {
+            let round_trip = Some(began.elapsed()).filter(|time| *time >= DISTANT);
+            let round_trip = round_trip.unwrap_or_default().min(PEER_WAIT);
+            let patience = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
+            let limit = match self.replica {
+                Replica::Near => patience,
+                _ => round_trip,
+            };
+            if self.can_serve_within(index, limit).await {
+                return self.own_view();
+            }
+
+            let view = self.remote().see((view, index));
+            if self.replica == Replica::Lasting {
+                view.outlast_hung_reads();
+            }
+            return Ok(LocalView::of_remote(self.local.shared(), view, patience));
+        }
+
+        self.view(consistency).await
+    }
+
+    /// Waits until the own copy includes the entry `index`, unless the disk evidently takes longer
+    /// than `limit`. That copy is then as good as the other member's, and needs no more round trips.
+    async fn can_serve_within(&self, index: u64, limit: Duration) -> bool {
+        self.driver.status.writer.busy_for() < limit
+            && self.local.shared().reads_well()
+            && timeout(limit, self.wait_until_applied(index)).await == Ok(Ok(()))
+    }
+
+    /// Like [`apply`](Self::apply), but gets the result from another member while this one lags.
+    pub(in crate::store) async fn any_apply(&self, batch: Batch) -> Result<(), ApplyError> {
+        let mut stores = self.remote().store.subscribe();
+        let store = stores.borrow().clone();
+        // A leader either recovers in a moment or transfers its leadership.
+        if let Some(store) = store.filter(|_| !self.driver.leadership.borrow().is_leader) {
+            self.limits().check(&batch)?;
+            return self.remote().see(store.apply(encode(&batch)).await);
+        }
+
+        let overdue = async {
+            loop {
+                let _ = stores.wait_for(Option::is_some).await;
+                Box::pin(sleep(PROPOSAL_WAIT)).await;
+                if self.driver.status.writer.busy_for() >= PROPOSAL_WAIT {
+                    break;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            result = self.apply(batch) => result,
+            () = overdue => Err(ApplyError::Unknown),
+        }
+    }
+
+    /// Waits until this member has applied the entry `index`.
+    pub(in crate::store::raft) async fn wait_until_applied(
+        &self,
+        index: u64,
+    ) -> Result<(), StoreError> {
+        if self.progress().applied >= index {
+            return Ok(());
+        }
+
+        let applied = async {
+            loop {
+                let progressed = self.remote().progressed.notified();
+                if self.progress().applied >= index {
+                    return;
+                }
+                progressed.await;
+            }
+        };
+        (Box::pin(timeout(READ_TIMEOUT, applied)).await).map_err(|_| behind())
+    }
+
+    /// Returns a membership that is at least as new as `view`.
+    pub(crate) async fn members_at(&self, view: &View) -> Result<Members, StoreError> {
+        if view.remote().is_none() {
+            return Ok(self.driver.members.borrow().clone());
+        }
+
+        let record = view.get(MEMBERS_KEY).await?;
+        record
+            .and_then(|record| Members::decode(record).ok())
+            .ok_or(StoreError::ViewExpired)
+    }
+
+    /// Returns whether another member may use this member's state.
+    pub(crate) fn can_serve_peers(&self) -> bool {
+        !self.is_lagging()
+            && !self.driver.requests.is_closed()
+            && !self.driver.members.borrow().was_removed(self.id)
+            && self.corruption().is_none()
+    }
+
+    /// Opens a view of this member's own state that includes the entry `index`.
+    pub(crate) async fn view_for_peer(
+        &self,
+        consistency: Consistency,
+        index: u64,
+    ) -> Result<AtIndex<LocalView>, StoreError> {
+        self.wait_until_applied(index).await?;
+        let view = self.view(consistency).await?;
+        let point = view
+            .read_one(POINT_KEY)
+            .await?
+            .and_then(|record| decode_point(&record));
+        Ok((view, point.ok_or(StoreError::ViewExpired)?.index))
+    }
+
+    /// Subscribes to the changes that this member applies.
+    pub(crate) fn applied_changes(&self) -> broadcast::Receiver<ChangedKeys> {
+        self.remote().changes.subscribe()
+    }
+}
+
+fn behind() -> StoreError {
+    let reason = "this member's disk is behind, and no other member has served the read in time";
+    StoreError::Unavailable(reason.into())
+}
