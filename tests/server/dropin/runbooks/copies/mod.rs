@@ -170,12 +170,13 @@ async fn proposed_command_completes_an_interrupted_rollback() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn server_that_is_stopped_after_a_rollback_does_not_undo_it() {
+async fn server_that_is_stopped_during_a_rollback_does_not_undo_it() {
     let site = site_with_backup().await;
     let server = Server::start(site.command(0));
     site.put("c").await;
-    site.shell("cp -r backup/. m0");
+    site.shell("cp -r backup/data m0");
     server.stop();
+    site.shell("cp -r backup/log backup/ACKNOWLEDGED m0");
 
     assert_eq!(write_and_stop(&site, "d").await.keys, "ad");
 }
