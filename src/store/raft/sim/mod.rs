@@ -14,7 +14,7 @@
 //! correct and reads are not stale. No member may report a fork. At the end all faults stop, and
 //! the members must converge.
 //!
-//! `peer_views` is a separate simulation, of members that read from each other while their disks lag.
+//! `peer_views` separately simulates members that read from each other while their disks lag.
 //!
 //! A seed determines a run. `KVTOOL_TEST_SEEDS=10000` runs more seeds, and `KVTOOL_TEST_SEED=17` runs
 //! one.

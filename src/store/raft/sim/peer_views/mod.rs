@@ -169,14 +169,19 @@ async fn run(seed: u64) -> Vec<Event> {
     println!("KVTOOL_TEST_SEED={seed}");
     let root = tempfile::tempdir().unwrap();
     let cluster = Arc::new(Cluster::new(seed));
-    let founder = |id| raft::Member {
+    let initial_member = |id| raft::Member {
         id,
         ..raft::Member::default()
     };
-    let founders: Vec<raft::Member> = (1..=MEMBERS).map(founder).collect();
+    let initial_members: Vec<raft::Member> = (1..=MEMBERS).map(initial_member).collect();
     let open = |id: u64| {
         let path = root.path().join(id.to_string());
-        Member::open(id, &path, Members::initial(1, &founders), cluster.clone())
+        Member::open(
+            id,
+            &path,
+            Members::initial(1, &initial_members),
+            cluster.clone(),
+        )
     };
     let (members, queues): (Vec<_>, Vec<_>) = (1..=MEMBERS).map(open).unzip();
     let clients = Clients {
