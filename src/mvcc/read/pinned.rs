@@ -5,6 +5,7 @@ use crate::mvcc::keyspace::{Layout, Revision, State, lookup, retention};
 use crate::store::{Consistency, Store, StoreError, View};
 use std::convert::Infallible;
 use std::time::Duration;
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
 
 /// How many times a read may start. From the second attempt on, compaction is on hold unless this
@@ -20,9 +21,15 @@ const OUTAGE_MAX: Duration = Duration::from_secs(600);
 /// Delay between retries while the store is unavailable.
 const OUTAGE_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long a deletion batch that began before a hold may take to commit. It is short in unit
-/// tests, because one of them takes snapshots in real time while a writer compacts without a pause.
-const SETTLE_TIME: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 1000 });
+/// Returns how long a deletion batch that began before a hold may take to commit.
+fn settle_time() -> Duration {
+    // A test on several threads cannot pause its clock, and must keep up with a writer that compacts
+    // without a pause. The simulations run on one thread, and get the shipped value.
+    if cfg!(test) && Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread {
+        return Duration::from_millis(20);
+    }
+    Duration::from_secs(1)
+}
 
 /// A sequence of views with no history lost between them.
 ///
@@ -73,7 +80,7 @@ impl<'a> Views<'a> {
         self.renew(expired()).await?;
         // A deletion in progress notices the hold only at its next batch.
         while self.next < Revision::first_of(self.state.compacted.max(0)) {
-            tokio::time::sleep(SETTLE_TIME).await;
+            tokio::time::sleep(settle_time()).await;
             if self.renew(expired()).await? {
                 break;
             }

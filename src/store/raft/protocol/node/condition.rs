@@ -13,8 +13,7 @@ const LOG_STALL: Duration = Duration::from_secs(1);
 const READ_STALL: Duration = Duration::from_secs(2);
 /// A member has stalled if it applies no committed entry for this long. The limit is high because
 /// entries can wait for seconds under heavy load.
-pub(in crate::store::raft) const APPLY_STALL: Duration =
-    Duration::from_secs(if cfg!(test) { 3 } else { 10 });
+pub(in crate::store::raft) const APPLY_STALL: Duration = Duration::from_secs(10);
 /// A member counts as slow if it applies no committed entry for this long.
 const APPLY_SLOW: Duration = Duration::from_secs(1);
 /// A member that is back is connected to all others within this time.
