@@ -422,7 +422,8 @@ impl Backup {
                 Some(run) if !part.status.is_active() => {
                     // A backup that keeps failing must not hold up the others, so it counts as
                     // starting only for a while.
-                    if !has_passed(run.started_at, IDLE_INTERVALS) {
+                    let has_just_started = !has_passed(run.started_at, IDLE_INTERVALS);
+                    if has_just_started {
                         starting += 1;
                     }
                 }

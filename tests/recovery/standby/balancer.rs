@@ -39,7 +39,7 @@ async fn all_members_are_checked_and_promoted_through_a_tcp_balancer() {
     for url in [&balancer, &endpoints[0]] {
         let is_ready = async || {
             let output = command("promote", url, &["--dry-run"]).output().unwrap();
-            output.status.success() && report(output)["warnings"].to_string() == "[]"
+            output.status.success() && report(output)["warnings"] == serde_json::json!([])
         };
         eventually("a dry run without warnings", is_ready).await;
     }
