@@ -44,7 +44,7 @@ pub(crate) fn copy_directory(directory: &str) -> String {
     format!(r#"cp -a {directory}/. "$(mktemp -d copy.XXXXXX)""#)
 }
 
-/// Returns the advice to make a stopped member the only one.
+/// Returns the advice to make a stopped member the only member of a new cluster.
 pub(crate) fn force_stopped() -> String {
     format!(
         "run `{} && kvtool force-new-cluster --data-dir <directory>` on its data directory, which \

@@ -32,6 +32,7 @@ type Client = (Option<IpAddr>, String);
 pub(crate) struct ClientTable {
     /// The totals of each client, and when a connection last asked for them.
     rows: Mutex<HashMap<Client, (Arc<Usage>, Instant)>>,
+    /// The row that clients share when the table is full and all of its clients are connected.
     others: Arc<Usage>,
 }
 
@@ -47,6 +48,7 @@ impl ClientTable {
         let client = (address, user);
         let mut rows = self.rows.lock();
         if rows.len() >= CLIENTS_MAX && !rows.contains_key(&client) {
+            // Only the table itself refers to the totals of a client that has no connection.
             let idle = rows
                 .iter()
                 .filter(|(_, (usage, _))| Arc::strong_count(usage) == 1);

@@ -36,6 +36,7 @@ pub fn routes(own: &Instance, tenancy: &Arc<dyn Tenancy>) -> Routes {
 
 #[derive(Clone)]
 pub(crate) struct Control {
+    /// The server's own instance, which is not a tenant. Its store holds all instances.
     own: Instance,
     tenancy: Arc<dyn Tenancy>,
     /// The task that deletes the keys of deleted instances.
@@ -57,35 +58,40 @@ impl Control {
     }
 
     /// Returns the instances that are open on this server, by name.
-    async fn open(&self) -> HashMap<String, Instance> {
-        let mut open = self.tenancy.open_instances().await;
-        open.push(self.own.clone());
+    async fn open_instances(&self) -> HashMap<String, Instance> {
+        let mut instances = self.tenancy.open_instances().await;
+        instances.push(self.own.clone());
         let named = |instance: Instance| (instance.name().to_owned(), instance);
-        open.into_iter().map(named).collect()
+        instances.into_iter().map(named).collect()
     }
 
     async fn describe(&self, entry: Entry) -> v1::Instance {
-        self.describe_with(entry, &self.open().await)
+        self.describe_with(entry, &self.open_instances().await)
     }
 
-    fn describe_with(&self, entry: Entry, open: &HashMap<String, Instance>) -> v1::Instance {
-        let open = open.get(&entry.name);
-        let current_revision = |open: &Instance| open.state().revision;
+    /// Describes a catalog entry. If the instance is open, its live values complete the entry.
+    fn describe_with(
+        &self,
+        entry: Entry,
+        open_instances: &HashMap<String, Instance>,
+    ) -> v1::Instance {
+        let open = open_instances.get(&entry.name);
+        let current_revision = |instance: &Instance| instance.state().revision;
         // The open instance's estimate only grows until the instance is measured again, so a
         // current estimate from the store takes precedence.
-        let summed = open.and_then(Instance::size_estimate);
+        let instance_estimate = open.and_then(Instance::size_estimate);
         let size_bytes = if entry.is_size_told {
             entry.size_bytes
         } else {
-            summed.or(entry.size_bytes)
+            instance_estimate.or(entry.size_bytes)
         };
-        let allowance = entry.overrides.over(self.default_of(&entry.name));
+        let limits = entry.overrides.over(self.default_limits(&entry.name));
 
         v1::Instance {
             allowance: Some(v1::Allowance {
-                size_bytes: allowance.size_bytes,
-                requests_per_second: allowance.requests_per_second,
-                write_bytes_per_second: allowance.write_bytes_per_second,
+                size_bytes: limits.size_bytes,
+                requests_per_second: limits.requests_per_second,
+                write_bytes_per_second: limits.write_bytes_per_second,
             }),
             revision: open.map(current_revision).or(entry.revision),
             size_bytes,
@@ -96,7 +102,7 @@ impl Control {
     }
 
     /// Returns the limits that apply to the named instance unless they are overridden.
-    fn default_of(&self, name: &str) -> TenantLimits {
+    fn default_limits(&self, name: &str) -> TenantLimits {
         if name == self.own.name() {
             return TenantLimits::default();
         }
@@ -108,9 +114,9 @@ impl Control {
         let control = self.clone();
         // Run in a separate task because the client may cancel. A half-deleted instance would stay
         // open without its name.
-        let removing =
+        let task =
             crate::runtime::task::spawn(async move { control.close_and_delete(&name).await });
-        removing.await.unwrap_or(Err(Error::Stopped))
+        task.await.unwrap_or(Err(Error::Stopped))
     }
 
     async fn close_and_delete(&self, name: &str) -> Result<()> {
@@ -155,7 +161,7 @@ fn requested_overrides(request: Option<v1::Allowance>) -> Overrides {
 impl instances_server::Instances for Control {
     async fn list(&self, _: Request<ListRequest>) -> Result<Response<ListResponse>, Status> {
         let entries = catalog::list(self.own.store()).await?;
-        let open = self.open().await;
+        let open = self.open_instances().await;
         let describe = |entry| self.describe_with(entry, &open);
         let instances = entries.into_iter().map(describe);
         Ok(Response::new(ListResponse {

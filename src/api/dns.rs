@@ -59,12 +59,14 @@ pub(crate) async fn services(name: &str) -> io::Result<Vec<String>> {
     Ok(Vec::new())
 }
 
+/// Reads a configuration file. A file that cannot be read counts as empty.
 async fn read(path: &str) -> String {
     let bytes = tokio::fs::read(path).await.unwrap_or_default();
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Returns the first response from the name servers in `config`.
+/// Returns the first successful response from the name servers in `config`. Each server is asked
+/// [`SERVER_DELAY`] after the one before it, so that one that is down does not use up all the time.
 async fn ask(config: &str, name: &str, kind: TYPE) -> io::Result<Vec<String>> {
     let queries = (0..).zip(name_servers(config)).map(|(position, server)| {
         Box::pin(async move {
@@ -81,6 +83,7 @@ fn lines(file: &str) -> impl Iterator<Item = impl Iterator<Item = &str>> {
     lines.map(str::split_whitespace)
 }
 
+/// Returns the names that the text of a hosts file lists for `address`.
 fn in_hosts(file: &str, address: IpAddr) -> Vec<String> {
     let mut names = Vec::new();
     for mut words in lines(file) {
@@ -92,7 +95,7 @@ fn in_hosts(file: &str, address: IpAddr) -> Vec<String> {
     names
 }
 
-/// Returns at least one server.
+/// Returns the name servers in the text of `resolv.conf`, or the local host if it lists none.
 fn name_servers(config: &str) -> Vec<SocketAddr> {
     let listed = lines(config).filter_map(|mut words| match words.next() {
         Some("nameserver") => words.next()?.parse::<IpAddr>().ok(),
@@ -106,7 +109,8 @@ fn name_servers(config: &str) -> Vec<SocketAddr> {
     servers.into_iter().map(with_port).collect()
 }
 
-/// Returns the name under which DNS keeps the PTR records of `address`.
+/// Returns the name under which DNS keeps the PTR records of `address`. For `10.1.2.3`, that is
+/// `3.2.1.10.in-addr.arpa`.
 fn reverse_name(address: IpAddr) -> String {
     match address {
         IpAddr::V4(address) => format!(
@@ -163,11 +167,11 @@ async fn query(server: SocketAddr, name: &str, kind: TYPE) -> io::Result<Vec<Str
 }
 
 async fn over_udp(server: SocketAddr, request: &[u8]) -> io::Result<Vec<u8>> {
-    let any: IpAddr = match server {
+    let local_address: IpAddr = match server {
         SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         SocketAddr::V6(_) => Ipv6Addr::UNSPECIFIED.into(),
     };
-    let socket = UdpSocket::bind((any, 0)).await?;
+    let socket = UdpSocket::bind((local_address, 0)).await?;
     socket.connect(server).await?;
     socket.send(request).await?;
     let mut response = Vec::with_capacity(MESSAGE_BYTES_MAX);

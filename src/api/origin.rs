@@ -62,12 +62,12 @@ impl Origin {
     /// Notes the instance that the connection's first request names. Fails if a later request names
     /// another one. This never grants any access.
     pub(crate) fn select(&self, headers: &HeaderMap) -> Result<()> {
-        let named = headers.get(TENANT).map(|name| {
+        let requested = headers.get(TENANT).map(|name| {
             let name = Vec::from_iter(percent_decode(name.as_bytes()));
             String::from_utf8_lossy(&name).into_owned()
         });
-        let selected = self.seat.0.selected.get_or_init(|| named.clone());
-        if named.is_some() && named != *selected {
+        let selected = self.seat.0.selected.get_or_init(|| requested.clone());
+        if requested.is_some() && requested != *selected {
             return Err(Error::InstanceNotSelectable);
         }
         Ok(())
@@ -137,6 +137,8 @@ impl Sender {
         }
     }
 
+    /// Calls `read` with the login of the call's token. Returns `None` if the call has no token, or
+    /// if the connection does not remember it.
     fn with_login<T>(&self, read: impl FnOnce(&Login) -> T) -> Option<T> {
         let token = token_text(self.token.as_ref()?);
         let logins = self.origin.seat.0.logins.lock();
@@ -155,6 +157,7 @@ impl std::fmt::Debug for Sender {
 #[derive(Default)]
 struct ConnectionState {
     instance: Mutex<Option<HeldInstance>>,
+    /// The instance that the first request has named, if any. It is unset until that request.
     selected: OnceLock<Option<String>>,
     issuer: OnceLock<Option<u64>>,
     read_slots: ReadSlots,
@@ -164,6 +167,7 @@ struct ConnectionState {
     usage: OnceLock<Arc<Usage>>,
 }
 
+/// A token that has been found valid on this connection, with its user and that user's totals.
 struct Login {
     token: Arc<str>,
     user: Arc<str>,
@@ -192,7 +196,7 @@ impl TenantBinding {
     pub(crate) fn take(&self, instance: Instance, held: Arc<()>) -> Instance {
         let mut binding = self.0.instance.lock();
         match binding.as_ref() {
-            Some((taken, _)) if !taken.is_over() => taken.clone(),
+            Some((bound, _)) if !bound.is_over() => bound.clone(),
             _ => binding.insert((instance, held)).0.clone(),
         }
     }

@@ -46,9 +46,9 @@ pub fn router(
     metrics: Arc<Metrics>,
     is_tenant: bool,
 ) -> Router {
-    let state = instance.clone();
+    let version_instance = instance.clone();
     let anonymous = instance.anonymous();
-    let version = get(move || version_body(version, state.clone()));
+    let version = get(move || version_body(version, version_instance.clone()));
     let router = endpoints(instance, metrics, None, !is_tenant);
     let router = router.route("/version", only_get(version));
 
@@ -212,18 +212,18 @@ where
 {
     let mut router = Router::new();
     for (path, checks) in [("/livez", LIVE), ("/readyz", READY)] {
-        let all = async move |State(subject): State<Subject>, Query(query): Pairs| {
+        let run_all = async move |State(subject): State<Subject>, Query(query): Pairs| {
             let is_kept = |check: &Check| !has_pair(&query, "exclude", check.name());
             let kept = Vec::from_iter(checks.iter().copied().filter(is_kept));
             report(&subject, &kept, &query).await
         };
-        router = router.route(path, only_get(get(all)));
+        router = router.route(path, only_get(get(run_all)));
         for &check in checks {
             // As in etcd, `exclude` has no effect here.
-            let one = async move |State(subject): State<Subject>, Query(query): Pairs| {
+            let run_one = async move |State(subject): State<Subject>, Query(query): Pairs| {
                 report(&subject, &[check], &query).await
             };
-            router = router.route(&format!("{path}/{}", check.name()), only_get(get(one)));
+            router = router.route(&format!("{path}/{}", check.name()), only_get(get(run_one)));
         }
     }
     router
@@ -285,9 +285,9 @@ async fn variables(State(probe): State<ProbeState>) -> Response {
     let instance = &probe.instance;
     let leadership = *instance.leadership().borrow();
     let progress = instance.progress();
-    let own = instance.member_id();
+    let member_id = instance.member_id();
     let (state, leader) = if leadership.leads() {
-        ("StateLeader", own)
+        ("StateLeader", member_id)
     } else {
         ("StateFollower", leadership.leader.unwrap_or(0))
     };
@@ -295,7 +295,7 @@ async fn variables(State(probe): State<ProbeState>) -> Response {
     let body = serde_json::json!({
         "file_descriptor_limit": descriptors_max(),
         "raft.status": {
-            "id": format!("{own:x}"),
+            "id": format!("{member_id:x}"),
             "term": leadership.term,
             "commit": progress.committed,
             "lead": format!("{leader:x}"),
@@ -417,6 +417,7 @@ impl Subject {
         timeout(limit, read).await.unwrap_or(Err(Error::Timeout))
     }
 
+    /// Returns the raised alarms. A full source counts as the alarm NOSPACE.
     async fn alarms(&self) -> Result<Vec<AlarmType>> {
         let raised = match self {
             Self::Serving(instance) => self.within_timeout(instance.raised()).await?,
@@ -430,8 +431,8 @@ impl Subject {
         };
 
         let is_source_full = matches!(self, Self::Serving(instance) if instance.is_source_full());
-        let own = raised.iter().map(|member| member.alarm());
-        Ok(own
+        let alarms = raised.iter().map(|member| member.alarm());
+        Ok(alarms
             .chain(is_source_full.then_some(AlarmType::Nospace))
             .collect())
     }
@@ -486,8 +487,8 @@ impl Subject {
                     .and_then(|(store, _)| store.member());
                 raft.is_some_and(|raft| {
                     let members = raft.members();
-                    let own = members.borrow().members.get(&raft.id()).cloned();
-                    own.is_some_and(|own| own.is_learner)
+                    let member = members.borrow().members.get(&raft.id()).cloned();
+                    member.is_some_and(|member| member.is_learner)
                 })
             }
         }

@@ -154,7 +154,7 @@ pub(crate) async fn run_with(
         memory,
         stopping,
     };
-    let of_operators: Arc<dyn Tenancy> = match operators {
+    let operators_tenancy: Arc<dyn Tenancy> = match operators {
         Some(instance) => Arc::new(instance),
         None => tenancy.clone(),
     };
@@ -164,10 +164,20 @@ pub(crate) async fn run_with(
     let http_limit = limit(auxiliary_max).borrowing_from(&clients_limit);
     let http_limit = http_limit.within(&shared.memory);
 
-    let watched = shared.middleware(&of_operators, shared.monitoring_services());
-    let watched = shared.serve(watched, ports.watched, &of_operators, limit(auxiliary_max));
-    let control = shared.middleware(&of_operators, shared.control_services());
-    let control = shared.serve(control, ports.control, &of_operators, limit(auxiliary_max));
+    let monitoring = shared.middleware(&operators_tenancy, shared.monitoring_services());
+    let monitoring = shared.serve(
+        monitoring,
+        ports.watched,
+        &operators_tenancy,
+        limit(auxiliary_max),
+    );
+    let control = shared.middleware(&operators_tenancy, shared.control_services());
+    let control = shared.serve(
+        control,
+        ports.control,
+        &operators_tenancy,
+        limit(auxiliary_max),
+    );
 
     let http = shared.middleware(&tenancy, shared.http_services());
     let receiver = forward::ForwardReceiver::default();
@@ -189,7 +199,7 @@ pub(crate) async fn run_with(
     };
 
     let serving = pin!(async {
-        tokio::join!(clients, http, watched, control);
+        tokio::join!(clients, http, monitoring, control);
         receiver.drained().await;
     });
     serve_until(serving, shutdown, &stop, grace).await;
@@ -292,7 +302,7 @@ impl Shared {
             let keys = etcd::keys_with(instance, planes.clone(), limits.max_request_bytes);
 
             let admin = etcd::admin::service(instance, shared.metrics.calls.clone());
-            let mut grpc = grpc(instance, planes, shared.version, limits, &shared.stopping)
+            let mut grpc = base_routes(instance, planes, shared.version, limits, &shared.stopping)
                 .add_service(admin)
                 .add_service(etcd::admin::backend(instance))
                 .add_service(etcd::admin::standby(instance));
@@ -387,14 +397,15 @@ pub(crate) async fn serve_refusals(
 /// Splits the connection limit into the limit for client ports and the limit for each kind of
 /// auxiliary port. All ports share one budget because the store needs the remaining file
 /// descriptors.
-fn divide(connections_max: usize, auxiliary: usize) -> (usize, usize) {
+fn divide(connections_max: usize, auxiliary_kinds: usize) -> (usize, usize) {
     let auxiliary_max = (connections_max / 32).clamp(16, AUXILIARY_CONNECTIONS_MAX);
     let auxiliary_max = auxiliary_max.min(connections_max / 4).max(1);
-    let clients_max = connections_max.saturating_sub(auxiliary * auxiliary_max);
+    let clients_max = connections_max.saturating_sub(auxiliary_kinds * auxiliary_max);
     (clients_max.max(1), auxiliary_max)
 }
 
-fn grpc(
+/// Returns etcd's services other than KV, and the health service.
+fn base_routes(
     instance: &Instance,
     planes: Option<Arc<ControlPlanes>>,
     version: EtcdVersion,

@@ -31,9 +31,12 @@ pub(crate) struct ControlPlane<'a> {
 }
 
 /// Returns the schema whose prefix holds a range, and whether the range is the whole prefix.
+///
+/// For example, the key `/blue/pods/a` and the range from `/blue/` to `/blue0` both belong to the
+/// schema `blue`. That range is the whole prefix, because `0` is the character after `/`.
 fn schema_of<'a>(key: &'a [u8], end: &[u8]) -> Option<(&'a str, bool)> {
-    let rest = key.strip_prefix(b"/")?;
-    let schema = &rest[..rest.iter().position(|byte| *byte == b'/')?];
+    let after_slash = key.strip_prefix(b"/")?;
+    let schema = &after_slash[..after_slash.iter().position(|byte| *byte == b'/')?];
     let prefix = &key[..schema.len() + 2];
 
     let ends_after_prefix = end == [b"/", schema, b"0"].concat();
@@ -92,7 +95,7 @@ impl ControlPlanes {
         // After a change of --instance-from, the user's keys can be in an instance of its own name.
         if user != role
             && self.exists(&user).await?
-            && !self.has_role(&user).await?
+            && !self.role_exists(&user).await?
             && !self.exists(&role).await?
         {
             let problem = "an instance has the user's name, and would be left behind: copy it to \
@@ -105,8 +108,8 @@ impl ControlPlanes {
         Ok(self.create(&role).await?)
     }
 
-    /// Returns whether a user has `role`. Until then, Kamaji may add the role again, because it
-    /// repeats all of its steps after a grant has failed.
+    /// Returns whether any user has been granted `role`. Until then, Kamaji may add the role again,
+    /// because it repeats all of its steps after a grant has failed.
     pub(crate) async fn is_granted(&self, role: &str) -> Result<bool> {
         // Another server may just have granted it.
         self.control.own.newest_state().await?;
@@ -114,12 +117,13 @@ impl ControlPlanes {
         Ok(grants.iter().any(|(_, granted)| granted == role))
     }
 
+    /// Returns whether the store has an instance with this name.
     async fn exists(&self, name: &str) -> Result<bool> {
         let found = self.control.own.store().find_instance(name).await?;
         Ok(found.is_some())
     }
 
-    async fn has_role(&self, role: &str) -> Result<bool> {
+    async fn role_exists(&self, role: &str) -> Result<bool> {
         let request = AuthRoleGetRequest {
             role: role.to_owned(),
         };
@@ -129,6 +133,7 @@ impl ControlPlanes {
         }
     }
 
+    /// Creates an instance, unless it already exists.
     async fn create(&self, name: &str) -> Result<()> {
         match catalog::create(self.control.own.store(), name, Overrides::default()).await {
             Ok(_) => tracing::info!(name, "created the instance of a control plane"),
@@ -189,12 +194,12 @@ impl ControlPlane<'_> {
         };
 
         let name = &self.schema;
-        if self.is_whole && !request.prev_kv && !self.planes.has_role(name).await? {
+        if self.is_whole && !request.prev_kv && !self.planes.role_exists(name).await? {
             // A zero byte is the lowest key, and as the end of a range it means no limit.
             let unbounded = Bytes::from_static(&[0]);
-            let before = count(&instance, unbounded.clone(), request.key.clone()).await?;
-            let after = count(&instance, request.range_end.clone(), unbounded).await?;
-            if before + after == 0 {
+            let keys_before = count(&instance, unbounded.clone(), request.key.clone()).await?;
+            let keys_after = count(&instance, request.range_end.clone(), unbounded).await?;
+            if keys_before + keys_after == 0 {
                 response.deleted = count(&instance, request.key, request.range_end).await?;
                 self.planes.control.remove(name.clone()).await?;
                 tracing::info!(name, "deleted the instance of a control plane");

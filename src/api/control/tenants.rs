@@ -168,7 +168,7 @@ impl Control {
         database: Arc<Database>,
     ) -> Result<RestoreTenantResponse> {
         let control = self.clone();
-        let (mut reply, replied) = oneshot::channel();
+        let (mut reply, outcome) = oneshot::channel();
         crate::runtime::task::spawn(async move {
             let restored = restore.run(database, reply.closed()).await;
             if let Ok(restored) = &restored {
@@ -180,7 +180,7 @@ impl Control {
             let _ = reply.send(restored);
         });
 
-        let restored = replied.await.unwrap_or(Err(Error::Stopped))?;
+        let restored = outcome.await.unwrap_or(Err(Error::Stopped))?;
         Ok(RestoreTenantResponse {
             revision: restored.revision,
             keys: restored.keys as u64,
@@ -220,25 +220,30 @@ impl tenants_server::Tenants for Control {
         // A member without a leader lists from its own state, which may lack the latest writes, but
         // only if the client accepts that.
         let accepts_stale = request.metadata().contains_key(catalog::STALE_LIST_HEADER);
-        let copy = if accepts_stale {
+        let leaderless_copy = if accepts_stale {
             self.own.store().leaderless_copy()
         } else {
             None
         };
-        let store = copy.as_ref().unwrap_or(self.own.store());
+        let store = leaderless_copy.as_ref().unwrap_or(self.own.store());
 
         let mut tenancy = None;
-        let mut all = if request.into_inner().only_open {
-            Vec::from_iter(self.open().await.values().map(details_from_memory))
+        let mut all_details = if request.into_inner().only_open {
+            Vec::from_iter(
+                self.open_instances()
+                    .await
+                    .values()
+                    .map(details_from_memory),
+            )
         } else {
             tenancy = self.stored_tenancy(store).await?;
             catalog::list_details(store).await?
         };
 
-        all.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
-        let open = self.open().await;
+        all_details.sort_by(|a, b| a.entry.name.cmp(&b.entry.name));
+        let open = self.open_instances().await;
         Ok(Response::new(ListTenantsResponse {
-            tenants: all
+            tenants: all_details
                 .into_iter()
                 .map(|details| self.tenant(details, &open))
                 .collect(),
@@ -260,7 +265,8 @@ impl tenants_server::Tenants for Control {
         Suspension::save(suspension, store, &layout).await?;
 
         let details = catalog::details(store, &name, layout).await?;
-        Ok(Response::new(self.tenant(details, &self.open().await)))
+        let open = self.open_instances().await;
+        Ok(Response::new(self.tenant(details, &open)))
     }
 
     /// Replaces or creates a tenant from an uploaded snapshot, in three steps:

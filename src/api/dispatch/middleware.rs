@@ -73,7 +73,7 @@ pub struct Middleware {
 struct Shared {
     tenancy: Arc<dyn Tenancy>,
     calls: Arc<Calls>,
-    maker: ServiceFactory,
+    factory: ServiceFactory,
     /// The services built so far, by [`services_key`].
     tenants: RwLock<HashMap<(u128, bool), Arc<Tenant>>>,
 }
@@ -84,7 +84,7 @@ fn services_key(instance: &Instance) -> (u128, bool) {
     (instance.open_id(), instance.is_for_operators())
 }
 
-/// An instance and its services.
+/// An instance and its services. Here the server's own instance counts as a tenant too.
 struct Tenant {
     services: Services,
     instance: Instance,
@@ -92,12 +92,12 @@ struct Tenant {
 
 impl Middleware {
     /// Creates middleware that selects instances through `tenancy` and counts calls in `calls`.
-    pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, maker: ServiceFactory) -> Self {
+    pub fn new(tenancy: Arc<dyn Tenancy>, calls: Arc<Calls>, factory: ServiceFactory) -> Self {
         let closed = tenancy.closed();
         let shared = Arc::new(Shared {
             tenancy,
             calls,
-            maker,
+            factory,
             tenants: RwLock::default(),
         });
         crate::runtime::task::spawn(forget_closed(Arc::downgrade(&shared), closed));
@@ -168,14 +168,14 @@ impl Middleware {
         request: Request<Body>,
     ) -> ResponseResult<CountedResponseBody> {
         let call = CallFacts::of(request.uri().path(), request.headers());
-        let own = self.shared.tenancy.of_operators();
-        let delay = own.and_then(|own| FailureDelay::start(&own, || call));
+        let own_instance = self.shared.tenancy.of_operators();
+        let delay = own_instance.and_then(|instance| FailureDelay::start(&instance, || call));
 
         let instance = self.shared.enter(&origin, call).await;
-        let responding = self.dispatch(instance, request);
+        let response = self.dispatch(instance, request);
         match delay {
-            Some(delay) => delay.apply(responding).await,
-            None => responding.await,
+            Some(delay) => delay.apply(response).await,
+            None => response.await,
         }
     }
 
@@ -215,8 +215,8 @@ impl Middleware {
             }
             Ok(tenant) => {
                 let mut services = tenant.services.clone();
-                let responding = services.call(call_metrics::received(request, call.as_ref()));
-                Either::Right(join(responding, ready(call)).map(end))
+                let response = services.call(call_metrics::received(request, call.as_ref()));
+                Either::Right(join(response, ready(call)).map(finish_response))
             }
         }
     }
@@ -226,13 +226,13 @@ impl Shared {
     /// Opens the instance of a connection for its call. Until then, the server's own instance shows
     /// whether the server can serve.
     async fn enter(&self, origin: &Origin, call: CallFacts) -> Result<Instance, Error> {
-        let Some(own) = self.tenancy.of_operators() else {
+        let Some(own_instance) = self.tenancy.of_operators() else {
             return self.tenancy.enter(origin).await;
         };
-        outage::check(&own, || call)?;
+        outage::check(&own_instance, || call)?;
 
         match self.enter_after_election(origin, call).await {
-            Err(error) if error.is_transient() => match outage::decide_for(&own, call) {
+            Err(error) if error.is_transient() => match outage::decide_for(&own_instance, call) {
                 Some(decision) => Err(decision.error(error)),
                 None => Err(error),
             },
@@ -257,6 +257,7 @@ impl Shared {
         let elected = leadership.wait_for(Leadership::is_known).map(drop);
         match timeout(instance.options().request_timeout, elected).await {
             Ok(()) => self.tenancy.enter(origin).await,
+            // No leader was elected in time, so the call has to make do with the copy.
             Err(_) => Ok(instance),
         }
     }
@@ -268,7 +269,7 @@ impl Shared {
             return tenant.clone();
         }
 
-        let services = (self.maker)(&instance);
+        let services = (self.factory)(&instance);
         let built = Arc::new(Tenant { services, instance });
 
         let mut tenants = self.tenants.write();
@@ -300,7 +301,8 @@ impl Tenant {
         if let Some(call) = call {
             call.identify(version);
         }
-        // This comes first, because etcd's clients resume a watch after its error.
+        // This comes before the check for a leader, because etcd's clients resume a watch after the
+        // error of an outage.
         outage::check(&self.instance, || CallFacts::of(path, metadata))?;
         check_leader(metadata, || *self.instance.leadership().borrow())
     }
@@ -389,20 +391,20 @@ impl Service<Request<Body>> for Middleware {
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         // The transport attaches an origin to every request.
         let origin = request.extensions().get::<Arc<Origin>>();
-        let known = origin.ok_or(Error::Stopped).and_then(|origin| {
+        let binding = origin.ok_or(Error::Stopped).and_then(|origin| {
             origin.select(request.headers())?;
             let instance = self.shared.tenancy.instance(origin)?;
             Ok((instance, origin.clone()))
         });
 
-        match known {
+        match binding {
             Ok((Some(instance), _)) => {
                 let call = || CallFacts::of(request.uri().path(), request.headers());
                 let delay = FailureDelay::start(&instance, call);
-                let responding = self.dispatch(Ok(instance), request);
+                let response = self.dispatch(Ok(instance), request);
                 match delay {
-                    Some(delay) => Either::Right(delay.apply(responding).boxed()),
-                    None => Either::Left(responding),
+                    Some(delay) => Either::Right(delay.apply(response).boxed()),
+                    None => Either::Left(response),
                 }
             }
             Err(error) => Either::Left(self.dispatch(Err(error), request)),
@@ -410,6 +412,7 @@ impl Service<Request<Body>> for Middleware {
             Ok((None, _)) if request.uri().path() == forward::PATH => {
                 Either::Right(self.clone().dispatch_by_token(request).boxed())
             }
+            // The connection is not bound to an instance yet, and opening one may have to wait.
             Ok((None, origin)) => {
                 Either::Right(self.clone().dispatch_unbound(origin, request).boxed())
             }
@@ -418,7 +421,9 @@ impl Service<Request<Body>> for Middleware {
 }
 
 /// Gives a service's response etcd's status, and counts it for its call.
-fn end((response, call): (ResponseResult, Option<Call>)) -> ResponseResult<CountedResponseBody> {
+fn finish_response(
+    (response, call): (ResponseResult, Option<Call>),
+) -> ResponseResult<CountedResponseBody> {
     response.map(|response| call_metrics::count_response(rewrite_status(response), call))
 }
 

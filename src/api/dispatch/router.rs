@@ -21,16 +21,17 @@ use tonic::service::Routes;
 
 /// The services of one instance.
 pub struct Services<K: Kv = kv::Kv> {
+    /// The KV service, which is kept out of the routes so that its calls can be handled inline.
     keys: Option<KeyService<K>>,
-    rest: Routes,
+    other_routes: Routes,
 }
 
 impl<K: Kv> Services<K> {
     /// Combines the KV service with the remaining routes.
-    pub fn new(keys: KeyService<K>, rest: impl Into<Routes>) -> Self {
+    pub fn new(keys: KeyService<K>, other_routes: impl Into<Routes>) -> Self {
         Self {
             keys: Some(keys),
-            ..Self::from(rest.into())
+            ..Self::from(other_routes.into())
         }
     }
 
@@ -64,7 +65,7 @@ impl<K: Kv> Clone for Services<K> {
     fn clone(&self) -> Self {
         Self {
             keys: self.keys.clone(),
-            rest: self.rest.clone(),
+            other_routes: self.other_routes.clone(),
         }
     }
 }
@@ -73,7 +74,7 @@ impl<K: Kv> From<Routes> for Services<K> {
     fn from(routes: Routes) -> Self {
         Self {
             keys: None,
-            rest: routes.prepare(),
+            other_routes: routes.prepare(),
         }
     }
 }
@@ -97,17 +98,17 @@ where
 
     fn call(&mut self, mut request: Request<B>) -> Self::Future {
         match &mut self.keys {
-            Some(keys) if service(request.uri().path()) == Some(SERVICE_NAME) => {
+            Some(keys) if service_name(request.uri().path()) == Some(SERVICE_NAME) => {
                 request.extensions_mut().insert(range_body::Unfolds);
                 Either::Left(keys.server.call(request).map_ok(range_body::unfold))
             }
-            _ => Either::Right(self.rest.call(request)),
+            _ => Either::Right(self.other_routes.call(request)),
         }
     }
 }
 
-/// Returns the service name in a gRPC path.
-fn service(path: &str) -> Option<&str> {
+/// Returns the service name in a gRPC path, such as `etcdserverpb.KV` in `/etcdserverpb.KV/Range`.
+fn service_name(path: &str) -> Option<&str> {
     path.strip_prefix('/')?
         .split_once('/')
         .map(|(name, _)| name)

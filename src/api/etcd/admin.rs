@@ -78,9 +78,9 @@ impl backend_server::Backend for Backend {
             return Err(Status::invalid_argument(message));
         }
 
-        let line = serde_json::json!({"action": "bump-revision", "revisions": revisions});
+        let audit_entry = serde_json::json!({"action": "bump-revision", "revisions": revisions});
         let revision = instance
-            .audited(line, instance.bump_revision(revisions))
+            .audited(audit_entry, instance.bump_revision(revisions))
             .await?;
         Ok(Response::new(BumpRevisionResponse { revision }))
     }
@@ -99,9 +99,9 @@ impl backend_server::Backend for Backend {
     ) -> Result<Response<EnableCompressionResponse>, Status> {
         let instance = self.0.open(&request).await?;
         let dry_run = request.get_ref().dry_run;
-        let line = serde_json::json!({"action": "enable-compression", "dry_run": dry_run});
-        let enabling = instance.enable_compression(dry_run);
-        let was_enabled = instance.audited(line, enabling).await?;
+        let audit_entry = serde_json::json!({"action": "enable-compression", "dry_run": dry_run});
+        let operation = instance.enable_compression(dry_run);
+        let was_enabled = instance.audited(audit_entry, operation).await?;
         Ok(Response::new(EnableCompressionResponse { was_enabled }))
     }
 }

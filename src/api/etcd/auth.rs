@@ -13,6 +13,7 @@ use tonic::{Request, Response, Status, async_trait};
 /// Users, roles and logins.
 pub struct Auth {
     authenticator: Authenticator,
+    /// Present if the callers are Kamaji, whose grants create instances.
     planes: Option<Arc<ControlPlanes>>,
 }
 
@@ -33,8 +34,10 @@ impl Auth {
         let (metadata, extensions, request) = request.into_parts();
         let user = Arc::from(request.name.as_str());
 
-        // Other clients take one member's token to the next, which would reject an unconfirmed one.
-        // This check only spares them that error. Anyone can claim the name, and gains no right.
+        // Only kvtool's own client may log in while there is no leader. Other clients take one
+        // member's token to the next, which would reject a token that no leader has confirmed.
+        // The check only spares them that error: anyone can claim to be kvtool's client, and gains
+        // no permission by it.
         let response = if is_from_own_client(metadata.as_ref()) {
             instance.authenticate_even_without_leader(request).await?
         } else {
@@ -50,6 +53,9 @@ impl Auth {
 }
 
 /// Implements the service from a list of mutating calls and a list of other calls.
+///
+/// A line under `changes` ends with the variant of [`Change`] that holds the request. A line under
+/// `others` ends with the method of the instance to call, with `(message)` if it takes the request.
 macro_rules! calls {
     (
         changes { $($change:ident($change_request:ident) -> $change_response:ident as $kind:ident;)* }
@@ -73,6 +79,7 @@ macro_rules! calls {
                     if let (Some(planes), Change::UserGrantRole(grant)) = (&self.planes, &change) {
                         planes.prepare(grant).await?;
                     }
+                    // Kamaji adds a role again after its grant has failed, which must succeed.
                     let is_retry = match (&self.planes, &change) {
                         (Some(planes), Change::RoleAdd(role)) => !planes.is_granted(&role.name).await?,
                         _ => false,

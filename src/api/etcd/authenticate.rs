@@ -135,6 +135,7 @@ impl Authenticator {
         outage::check(&self.instance, call)
     }
 
+    /// Returns Raft's election timeout, or `None` if this server is not a Raft member.
     pub(super) fn election_timeout(&self) -> Option<Duration> {
         Some(self.instance.store().member()?.election_timeout())
     }

@@ -38,9 +38,10 @@ impl cluster_server::Cluster for Cluster {
             peer_ur_ls,
             is_learner,
         } = request.into_inner();
-        let line = json!({"action": "member_add", "peer_urls": peer_ur_ls, "learner": is_learner});
-        let adding = instance.add_member(peer_ur_ls, is_learner);
-        let added = instance.audited(line, adding).await?;
+        let audit_entry =
+            json!({"action": "member_add", "peer_urls": peer_ur_ls, "learner": is_learner});
+        let operation = instance.add_member(peer_ur_ls, is_learner);
+        let added = instance.audited(audit_entry, operation).await?;
         Ok(Response::new(MemberAddResponse {
             header: header(&instance),
             member: Some(added),
@@ -54,8 +55,10 @@ impl cluster_server::Cluster for Cluster {
     ) -> Result<Response<MemberRemoveResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let id = request.into_inner().id;
-        let line = json!({"action": "member_remove", "member": format!("{id:x}")});
-        instance.audited(line, instance.remove_member(id)).await?;
+        let audit_entry = json!({"action": "member_remove", "member": format!("{id:x}")});
+        instance
+            .audited(audit_entry, instance.remove_member(id))
+            .await?;
         Ok(Response::new(MemberRemoveResponse {
             header: header(&instance),
             members: instance.members(false).await?,
@@ -69,9 +72,10 @@ impl cluster_server::Cluster for Cluster {
         let instance = self.authenticator.open(&request).await?;
         let MemberUpdateRequest { id, peer_ur_ls } = request.into_inner();
         let member = format!("{id:x}");
-        let line = json!({"action": "member_update", "member": member, "peer_urls": peer_ur_ls});
-        let updating = instance.update_member(id, peer_ur_ls);
-        instance.audited(line, updating).await?;
+        let audit_entry =
+            json!({"action": "member_update", "member": member, "peer_urls": peer_ur_ls});
+        let operation = instance.update_member(id, peer_ur_ls);
+        instance.audited(audit_entry, operation).await?;
         Ok(Response::new(MemberUpdateResponse {
             header: header(&instance),
             members: instance.members(false).await?,
@@ -99,8 +103,10 @@ impl cluster_server::Cluster for Cluster {
     ) -> Result<Response<MemberPromoteResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let id = request.into_inner().id;
-        let line = json!({"action": "member_promote", "member": format!("{id:x}")});
-        instance.audited(line, instance.promote_member(id)).await?;
+        let audit_entry = json!({"action": "member_promote", "member": format!("{id:x}")});
+        instance
+            .audited(audit_entry, instance.promote_member(id))
+            .await?;
         Ok(Response::new(MemberPromoteResponse {
             header: header(&instance),
             members: instance.members(false).await?,

@@ -38,6 +38,7 @@ impl Election {
     }
 }
 
+/// Creates the candidate's key unless it exists, and waits until that key is the oldest.
 async fn campaign(
     authenticator: &Authenticator,
     instance: &Instance,
@@ -47,18 +48,19 @@ async fn campaign(
     let lease = waiters::lease(instance, lease).await?;
     let key = waiters::key(&name, lease);
 
-    let entry = TxnRequest {
+    let create_or_read = TxnRequest {
         compare: vec![waiters::is_created_at(&key, 0)],
         success: waiters::ops([waiters::put(&key, value.clone(), lease)]),
         failure: waiters::ops([Op::RequestRange(waiters::get(&key))]),
     };
-    let entered = instance.txn(entry).await?;
+    let response = instance.txn(create_or_read).await?;
 
     let instance = &instance.long_lived();
-    let own = waiters::read(&entered, 0);
-    let rev = match own {
-        Some(own) => own.create_revision,
-        None => waiters::revision(entered.header.as_ref()),
+    // The transaction has read the key only if an earlier call with this lease created it.
+    let existing = waiters::read(&response, 0);
+    let rev = match existing {
+        Some(existing) => existing.create_revision,
+        None => waiters::revision(response.header.as_ref()),
     };
     let waiter = waiters::WaiterGuard::new(authenticator, &key, rev);
     let leader = LeaderKey {
@@ -67,7 +69,7 @@ async fn campaign(
         rev,
         lease,
     };
-    if own.is_some_and(|own| own.value != value) {
+    if existing.is_some_and(|existing| existing.value != value) {
         proclaim(instance, &leader, lease, value).await?;
     }
 
@@ -82,11 +84,12 @@ async fn campaign(
     elected?;
 
     Ok(CampaignResponse {
-        header: entered.header,
+        header: response.header,
         leader: Some(leader),
     })
 }
 
+/// Writes `value` to the key of `leader`. Fails if that key has been deleted or created again.
 async fn proclaim(
     instance: &Instance,
     leader: &LeaderKey,
@@ -112,6 +115,7 @@ async fn observe(
     leaders: &mpsc::Sender<Result<LeaderResponse, Status>>,
 ) -> Result<()> {
     let prefix = waiters::prefix(name);
+    // Returns false if the receiver has been dropped.
     let send = async |header, kv| {
         let kv = Some(kv);
         leaders
@@ -121,27 +125,28 @@ async fn observe(
     };
 
     loop {
-        let first = waiters::one(&prefix, SortOrder::Ascend, 0);
-        let range_end = first.range_end.clone();
-        let mut found = instance.range(first).await?;
+        let oldest_key = waiters::one(&prefix, SortOrder::Ascend, 0);
+        let range_end = oldest_key.range_end.clone();
+        let mut candidates = instance.range(oldest_key).await?;
         instance = instance.long_lived();
-        let (header, kv) = match found.kvs.pop() {
-            Some(kv) => (found.header, kv),
+        let (header, kv) = match candidates.kvs.pop() {
+            Some(kv) => (candidates.header, kv),
             None => {
-                let from = WatchCreateRequest {
+                // There is no candidate, so the first one to arrive will be the leader.
+                let watch_request = WatchCreateRequest {
                     key: prefix.clone(),
                     range_end,
-                    start_revision: waiters::revision(found.header.as_ref()),
+                    start_revision: waiters::revision(candidates.header.as_ref()),
                     ..WatchCreateRequest::default()
                 };
-                let (header, kv) = first_put(&instance, from).await?;
+                let (header, kv) = first_put(&instance, watch_request).await?;
                 // The caller may have lost read permission while waiting.
                 instance.range(waiters::get(&kv.key)).await?;
                 (header, kv)
             }
         };
 
-        let from = WatchCreateRequest {
+        let watch_request = WatchCreateRequest {
             key: kv.key.clone(),
             start_revision: waiters::revision(header.as_ref()) + 1,
             ..WatchCreateRequest::default()
@@ -150,7 +155,8 @@ async fn observe(
             return Ok(());
         }
 
-        let mut responses = Box::pin(waiters::watch(&instance, from));
+        // Report the leader's proclamations until its key is deleted.
+        let mut responses = Box::pin(waiters::watch(&instance, watch_request));
         'leader: while let Some(response) = responses.next().await {
             let response = response?;
             for event in response.events {
@@ -170,9 +176,9 @@ async fn observe(
 /// Waits for the first key that is written.
 async fn first_put(
     instance: &Instance,
-    from: WatchCreateRequest,
+    watch_request: WatchCreateRequest,
 ) -> Result<(Option<ResponseHeader>, KeyValue)> {
-    let mut responses = Box::pin(waiters::watch(instance, from));
+    let mut responses = Box::pin(waiters::watch(instance, watch_request));
     while let Some(response) = responses.next().await {
         let response = response?;
         let mut events = response.events.into_iter();
@@ -224,11 +230,11 @@ impl election_server::Election for Election {
     ) -> Result<Response<LeaderResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let prefix = waiters::prefix(&request.into_inner().name);
-        let first = waiters::one(&prefix, SortOrder::Ascend, 0);
-        let mut found = instance.range(first).await.map_err(waiters::failed)?;
-        let kv = found.kvs.pop().ok_or(Error::NobodyElected)?;
+        let oldest_key = waiters::one(&prefix, SortOrder::Ascend, 0);
+        let mut candidates = instance.range(oldest_key).await.map_err(waiters::failed)?;
+        let kv = candidates.kvs.pop().ok_or(Error::NobodyElected)?;
         Ok(Response::new(LeaderResponse {
-            header: found.header,
+            header: candidates.header,
             kv: Some(kv),
         }))
     }
@@ -239,7 +245,7 @@ impl election_server::Election for Election {
         &self,
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
-        let (leaders, unread) = mpsc::channel(UNREAD_LEADERS_MAX);
+        let (leaders, receiver) = mpsc::channel(UNREAD_LEADERS_MAX);
         let instance = self.authenticator.open(&request).await?;
         crate::runtime::task::spawn(async move {
             let name = request.into_inner().name;
@@ -258,7 +264,7 @@ impl election_server::Election for Election {
             stopped.wait().await;
             Error::Stopped.into()
         };
-        Ok(Response::new(until(ReceiverStream::new(unread), end)))
+        Ok(Response::new(until(ReceiverStream::new(receiver), end)))
     }
 
     async fn resign(

@@ -72,6 +72,7 @@ async fn read_txn(
 /// The key-value service.
 pub struct Kv {
     authenticator: Authenticator,
+    /// Present if the callers are Kamaji, whose keys are in the instances of its control planes.
     planes: Option<Arc<ControlPlanes>>,
 }
 
@@ -118,8 +119,9 @@ impl Kv {
     }
 }
 
-// With authentication disabled, a request starts immediately and its headers can be dropped before
-// it waits.
+// Each method has two paths. The fast one (`Either::Left`) serves ordinary requests while
+// authentication is disabled: the request starts immediately, and its headers can be dropped before
+// it waits. The boxed one (`Either::Right`) authenticates the caller and covers all other cases.
 impl KvHandler for Kv {
     fn range(
         &self,

@@ -23,7 +23,7 @@ const RENEWALS_MAX: usize = 2048;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// How long a keep-alive waits for an expired lease with many keys to be revoked before the client
 /// must retry.
-const ENDS_WITHIN: Duration = Duration::from_secs(5);
+const REVOCATION_WAIT: Duration = Duration::from_secs(5);
 
 /// The lease service.
 pub struct Lease {
@@ -68,7 +68,8 @@ impl lease_server::Lease for Lease {
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let authenticator = self.authenticator.clone();
-        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
+        let termination_error =
+            termination(request.metadata(), &self.authenticator, &self.stopping);
         let call = CallFacts::of(RENEWALS, request.metadata().as_ref());
         let credentials = Arc::new(credentials(request.metadata(), request.extensions()));
 
@@ -80,18 +81,18 @@ impl lease_server::Lease for Lease {
                 // Authenticate each request, since a token may expire before the stream ends.
                 let instance = authenticator.open_for(&credentials).await?;
 
-                let begin = Instant::now();
+                let started_at = Instant::now();
                 loop {
                     match instance.lease_keep_alive(request).await {
                         // The lease has expired and still has some of its keys. Retry instead of
                         // failing the stream, which also renews other leases.
-                        Err(Error::Timeout) if begin.elapsed() < ENDS_WITHIN => {}
+                        Err(Error::Timeout) if started_at.elapsed() < REVOCATION_WAIT => {}
                         // The renewal may have joined a read that had nearly timed out.
                         Err(Error::NoLeader) if call.needs_timeout() => {
-                            let deadline = begin + instance.options().request_timeout;
-                            let retrying =
+                            let deadline = started_at + instance.options().request_timeout;
+                            let retries =
                                 timeout_at(deadline.into(), renew_with_leader(&instance, request));
-                            return Ok(Box::pin(retrying).await.unwrap_or(Err(Error::NoLeader))?);
+                            return Ok(Box::pin(retries).await.unwrap_or(Err(Error::NoLeader))?);
                         }
                         response => return Ok(response?),
                     }
@@ -107,7 +108,7 @@ impl lease_server::Lease for Lease {
             tokio::select! {
                 biased;
                 Some(error) = refusal => error.into(),
-                error = ending => error.into(),
+                error = termination_error => error.into(),
             }
         };
         Ok(Response::new(until(responses, end)))

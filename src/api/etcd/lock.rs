@@ -28,6 +28,7 @@ impl Lock {
     }
 }
 
+/// Creates the contender's key unless it exists, and waits until that key is the oldest.
 async fn lock(
     authenticator: &Authenticator,
     instance: &Instance,
@@ -38,27 +39,29 @@ async fn lock(
     let prefix = waiters::prefix(&request.name);
 
     let owner = || Op::RequestRange(waiters::one(&prefix, SortOrder::Ascend, 0));
-    let entry = TxnRequest {
+    let create_or_read = TxnRequest {
         compare: vec![waiters::is_created_at(&key, 0)],
         success: waiters::ops([waiters::put(&key, Bytes::new(), lease), owner()]),
         failure: waiters::ops([Op::RequestRange(waiters::get(&key)), owner()]),
     };
-    let entered = instance.txn(entry).await?;
+    let response = instance.txn(create_or_read).await?;
 
-    let created = match waiters::read(&entered, 0) {
-        Some(own) => own.create_revision,
-        None => waiters::revision(entered.header.as_ref()),
+    // The first operation has read the key only if an earlier call with this lease created it. The
+    // second one has read the owner's key.
+    let created = match waiters::read(&response, 0) {
+        Some(existing) => existing.create_revision,
+        None => waiters::revision(response.header.as_ref()),
     };
-    let is_owner = waiters::read(&entered, 1).is_none_or(|owner| owner.create_revision == created);
+    let is_owner = waiters::read(&response, 1).is_none_or(|owner| owner.create_revision == created);
     let header = if is_owner {
-        entered.header
+        response.header
     } else {
         let waiter = waiters::WaiterGuard::new(authenticator, &key, created);
         let instance = instance.long_lived();
         let gone = Error::SessionExpired;
-        let own = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
+        let acquired = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
         waiter.keep();
-        own.header
+        acquired.header
     };
     Ok(LockResponse { header, key })
 }

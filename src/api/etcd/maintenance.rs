@@ -58,7 +58,7 @@ fn downgrade_target(cluster: EtcdVersion, version: &str) -> Result<String, Error
 }
 
 /// Converts a size to the signed type of the protocol, saturating on overflow.
-fn bytes(size: u64) -> i64 {
+fn signed_size(size: u64) -> i64 {
     i64::try_from(size).unwrap_or(i64::MAX)
 }
 
@@ -68,6 +68,8 @@ fn messages(
     parts: impl Stream<Item = Result<Part, Error>> + Send + 'static,
     version: String,
 ) -> BoxStream<SnapshotResponse> {
+    // The state holds the remaining parts, the hash so far, and whether the last part has been
+    // sent. It becomes `None` once the hash has been sent too.
     let start = (parts.boxed(), digest::Context::new(&digest::SHA256), false);
     let blobs = stream::try_unfold(Some(start), |state| async {
         let Some((mut parts, mut hash, is_complete)) = state else {
@@ -153,16 +155,20 @@ impl maintenance_server::Maintenance for Maintenance {
         };
 
         let member_id = status.header.member_id;
-        let others = |leader: &u64| *leader != member_id;
+        let is_other_member = |leader: &u64| *leader != member_id;
         let leader = if status.leadership.leads() {
             member_id
         } else {
             // Do not report this server as the leader if its leadership has expired unnoticed.
-            status.leadership.leader.filter(others).unwrap_or(0)
+            status
+                .leadership
+                .leader
+                .filter(is_other_member)
+                .unwrap_or(0)
         };
 
         let no_leader = (leader == 0).then(|| Error::NoLeader.to_string());
-        let is_hung = instance
+        let is_disk_hung = instance
             .store()
             .member()
             .is_some_and(|raft| raft.is_disk_hung());
@@ -180,7 +186,7 @@ impl maintenance_server::Maintenance for Maintenance {
         }
         errors.extend(status.alarms.iter().map(alarm_text));
         errors.extend(instance.store().corruption());
-        if is_hung {
+        if is_disk_hung {
             errors.push("this member has a stalled disk".to_owned());
         }
         errors.extend(instance.standby_quota_error(&status));
@@ -188,9 +194,9 @@ impl maintenance_server::Maintenance for Maintenance {
         let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
-            db_size: bytes(status.usage.allocated_bytes),
-            db_size_in_use: bytes(status.usage.live_bytes),
-            db_size_quota: status.quota_bytes.map_or(QUOTA_BYTES, bytes),
+            db_size: signed_size(status.usage.allocated_bytes),
+            db_size_in_use: signed_size(status.usage.live_bytes),
+            db_size_quota: status.quota_bytes.map_or(QUOTA_BYTES, signed_size),
             leader,
             raft_index: status.progress.committed,
             raft_applied_index: status.progress.applied,
@@ -212,8 +218,8 @@ impl maintenance_server::Maintenance for Maintenance {
         request: Request<DefragmentRequest>,
     ) -> Result<Response<DefragmentResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
-        let line = json!({"action": "defragment"});
-        let response = instance.audited(line, instance.defragment()).await?;
+        let audit_entry = json!({"action": "defragment"});
+        let response = instance.audited(audit_entry, instance.defragment()).await?;
         Ok(Response::new(response))
     }
 
@@ -249,9 +255,9 @@ impl maintenance_server::Maintenance for Maintenance {
 
         let version = self.version.cluster_during(&instance.downgrade().await?);
         let credentials = credentials(request.metadata(), request.extensions());
-        let starting = instance.stream_snapshot(version.storage().to_string(), &credentials);
-        let line = json!({"action": "snapshot"});
-        let (parts, warning) = instance.audited(line, starting).await?;
+        let operation = instance.stream_snapshot(version.storage().to_string(), &credentials);
+        let audit_entry = json!({"action": "snapshot"});
+        let (parts, warning) = instance.audited(audit_entry, operation).await?;
 
         let mut response = Response::new(messages(parts, version.to_string()));
         if let Some(warning) = warning.and_then(|text| text.parse().ok()) {
@@ -266,8 +272,10 @@ impl maintenance_server::Maintenance for Maintenance {
     ) -> Result<Response<MoveLeaderResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let target = request.into_inner().target_id;
-        let line = json!({"action": "move_leader", "member": format!("{target:x}")});
-        instance.audited(line, instance.move_leader(target)).await?;
+        let audit_entry = json!({"action": "move_leader", "member": format!("{target:x}")});
+        instance
+            .audited(audit_entry, instance.move_leader(target))
+            .await?;
         Ok(Response::new(MoveLeaderResponse::default()))
     }
 
@@ -301,6 +309,7 @@ async fn check_no_tenants(own: &Instance) -> Result<(), Status> {
         return Ok(());
     }
 
+    // An instance that has never been written to is at revision 1.
     if own.state().revision <= 1 {
         return Err(Status::failed_precondition(format!(
             "kvtool: the server's own instance is empty, and the snapshot would leave out the \

@@ -125,7 +125,7 @@ fn termination(
     authenticator: &Authenticator,
     stopping: &Stopping,
 ) -> impl Future<Output = Error> + Send + use<> {
-    let (mut lost, receiver) = oneshot::channel();
+    let (mut leader_lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
         let election_timeout = authenticator.election_timeout().unwrap_or_default();
         let leadership = authenticator.leadership();
@@ -139,10 +139,10 @@ fn termination(
             tokio::select! {
                 () = leaderless(leadership, limit) => {}
                 () = cut_off => {}
-                () = lost.closed() => return,
+                () = leader_lost.closed() => return,
             }
             // Sending fails if the stream has just ended.
-            let _ = lost.send(());
+            let _ = leader_lost.send(());
         });
     }
 
@@ -158,8 +158,8 @@ fn termination(
 /// Completes when this server has known of no leader for `limit`.
 async fn leaderless(mut leadership: state_watch::Receiver<Leadership>, limit: Duration) {
     while leadership.wait_for(|now| !now.is_known()).await.is_ok() {
-        let led = timeout(limit, leadership.wait_for(Leadership::is_known));
-        if !matches!(led.await, Ok(Ok(_))) {
+        let elected = timeout(limit, leadership.wait_for(Leadership::is_known));
+        if !matches!(elected.await, Ok(Ok(_))) {
             return;
         }
     }
@@ -172,13 +172,13 @@ fn until<T: Send + 'static>(
     responses: impl Stream<Item = Result<T, Status>> + Send + 'static,
     reason: impl Future<Output = Status> + Send + 'static,
 ) -> BoxStream<T> {
-    let (sender, why) = tokio::sync::oneshot::channel();
+    let (sender, status) = tokio::sync::oneshot::channel();
     let reason = async move {
         // The receiver is the tail of this same stream, so it still exists.
         let _ = sender.send(reason.await);
     };
     // Receiving fails if `responses` ended on its own, in which case there is no status to add.
-    let tail = stream::once(why).filter_map(|why| future::ready(why.ok().map(Err)));
+    let tail = stream::once(status).filter_map(|status| future::ready(status.ok().map(Err)));
     Box::pin(responses.take_until(reason).chain(tail))
 }
 

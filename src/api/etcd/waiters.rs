@@ -7,7 +7,7 @@ use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::etcdserverpb::request_op::Request as Op;
-use crate::pb::etcdserverpb::response_op::Response as Done;
+use crate::pb::etcdserverpb::response_op::Response as OpResponse;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
 use crate::pb::mvccpb::KeyValue;
@@ -43,7 +43,7 @@ pub(crate) fn prefix(name: &[u8]) -> Bytes {
     [name, b"/"].concat().into()
 }
 
-/// The key of a contender.
+/// Returns the key of a contender: the name and the lease ID in hexadecimal, such as `jobs/7b`.
 pub(crate) fn key(name: &[u8], lease: i64) -> Bytes {
     // Go formats negative numbers in hexadecimal with a sign.
     let sign = if lease < 0 { "-" } else { "" };
@@ -54,6 +54,7 @@ pub(crate) fn key(name: &[u8], lease: i64) -> Bytes {
 /// Returns a request for the oldest or newest key under `prefix` that was created at or before
 /// `max_create_revision` (0 means no limit).
 pub(crate) fn one(prefix: &Bytes, order: SortOrder, max_create_revision: i64) -> RangeRequest {
+    // The prefix ends with a slash, so the range ends where that byte is one higher.
     let mut range_end = prefix.to_vec();
     if let Some(slash) = range_end.last_mut() {
         *slash += 1;
@@ -116,7 +117,7 @@ pub(crate) fn delete(key: &Bytes) -> DeleteRangeRequest {
 /// Returns the first key read by operation `op` of a transaction.
 pub(crate) fn read(response: &TxnResponse, op: usize) -> Option<&KeyValue> {
     match response.responses.get(op)?.response.as_ref()? {
-        Done::ResponseRange(range) => range.kvs.first(),
+        OpResponse::ResponseRange(range) => range.kvs.first(),
         _ => None,
     }
 }
@@ -138,28 +139,28 @@ pub(crate) async fn acquire(
     gone: Error,
 ) -> Result<RangeResponse> {
     wait(instance, prefix, created - 1).await?;
-    let own = instance.range(get(key)).await?;
-    if !own.kvs.iter().any(|kv| kv.create_revision == created) {
+    let response = instance.range(get(key)).await?;
+    if !response.kvs.iter().any(|kv| kv.create_revision == created) {
         return Err(gone);
     }
-    Ok(own)
+    Ok(response)
 }
 
 /// Waits until all keys under `prefix` that were created at or before `up_to` are deleted.
 async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
     loop {
         let request = one(prefix, SortOrder::Descend, up_to);
-        let found = instance.range(request).await?;
-        let Some(before) = found.kvs.first() else {
+        let older = instance.range(request).await?;
+        let Some(predecessor) = older.kvs.first() else {
             return Ok(());
         };
 
-        let from = WatchCreateRequest {
-            key: before.key.clone(),
-            start_revision: revision(found.header.as_ref()) + 1,
+        let watch_request = WatchCreateRequest {
+            key: predecessor.key.clone(),
+            start_revision: revision(older.header.as_ref()) + 1,
             ..WatchCreateRequest::default()
         };
-        let mut responses = Box::pin(watch(instance, from));
+        let mut responses = Box::pin(watch(instance, watch_request));
         while let Some(response) = responses.next().await {
             let response = match response {
                 // The key may or may not still exist, so read it again.
@@ -216,7 +217,8 @@ pub(crate) fn watch(
 /// a lock that this client holds.
 pub(super) struct WaiterGuard {
     authenticator: Authenticator,
-    given_up: Option<TxnRequest>,
+    /// The transaction that deletes the key, or `None` once the guard is disarmed.
+    deletion: Option<TxnRequest>,
 }
 
 impl WaiterGuard {
@@ -224,7 +226,7 @@ impl WaiterGuard {
     pub(crate) fn new(authenticator: &Authenticator, key: &Bytes, created: i64) -> Self {
         Self {
             authenticator: authenticator.clone(),
-            given_up: Some(TxnRequest {
+            deletion: Some(TxnRequest {
                 compare: vec![is_created_at(key, created)],
                 success: ops([Op::RequestDeleteRange(delete(key))]),
                 failure: Vec::new(),
@@ -234,18 +236,18 @@ impl WaiterGuard {
 
     /// Disarms the guard, so the key remains until its lease ends.
     pub(crate) fn keep(mut self) {
-        self.given_up = None;
+        self.deletion = None;
     }
 }
 
 impl Drop for WaiterGuard {
     fn drop(&mut self) {
-        let Some(given_up) = self.given_up.take() else {
+        let Some(deletion) = self.deletion.take() else {
             return;
         };
         let authenticator = self.authenticator.clone();
         crate::runtime::task::spawn(async move {
-            if let Err(error) = authenticator.clean_up(given_up).await {
+            if let Err(error) = authenticator.clean_up(deletion).await {
                 tracing::debug!(%error, "failed to delete the key of a cancelled waiter; it will expire with its \
                      lease");
             }

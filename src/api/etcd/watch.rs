@@ -52,16 +52,17 @@ impl Watch {
     fn watch(&self, request: Request<Streaming<WatchRequest>>) -> BoxStream<WatchPiece> {
         let credentials = credentials(request.metadata(), request.extensions());
         let account = request.extensions().get::<Arc<Account>>().cloned();
-        let ending = termination(request.metadata(), &self.authenticator, &self.stopping);
-        let (requests, broken) = until_broken(request.into_inner());
+        let termination_error =
+            termination(request.metadata(), &self.authenticator, &self.stopping);
+        let (requests, read_error) = until_broken(request.into_inner());
         let responses = self.authenticator.watch(credentials, account, requests);
         let responses = responses.map(|response| Ok(response?));
 
         let authenticator = self.authenticator.clone();
         let end = async move {
             tokio::select! {
-                status = broken => status,
-                error = ending => match error {
+                status = read_error => status,
+                error = termination_error => match error {
                     Error::Stopped => authenticator.end_of_watches().into(),
                     error => error.into(),
                 },
@@ -119,23 +120,27 @@ fn until_broken<T: Send + 'static>(
     impl Stream<Item = T> + Send + 'static,
     impl Future<Output = Status> + Send + 'static,
 ) {
-    let (broken, status) = oneshot::channel();
-    let requests = stream::unfold((requests, broken), |(mut requests, broken)| async move {
-        match requests.message().await {
-            Ok(Some(request)) => Some((request, (requests, broken))),
-            Ok(None) => None,
-            Err(status) => {
-                // The receiver is gone if the response stream has already ended.
-                let _ = broken.send(to_etcd_status(status));
-                // Ending the stream here would look like a normal close by the client.
-                future::pending().await
+    let (error_sender, status) = oneshot::channel();
+    let requests = stream::unfold(
+        (requests, error_sender),
+        |(mut requests, error_sender)| async move {
+            match requests.message().await {
+                Ok(Some(request)) => Some((request, (requests, error_sender))),
+                Ok(None) => None,
+                Err(status) => {
+                    // The receiver is gone if the response stream has already ended.
+                    let _ = error_sender.send(to_etcd_status(status));
+                    // Ending the stream here would look like a normal close by the client.
+                    future::pending().await
+                }
             }
-        }
-    });
+        },
+    );
 
     let status = async move {
         match status.await {
             Ok(status) => status,
+            // The sender was dropped, so the requests have ended without an error.
             Err(_) => future::pending().await,
         }
     };

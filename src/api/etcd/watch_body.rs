@@ -52,11 +52,16 @@ impl WatchBody {
     }
 
     /// Appends a piece to `chunk`, or leaves `chunk` unchanged and fails.
+    ///
+    /// A message is written in up to four parts: gRPC's prefix with the length, the `mark` of a
+    /// split message, the fields that are encoded for this watcher alone (`own`), and the encoded
+    /// fields that several watchers share (`shared`).
     fn append(&mut self, piece: WatchPiece, chunk: &mut BytesMut) -> Result<(), Error> {
         let mut own = WatchResponse::default();
         let mut shared = Bytes::new();
         let mut mark = Vec::new();
-        // The rest of the message, or `None` if the piece continues a message.
+        // The number of bytes of the message that follow `own`. It is `None` if the piece continues
+        // a message, whose prefix has already been written.
         let mut rest_bytes = Some(0);
         match piece {
             WatchPiece::Whole(WatchOutput::Own(response)) => own = response,
@@ -93,6 +98,7 @@ impl WatchBody {
                 let max = RESPONSE_BYTES_MAX;
                 return Err(Error::AnswerTooLarge { bytes, max });
             }
+            // The first byte of the prefix says that the message is not compressed.
             chunk.put_u8(0);
             chunk.put_u32(bytes as u32);
         }
@@ -126,6 +132,7 @@ impl Body for WatchBody {
             && let State::Open(pieces) = &mut self.state
             && let Poll::Ready(piece) = pieces.poll_next_unpin(context)
         {
+            // The end of the stream becomes the status OK, which is sent in the trailers too.
             let piece = piece.unwrap_or_else(|| Err(Status::ok("")));
             if let Err(status) = piece.and_then(|piece| Ok(self.append(piece, &mut chunk)?)) {
                 self.state = State::Ending(status);

@@ -129,7 +129,7 @@ struct ConnectionState {
     detects_duplicates: bool,
     outbox: Mutex<Outbox>,
     /// Notified when there is data to send.
-    called: Notify,
+    has_unsent: Notify,
     /// Set when no new requests are sent.
     closed: watch::Sender<bool>,
 }
@@ -161,7 +161,7 @@ impl LeaderConnection {
         let connection = Arc::new(ConnectionState {
             detects_duplicates: accepted.detects_duplicates,
             outbox: Mutex::default(),
-            called: Notify::new(),
+            has_unsent: Notify::new(),
             closed: watch::Sender::new(false),
         });
 
@@ -190,11 +190,13 @@ impl Link for LeaderConnection {
     fn call_with_id(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
         let mut outbox = self.0.outbox.lock();
-        let is_first = outbox.unsent.is_empty();
+        let was_empty = outbox.unsent.is_empty();
         outbox.add(call, id, reply);
         drop(outbox);
-        if is_first {
-            self.0.called.notify_one();
+
+        // Otherwise, the sending task has already been notified.
+        if was_empty {
+            self.0.has_unsent.notify_one();
         }
         outcome
     }
@@ -210,6 +212,8 @@ impl Link for LeaderConnection {
 }
 
 impl Outbox {
+    /// Numbers a request and queues it. It is refused if the outbox is full or closed, or if it is
+    /// of a kind that cannot be forwarded.
     fn add(&mut self, call: Call, id: Option<RequestId>, reply: oneshot::Sender<ForwardOutcome>) {
         let number = self.completed + self.waiting.len() as u64 + 1;
         let has_capacity = self.in_flight < MAX_IN_FLIGHT
@@ -227,6 +231,10 @@ impl Outbox {
         self.in_flight += 1;
     }
 
+    /// Appends a request to the unsent bytes, and returns whether it could be encoded.
+    ///
+    /// The request and its ID share one length prefix. The leader decodes these bytes once as each
+    /// type, and each time skips the fields of the other.
     fn push(&mut self, request: &Request, id: Option<RequestId>) -> bool {
         let id = id.unwrap_or_default();
         let out = &mut self.unsent;
@@ -246,6 +254,7 @@ impl Outbox {
         let index = number.checked_sub(self.completed + 1)?;
         let reply = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
         self.in_flight -= usize::from(reply.is_some());
+        // Responses can arrive out of order, so an emptied slot stays until it is the first.
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
             self.completed += 1;
@@ -279,12 +288,13 @@ async fn send(
 ) {
     let mut closed = connection.closed.subscribe();
     let mut writer = FrameWriter::new(stream);
+    // This makes the loop report the current value first.
     has_readers.mark_changed();
     loop {
         tokio::select! {
             biased;
             _ = closed.wait_for(|closed| *closed) => break,
-            () = connection.called.notified() => {}
+            () = connection.has_unsent.notified() => {}
             Ok(()) = has_readers.changed() => {
                 let summaries = !*has_readers.borrow_and_update();
                 let request = Request {
@@ -314,6 +324,8 @@ async fn receive(
     tailer: Arc<Tailer>,
 ) {
     let mut inbox = FrameReader::new(stream);
+    // The loop ends if the leader is silent for too long, a read fails, the stream ends, or a
+    // message is malformed.
     while let Ok(Ok(true)) = timeout(SILENCE_MAX, inbox.read()).await
         && connection.process(&mut inbox, &tailer).is_ok()
     {}

@@ -21,7 +21,8 @@ const KEPT_BYTES_MAX: usize = 256 << 10;
 /// Reads messages from a stream.
 pub(super) struct FrameReader<R> {
     stream: R,
-    held: BytesMut,
+    /// The bytes that have been read but not yet returned as a message.
+    buffer: BytesMut,
     /// Number of bytes still missing from the current message.
     missing_bytes: usize,
 }
@@ -30,7 +31,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     pub(super) fn new(stream: R) -> Self {
         Self {
             stream,
-            held: BytesMut::with_capacity(BUFFER_BYTES),
+            buffer: BytesMut::with_capacity(BUFFER_BYTES),
             missing_bytes: 0,
         }
     }
@@ -38,8 +39,8 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads more data, and returns false at the end of the stream. This is cancel safe.
     pub(super) async fn read(&mut self) -> io::Result<bool> {
         let wanted = self.missing_bytes.clamp(READ_BYTES_MIN, READ_BYTES_MAX);
-        self.held.reserve(wanted);
-        Ok(self.stream.read_buf(&mut self.held).await? > 0)
+        self.buffer.reserve(wanted);
+        Ok(self.stream.read_buf(&mut self.buffer).await? > 0)
     }
 
     /// Returns the next message if it has been read completely.
@@ -47,22 +48,25 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         Ok(self.next_encoded()?.map(M::decode).transpose()?)
     }
 
+    /// Like [`next`](Self::next), but does not decode the message.
     pub(super) fn next_encoded(&mut self) -> io::Result<Option<Bytes>> {
-        let mut rest = &self.held[..];
-        let length = match prost::decode_length_delimiter(&mut rest) {
+        // Decoding the length advances this slice past the prefix.
+        let mut payload = &self.buffer[..];
+        let length = match prost::decode_length_delimiter(&mut payload) {
             Ok(length) if length <= MESSAGE_BYTES_MAX => length,
-            Err(_) if self.held.len() < LENGTH_BYTES_MAX => return Ok(None),
+            // The rest of the prefix may still arrive.
+            Err(_) if self.buffer.len() < LENGTH_BYTES_MAX => return Ok(None),
             _ => return Err(io::ErrorKind::InvalidData.into()),
         };
 
-        self.missing_bytes = length.saturating_sub(rest.len());
+        self.missing_bytes = length.saturating_sub(payload.len());
         if self.missing_bytes > 0 {
             return Ok(None);
         }
 
-        let start = self.held.len() - rest.len();
-        self.held.advance(start);
-        Ok(Some(self.held.split_to(length).freeze()))
+        let prefix_bytes = self.buffer.len() - payload.len();
+        self.buffer.advance(prefix_bytes);
+        Ok(Some(self.buffer.split_to(length).freeze()))
     }
 }
 

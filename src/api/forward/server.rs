@@ -40,6 +40,7 @@ const RESPONSE_BATCH_BYTES: usize = 64 << 10;
 pub struct ForwardReceiver {
     /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
+    /// The server's own instance, as it was first opened.
     own: Arc<OnceLock<Instance>>,
     /// The server's own instance, as it was last opened. A standby opens it again after making a
     /// new copy.
@@ -121,7 +122,7 @@ impl ForwardReceiver {
         }
 
         instance.note_follower();
-        let serving = ForwardConnection {
+        let connection = ForwardConnection {
             stopping: stopping.clone(),
             is_closing: false,
             relayed: instance.relayed(),
@@ -133,7 +134,7 @@ impl ForwardReceiver {
         crate::runtime::task::spawn(async move {
             let served = async {
                 let stream = TokioIo::new(upgraded.await?);
-                Ok::<_, StdError>(serving.run(stream).await?)
+                Ok::<_, StdError>(connection.run(stream).await?)
             };
             if let Err(error) = served.await {
                 tracing::debug!(error, "forwarding connection failed");
@@ -188,6 +189,7 @@ struct Running {
 }
 
 impl Running {
+    /// Hands a request to the instance. One that this server does not understand is refused.
     fn begin(&mut self, instance: &Instance, request: v1::Request, id: Option<RequestId>) {
         let number = request.number;
         let taken = match wire::requested(request) {
@@ -265,15 +267,16 @@ impl ForwardConnection {
         let mut is_open = true;
 
         while is_open || running.len() > 0 {
-            let mut ready = None;
+            let mut first_response = None;
             let mut batches = Vec::new();
             let mut is_heartbeat_due = false;
             // If the other server has no readers, relay batches together with the next responses.
-            let is_awaited = !self.is_summary_enough || running.len() == 0;
+            let relays_at_once = !self.is_summary_enough || running.len() == 0;
             tokio::select! {
                 read = inbox.read(), if is_open && running.len() < RUNNING_REQUESTS => {
                     is_open = read?;
                     while let Some(encoded) = inbox.next_encoded()? {
+                        // The same bytes hold the request and its ID. Session 0 means no ID.
                         let id = Some(RequestId::decode(&encoded[..])?).filter(|id| id.session != 0);
                         let request = v1::Request::decode(encoded)?;
                         match request.request {
@@ -283,8 +286,8 @@ impl ForwardConnection {
                     }
                     continue;
                 }
-                Some(response) = running.next() => ready = Some(response),
-                Some(batch) = next_batch(&mut self.relayed), if is_awaited => batches.push(batch),
+                Some(response) = running.next() => first_response = Some(response),
+                Some(batch) = next_batch(&mut self.relayed), if relays_at_once => batches.push(batch),
                 () = self.stopping.wait(), if !self.is_closing => {}
                 _ = heartbeats.tick() => {
                     is_heartbeat_due = true;
@@ -292,8 +295,9 @@ impl ForwardConnection {
                 }
             }
 
-            let rest = std::iter::from_fn(|| running.next().now_or_never().flatten());
-            let responses = fill(&mut ready.into_iter().chain(rest).flatten());
+            // Send the other responses that are ready in the same message.
+            let also_ready = std::iter::from_fn(|| running.next().now_or_never().flatten());
+            let responses = fill(&mut first_response.into_iter().chain(also_ready).flatten());
             self.encode_message(responses, batches, is_heartbeat_due, &mut writer.bytes)?;
             writer.send().await?;
         }
@@ -301,7 +305,7 @@ impl ForwardConnection {
     }
 
     /// Encodes a message with `responses`, `batches` and any later batches, and whether this server
-    /// is closing.
+    /// is closing. It encodes nothing if there is no news and no heartbeat is due.
     fn encode_message(
         &mut self,
         responses: Vec<Answer>,

@@ -43,6 +43,16 @@ struct Part {
 }
 
 impl Part {
+    /// Translates a message, or a part of one, to its piece of the line.
+    ///
+    /// Each part translates to a complete JSON object, so its brackets are adjusted until the
+    /// pieces add up to one object:
+    ///
+    /// | Part | JSON | Piece of the line |
+    /// |---|---|---|
+    /// | Head | `{"header":H}` | `{"result":{"header":H,"events":[` |
+    /// | Events | `{"events":[A,B]}` | `A,B,` |
+    /// | Last events | `{"events":[C]}` | `C]}}` and a newline |
     async fn of(kind: &'static MessageDescriptor, mut message: Bytes) -> Result<Self, Status> {
         const RESULT: &str = r#"{"result":"#;
         const EVENTS: &str = r#"{"events":["#;
@@ -85,13 +95,13 @@ async fn join(
     memory: &Arc<Memory>,
 ) -> Result<Bytes, Status> {
     let mut reserved = Reservation::new(memory, None);
-    let most_bytes = rest_bytes.saturating_mul(GROWTH_MAX);
-    // Base64 alone adds a third.
+    let text_bytes_max = rest_bytes.saturating_mul(GROWTH_MAX);
+    // Base64 alone adds a third, so there is no point in waiting if even that much cannot fit.
     let is_reserved = rest_bytes + rest_bytes / 3 <= memory.pool_bytes()
-        && reserved.wait_for(most_bytes).await.is_ok();
+        && reserved.wait_for(text_bytes_max).await.is_ok();
 
     // Growing the buffer would copy it, whereas unused capacity takes no memory.
-    let capacity = most_bytes.min(2 * memory.pool_bytes());
+    let capacity = text_bytes_max.min(2 * memory.pool_bytes());
     let mut fits = is_reserved && text.try_reserve_exact(capacity).is_ok();
 
     while !text.ends_with(b"\n") {

@@ -78,15 +78,15 @@ pub fn host<B>(request: &Request<B>) -> &str {
 
 /// Returns the host of a request with the port.
 fn authority<B>(request: &Request<B>) -> &str {
-    let named = request.headers().get(header::HOST);
-    let named = named.and_then(|host| host.to_str().ok());
-    let authority = || {
+    let host_header = request.headers().get(header::HOST);
+    let host_header = host_header.and_then(|host| host.to_str().ok());
+    let uri_authority = || {
         request
             .uri()
             .authority()
             .map(|authority| authority.as_str())
     };
-    named.or_else(authority).unwrap_or_default()
+    host_header.or_else(uri_authority).unwrap_or_default()
 }
 
 /// Returns whether a request is same-origin and addresses the server by IP address or `localhost`.
@@ -97,11 +97,11 @@ pub(super) fn is_own_page(request: &Request<Body>) -> bool {
 
     let origin = request.headers().get(header::ORIGIN);
     let origin = origin.and_then(|origin| origin.to_str().ok());
-    let from = origin.and_then(|origin| {
+    let origin_authority = origin.and_then(|origin| {
         let plain = origin.strip_prefix("http://");
         plain.or_else(|| origin.strip_prefix("https://"))
     });
-    is_address && from == Some(authority(request))
+    is_address && origin_authority == Some(authority(request))
 }
 
 /// Adds the CORS headers that let `origin` read a response.

@@ -15,7 +15,7 @@ use tonic::body::Body;
 use tonic::{Code, Status};
 
 /// Unknown fields are ignored.
-const READ: DeserializeOptions = DeserializeOptions::new().deny_unknown_fields(false);
+const PARSE_OPTIONS: DeserializeOptions = DeserializeOptions::new().deny_unknown_fields(false);
 
 /// Larger messages are converted on the blocking pool so that they do not delay other calls.
 const SHORT_BYTES_MAX: usize = 16 << 10;
@@ -61,37 +61,39 @@ async fn run_limited<T: Send + 'static>(
     };
     let permit = permits.acquire().await.map_err(internal)?;
 
-    let translating = spawn_blocking(move || {
+    let task = spawn_blocking(move || {
         let translated = translate();
         // Hold the permit until the conversion ends, even if the caller has cancelled.
         drop(permit);
         translated
     });
-    translating.await.map_err(internal)?
+    task.await.map_err(internal)?
 }
 
 fn internal(error: impl Display) -> Status {
     Status::internal(error.to_string())
 }
 
+/// Parses JSON text as a message of type `kind`.
 fn message(kind: &MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Status> {
     let mut json = Deserializer::from_slice(text);
-    let read = DynamicMessage::deserialize_with_options(kind.clone(), &mut json, &READ);
-    read.or_else(|error| wrapped(kind, text).ok_or(error))
+    let read = DynamicMessage::deserialize_with_options(kind.clone(), &mut json, &PARSE_OPTIONS);
+    read.or_else(|error| message_with_line_breaks(kind, text).ok_or(error))
         .map_err(|error| Status::invalid_argument(error.to_string()))
 }
 
 /// Parses a message whose base64 fields contain line breaks. Some tools write them, and Go ignores
 /// them.
-fn wrapped(kind: &MessageDescriptor, text: &[u8]) -> Option<DynamicMessage> {
+fn message_with_line_breaks(kind: &MessageDescriptor, text: &[u8]) -> Option<DynamicMessage> {
     if !text.windows(2).any(|pair| pair == br"\n") {
         return None;
     }
     let mut json: Value = serde_json::from_slice(text).ok()?;
     join_lines(&mut json, kind);
-    DynamicMessage::deserialize_with_options(kind.clone(), json, &READ).ok()
+    DynamicMessage::deserialize_with_options(kind.clone(), json, &PARSE_OPTIONS).ok()
 }
 
+/// Removes the line breaks from all base64 fields of `json`, which is a message of type `kind`.
 fn join_lines(json: &mut Value, kind: &MessageDescriptor) {
     let Value::Object(members) = json else {
         return;
@@ -126,13 +128,13 @@ pub(crate) fn messages(
 ) -> impl Stream<Item = Result<Bytes, Status>> + Send + 'static {
     let kind = kind.clone();
     let body = axum::body::Body::new(body).into_data_stream();
-    let values = JsonSplitter::default();
-    stream::try_unfold((body, values), move |(mut body, mut values)| {
+    let splitter = JsonSplitter::default();
+    stream::try_unfold((body, splitter), move |(mut body, mut splitter)| {
         let kind = kind.clone();
         async move {
             let value = loop {
-                let value = values.take();
-                if values.parts > PARTS_MAX {
+                let value = splitter.take();
+                if splitter.parts > PARTS_MAX {
                     return Err(Status::resource_exhausted(format!(
                         "JSON message has more elements than max ({PARTS_MAX})"
                     )));
@@ -141,18 +143,18 @@ pub(crate) fn messages(
                     break value;
                 }
 
-                if values.held.len() > bytes_max {
+                if splitter.buffer.len() > bytes_max {
                     let limit = (bytes_max / JSON_FACTOR).saturating_sub(REQUEST_OVERHEAD_BYTES);
-                    log_oversized_request(values.held.len(), limit);
+                    log_oversized_request(splitter.buffer.len(), limit);
                     return Err(Status::resource_exhausted(format!(
                         "JSON message is larger than max ({bytes_max} bytes)"
                     )));
                 }
 
                 match body.next().await {
-                    Some(Ok(bytes)) => values.feed(&bytes),
+                    Some(Ok(bytes)) => splitter.feed(&bytes),
                     Some(Err(error)) => return Err(body_error(error)),
-                    None => match values.rest() {
+                    None => match splitter.rest() {
                         Some(rest) => break rest,
                         None => return Ok(None),
                     },
@@ -163,7 +165,7 @@ pub(crate) fn messages(
             let encode = |message: DynamicMessage| Bytes::from(message.encode_to_vec());
             let translate = move || message(&kind, &value).map(encode);
             let message = run_limited(bytes, translate).await?;
-            Ok(Some((message, (body, values))))
+            Ok(Some((message, (body, splitter))))
         }
     })
 }
@@ -181,53 +183,57 @@ fn body_error(error: axum::Error) -> Status {
 /// Splits a byte stream into JSON objects.
 #[derive(Default)]
 struct JsonSplitter {
-    held: BytesMut,
-    /// Number of bytes of `held` already scanned.
-    seen: usize,
+    /// The input that has not been returned as a value yet.
+    buffer: BytesMut,
+    /// Number of bytes of `buffer` already scanned.
+    scanned: usize,
+    /// Number of objects and arrays that are open at that position.
     depth: usize,
     /// Approximate number of objects and fields in the scanned bytes.
     parts: usize,
-    in_text: bool,
+    /// Whether that position is inside a string, where brackets and commas mean nothing.
+    in_string: bool,
+    /// Whether the previous byte was a backslash that escapes the next one.
     is_escaped: bool,
 }
 
 impl JsonSplitter {
     fn feed(&mut self, bytes: &[u8]) {
-        self.held.extend_from_slice(bytes);
+        self.buffer.extend_from_slice(bytes);
     }
 
     /// Returns the next complete value. Input that does not start with an object is returned whole,
     /// for the parser to reject.
     fn take(&mut self) -> Option<BytesMut> {
-        if self.seen == 0 {
+        if self.scanned == 0 {
             self.parts = 0;
             let blank = self
-                .held
+                .buffer
                 .iter()
                 .take_while(|byte| byte.is_ascii_whitespace());
             let blank = blank.count();
-            let _ = self.held.split_to(blank);
-            if *self.held.first()? != b'{' {
-                return Some(self.held.split());
+            let _ = self.buffer.split_to(blank);
+            if *self.buffer.first()? != b'{' {
+                return Some(self.buffer.split());
             }
         }
 
-        while let Some(byte) = self.held.get(self.seen) {
-            self.seen += 1;
-            self.parts += usize::from(!self.in_text && b"{,".contains(byte));
+        while let Some(byte) = self.buffer.get(self.scanned) {
+            self.scanned += 1;
+            self.parts += usize::from(!self.in_string && b"{,".contains(byte));
             match byte {
                 _ if self.is_escaped => self.is_escaped = false,
-                b'\\' if self.in_text => self.is_escaped = true,
-                b'"' => self.in_text = !self.in_text,
-                _ if self.in_text => {}
+                b'\\' if self.in_string => self.is_escaped = true,
+                b'"' => self.in_string = !self.in_string,
+                _ if self.in_string => {}
                 b'{' | b'[' => self.depth += 1,
                 b'}' | b']' => self.depth -= 1,
                 _ => {}
             }
 
             if self.depth == 0 {
-                let value = self.held.split_to(self.seen);
-                self.seen = 0;
+                let value = self.buffer.split_to(self.scanned);
+                self.scanned = 0;
                 return Some(value);
             }
         }
@@ -236,7 +242,7 @@ impl JsonSplitter {
 
     /// Returns the remaining input at the end of the body.
     fn rest(&mut self) -> Option<BytesMut> {
-        let rest = self.held.split();
+        let rest = self.buffer.split();
         *self = Self::default();
         (!rest.trim_ascii().is_empty()).then_some(rest)
     }

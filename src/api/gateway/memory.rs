@@ -23,14 +23,14 @@ const SMALL_BYTES: usize = 64 << 10;
 /// transport counts its requests itself.
 pub(super) fn counted_request(body: Body, account: &Arc<Account>, bytes_max: usize) -> Body {
     let account = account.clone();
-    let mut left = bytes_max;
+    let mut bytes_left = bytes_max;
     let mut reserved = account.reserve(Share::Requests, 0).ok();
 
     let chunks = axum::body::Body::new(body).into_data_stream();
     let chunks = chunks.map_err(|error| Status::from_error(error.into_inner()));
     let chunks = chunks.and_then(move |chunk| {
-        let bytes = chunk.len().min(left);
-        left -= bytes;
+        let bytes = chunk.len().min(bytes_left);
+        bytes_left -= bytes;
         let has_grown = reserved
             .as_mut()
             .is_some_and(|reserved| reserved.grow(bytes).is_ok());
@@ -78,6 +78,7 @@ impl ResponseMemory {
         Bytes::from_owner(owner)
     }
 
+    /// Reserves memory for the next message, in place of that for the previous one.
     fn reserve(&self, message_bytes: usize) -> Result<(), Error> {
         let bytes = message_bytes.saturating_mul(RESPONSE_COPIES);
         let mut queued = self.0.lock();

@@ -26,6 +26,7 @@ pub(super) fn of(headers: &HeaderMap) -> MetadataMap {
     MetadataMap::from_headers(metadata)
 }
 
+/// Returns whether a value consists of printable ASCII characters.
 fn is_text(value: &HeaderValue) -> bool {
     value
         .as_bytes()

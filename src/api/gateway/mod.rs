@@ -65,7 +65,7 @@ pub struct Web {
 #[derive(Clone)]
 pub struct Gateway {
     /// Serves the requests that are not for the gateway.
-    rest: Middleware,
+    inner: Middleware,
     shared: Arc<Shared>,
 }
 
@@ -87,7 +87,7 @@ impl Gateway {
             json_bytes_max: request_bytes_max.saturating_mul(JSON_FACTOR),
         };
         Self {
-            rest,
+            inner: rest,
             shared: Arc::new(shared),
         }
     }
@@ -102,19 +102,20 @@ impl Service<Request<Body>> for Gateway {
     >;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        self.rest.poll_ready(context)
+        self.inner.poll_ready(context)
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let origin = request.extensions().get::<Arc<Origin>>();
+        // The middleware reports the error of a request that names another instance.
         let is_refused = origin.is_some_and(|origin| origin.select(request.headers()).is_err());
         if is_refused || is_grpc(request.headers()) || request.uri().path() == forward::PATH {
-            return Either::Left(self.rest.call(request));
+            return Either::Left(self.inner.call(request));
         }
 
         let shared = self.shared.clone();
-        let rest = self.rest.clone();
-        Either::Right(async move { shared.serve(request, rest).await }.boxed())
+        let inner = self.inner.clone();
+        Either::Right(async move { shared.serve(request, inner).await }.boxed())
     }
 }
 
@@ -129,7 +130,7 @@ impl ConnectionService for Gateway {
         impl Future<Output = Response<UnaryBody>> + Send + 'static + use<>,
         Request<RequestBody>,
     > {
-        self.rest.try_inline(request, origin)
+        self.inner.try_inline(request, origin)
     }
 }
 
@@ -138,7 +139,7 @@ impl Shared {
     async fn serve(
         self: Arc<Self>,
         mut request: Request<Body>,
-        mut rest: Middleware,
+        mut inner: Middleware,
     ) -> Result<Response<CountedResponseBody>, Infallible> {
         move_old_path(&mut request);
         let is_for_gateway = self.web.gateway && request.uri().path().starts_with(ROOT);
@@ -152,11 +153,11 @@ impl Shared {
             return Ok(uncounted(response::name_is_ignored()));
         }
 
-        let allowed = self.web.access.allowed_origin(request.headers());
+        let allowed_origin = self.web.access.allowed_origin(request.headers());
         let mut reply = if request.method() == http::Method::OPTIONS {
             uncounted(Response::default())
         } else if is_for_gateway
-            && allowed.is_none()
+            && allowed_origin.is_none()
             && let Some(origin) = request.headers().get(header::ORIGIN)
             && !cors::is_own_page(&request)
         {
@@ -165,17 +166,17 @@ impl Shared {
             uncounted(response::unknown_origin(origin))
         } else if is_for_gateway && websocket::is_asked(request.headers()) {
             let bytes_max = self.json_bytes_max;
-            let never = Deadline::default();
+            let no_deadline = Deadline::default();
             let translate =
-                move |request| async move { self.translate(request, origin, never).await };
+                move |request| async move { self.translate(request, origin, no_deadline).await };
             uncounted(websocket::open(request, bytes_max, translate).await)
         } else if is_for_gateway {
             uncounted(self.translate_until_deadline(request, origin).await)
         } else {
-            rest.call(request).await?
+            inner.call(request).await?
         };
 
-        if let Some(origin) = allowed {
+        if let Some(origin) = allowed_origin {
             cors::allow(reply.headers_mut(), origin);
         }
         Ok(reply)
@@ -208,7 +209,7 @@ impl Shared {
         };
 
         let method = routes::method(request.uri().path());
-        let refuse = if method.is_some_and(|method| method.streams_responses) {
+        let error_response = if method.is_some_and(|method| method.streams_responses) {
             response::stream_error
         } else {
             response::error
@@ -217,9 +218,9 @@ impl Shared {
         // Only plain HTTP requests accept split messages. A WebSocket needs each line as a whole.
         request.extensions_mut().insert(SplitMessages);
         // Box the future, or `limit` would reserve space for it twice.
-        let translating = Box::pin(self.translate(request, origin, deadline));
-        let response = deadline.limit(translating).await;
-        response.unwrap_or_else(|status| refuse(&status))
+        let translation = Box::pin(self.translate(request, origin, deadline));
+        let response = deadline.limit(translation).await;
+        response.unwrap_or_else(|status| error_response(&status))
     }
 
     /// Translates a request to a gRPC call and makes that call. A stream ends at `deadline`.
@@ -346,12 +347,12 @@ impl Call {
         messages: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
     ) -> Response<Body> {
         // An invalid request ends the stream of requests, and its error aborts the call below.
-        let (refuse, refused) = oneshot::channel();
-        let messages = messages.scan(Some(refuse), |refuse, message| match message {
+        let (error_sender, request_error) = oneshot::channel();
+        let messages = messages.scan(Some(error_sender), |error_sender, message| match message {
             Ok(message) => ready(Some(message)),
             Err(status) => {
-                if let Some(refuse) = refuse.take() {
-                    let _ = refuse.send(status);
+                if let Some(error_sender) = error_sender.take() {
+                    let _ = error_sender.send(status);
                 }
                 ready(None)
             }
@@ -368,17 +369,17 @@ impl Call {
         let aborted = async move {
             tokio::select! {
                 // An error means that the requests ended normally, which does not end the call.
-                Ok(status) = refused => status,
+                Ok(status) = request_error => status,
                 () = deadline.expired() => Deadline::exceeded(),
             }
         };
         let aborted = aborted.boxed().shared();
 
-        let last = aborted.clone();
+        let final_error = aborted.clone();
         // The service may end its stream before the request error is polled, so check once more.
-        let last = async { last.now_or_never().map(Err) };
-        let last = stream::once(last).filter_map(ready);
-        let mut replies = Box::pin(replies.take_until(aborted).chain(last));
+        let final_error = async { final_error.now_or_never().map(Err) };
+        let final_error = stream::once(final_error).filter_map(ready);
+        let mut replies = Box::pin(replies.take_until(aborted).chain(final_error));
 
         // The first response determines the HTTP status.
         match replies.next().await {

@@ -17,7 +17,7 @@ const WHOLE_BYTES_MAX: usize = 16 << 10;
 /// The type and the encoding of a message.
 pub(super) struct Piecewise(pub(super) MessageDescriptor, pub(super) Bytes);
 
-/// The nested messages of each field, by its number.
+/// The nested messages of each field, by the field's number.
 type Nested = BTreeMap<u32, Vec<Piecewise>>;
 
 impl Piecewise {
@@ -26,14 +26,17 @@ impl Piecewise {
         let mut nested = Nested::new();
         let mut others = Vec::new();
         let mut rest = self.1.clone();
+        // `field` and `value` first reach to the end of the message. Once the field has been
+        // skipped, they are cut off where `rest` begins.
         while rest.has_remaining() {
             let mut field = rest.clone();
             let (number, wire_type) = decode_key(&mut rest)?;
             let mut value = rest.clone();
             skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
 
-            let known = self.0.get_field(number).filter(|field| !field.is_map());
-            if let Some(Kind::Message(kind)) = known.map(|field| field.kind()) {
+            let descriptor = self.0.get_field(number).filter(|field| !field.is_map());
+            if let Some(Kind::Message(kind)) = descriptor.map(|field| field.kind()) {
+                // Skip the length that precedes the nested message.
                 decode_varint(&mut value)?;
                 value.truncate(value.len() - rest.len());
                 nested.entry(number).or_default().push(Self(kind, value));
@@ -62,8 +65,11 @@ impl Serialize for Piecewise {
         let mut object = serializer.serialize_map(None)?;
         for field in self.0.fields() {
             match (nested.get(&field.number()), others.get(field.name())) {
-                (Some(all), _) if field.is_list() => object.serialize_entry(field.name(), all)?,
-                (Some(one), _) => object.serialize_entry(field.name(), &one.last())?,
+                (Some(items), _) if field.is_list() => {
+                    object.serialize_entry(field.name(), items)?
+                }
+                // A field that is not a list has a single value, the last one.
+                (Some(items), _) => object.serialize_entry(field.name(), &items.last())?,
                 (None, Some(value)) => object.serialize_entry(field.name(), value)?,
                 (None, None) => {}
             }

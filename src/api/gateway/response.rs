@@ -11,13 +11,13 @@ use tonic::{Code, Status};
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 /// Header in which grpc-gateway reports the content type of the underlying gRPC response.
-const CALLED: HeaderName = HeaderName::from_static("grpc-metadata-content-type");
+const GRPC_CONTENT_TYPE: HeaderName = HeaderName::from_static("grpc-metadata-content-type");
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
 /// Returns the JSON response of a unary call.
 pub(super) fn message(text: Bytes) -> Response<Body> {
     let mut response = with_type(StatusCode::OK, JSON, text);
-    response.headers_mut().insert(CALLED, GRPC);
+    response.headers_mut().insert(GRPC_CONTENT_TYPE, GRPC);
     response
 }
 
@@ -26,6 +26,7 @@ pub(super) fn message(text: Bytes) -> Response<Body> {
 pub(super) fn lines(
     chunks: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
 ) -> Response<Body> {
+    // If a stream fails in the middle of a line, the error must begin on a new one.
     let mut is_in_line = false;
     let lines = chunks
         .map(move |response| match response {
@@ -40,13 +41,13 @@ pub(super) fn lines(
 
     let lines = axum::body::Body::from_stream(lines);
     let mut response = with_type(StatusCode::OK, JSON, lines);
-    response.headers_mut().insert(CALLED, GRPC);
+    response.headers_mut().insert(GRPC_CONTENT_TYPE, GRPC);
     response
 }
 
 /// Returns the response for a failed unary call or an invalid request.
 pub(super) fn error(status: &Status) -> Response<Body> {
-    let mut response = with_type(http_status(status.code()), JSON, shown(status));
+    let mut response = with_type(http_status(status.code()), JSON, status_json(status));
     let message = HeaderValue::from_str(status.message());
     if let (Code::Unauthenticated, Ok(message)) = (status.code(), message) {
         response
@@ -113,17 +114,17 @@ struct JsonStatus<'a> {
     message: &'a str,
 }
 
-fn shown(status: &Status) -> Vec<u8> {
-    let shown = JsonStatus {
+fn status_json(status: &Status) -> Vec<u8> {
+    let json = JsonStatus {
         code: status.code().into(),
         message: status.message(),
     };
     // Serializing numbers and strings cannot fail.
-    serde_json::to_vec(&shown).unwrap_or_default()
+    serde_json::to_vec(&json).unwrap_or_default()
 }
 
 fn error_line(status: &Status) -> Vec<u8> {
-    [&b"{\"error\":"[..], &shown(status), b"}\n"].concat()
+    [&b"{\"error\":"[..], &status_json(status), b"}\n"].concat()
 }
 
 /// Maps a gRPC code to an HTTP status as grpc-gateway does.

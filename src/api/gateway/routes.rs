@@ -110,16 +110,18 @@ static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
 });
 
 static METHODS: LazyLock<HashMap<&str, Method>> = LazyLock::new(|| {
-    let found = |(path, called): &(&'static str, &str)| Some((*path, described(called)?));
-    PATHS.iter().filter_map(found).collect()
+    let table_entry =
+        |(path, full_name): &(&'static str, &str)| Some((*path, find_method(full_name)?));
+    PATHS.iter().filter_map(table_entry).collect()
 });
 
-fn described(called: &str) -> Option<Method> {
-    let (service, name) = called.split_once('/')?;
+/// Looks up a method by its full name, such as `etcdserverpb.KV/Range`.
+fn find_method(full_name: &str) -> Option<Method> {
+    let (service, name) = full_name.split_once('/')?;
     let service = DESCRIPTORS.get_service_by_name(service)?;
     let method = service.methods().find(|method| method.name() == name)?;
     Some(Method {
-        path: format!("/{called}").parse().ok()?,
+        path: format!("/{full_name}").parse().ok()?,
         request: method.input(),
         response: method.output(),
         streams_requests: method.is_client_streaming(),

@@ -29,14 +29,14 @@ const CLOSING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns whether a request asks for a WebSocket upgrade.
 pub(super) fn is_asked(headers: &HeaderMap) -> bool {
-    let names = |header, name: &str| {
-        let listed = headers
+    let has_item = |header, item: &str| {
+        let list = headers
             .get(header)
-            .and_then(|listed: &HeaderValue| listed.to_str().ok());
-        let mut listed = listed.into_iter().flat_map(|listed| listed.split(','));
-        listed.any(|listed| listed.trim().eq_ignore_ascii_case(name))
+            .and_then(|value: &HeaderValue| value.to_str().ok());
+        let mut items = list.into_iter().flat_map(|list| list.split(','));
+        items.any(|listed| listed.trim().eq_ignore_ascii_case(item))
     };
-    names(header::CONNECTION, "upgrade") && names(header::UPGRADE, "websocket")
+    has_item(header::CONNECTION, "upgrade") && has_item(header::UPGRADE, "websocket")
 }
 
 /// Upgrades a request to a WebSocket and runs `handler` on it. Incoming messages are limited to
@@ -57,16 +57,16 @@ where
 
     parts.method = Method::POST;
     parts.headers = authorization(&parts.headers);
-    let opening = upgrade
+    let response = upgrade
         .protocols([BEARER])
         .max_message_size(message_bytes_max)
         .max_frame_size(message_bytes_max)
         .on_upgrade(move |socket| converse(socket, parts, handler));
-    opening.map(Body::new)
+    response.map(Body::new)
 }
 
 /// Returns headers that contain only the token from the upgrade request's cookie or subprotocol
-/// list.
+/// list. These look like `token=TOKEN` and `Bearer, TOKEN`. The cookie takes precedence.
 fn authorization(headers: &HeaderMap) -> HeaderMap {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let offered = text(header::SEC_WEBSOCKET_PROTOCOL);
@@ -75,9 +75,9 @@ fn authorization(headers: &HeaderMap) -> HeaderMap {
     let mut cookies = text(header::COOKIE)
         .into_iter()
         .flat_map(|all| all.split(';'));
-    let kept = cookies.find_map(|cookie| cookie.trim().strip_prefix(COOKIE));
+    let cookie_token = cookies.find_map(|cookie| cookie.trim().strip_prefix(COOKIE));
 
-    let token = kept.or(offered.map(|(_, token)| token.trim()));
+    let token = cookie_token.or(offered.map(|(_, token)| token.trim()));
     let token = token.and_then(|token| HeaderValue::try_from(format!("{BEARER} {token}")).ok());
     token
         .map(|token| (header::AUTHORIZATION, token))
@@ -91,8 +91,8 @@ where
     A: Future<Output = Response<Body>>,
 {
     let (mut lines, mut messages) = socket.split();
-    let (sender, taken) = mpsc::channel(MESSAGES_MAX);
-    let reading = async move {
+    let (sender, receiver) = mpsc::channel(MESSAGES_MAX);
+    let read_requests = async move {
         while let Some(Ok(message)) = messages.next().await {
             let text: Bytes = match message {
                 Message::Text(text) => text.into(),
@@ -107,8 +107,8 @@ where
         }
     };
 
-    let responding = async move {
-        let body = axum::body::Body::from_stream(ReceiverStream::new(taken));
+    let send_responses = async move {
+        let body = axum::body::Body::from_stream(ReceiverStream::new(receiver));
         let response = handler(Request::from_parts(head, Body::new(body))).await;
         let mut frames = axum::body::Body::new(response.into_body()).into_data_stream();
         // Each frame of the response body is one line.
@@ -126,13 +126,13 @@ where
         let _ = lines.close().await;
     };
 
-    let mut reading = pin!(reading);
+    let mut read_requests = pin!(read_requests);
     tokio::select! {
-        () = &mut reading => return,
-        () = responding => {}
+        () = &mut read_requests => return,
+        () = send_responses => {}
     }
     // Wait for the client to close, since closing first could discard data that it has not read.
-    let _ = tokio::time::timeout(CLOSING_TIMEOUT, reading).await;
+    let _ = tokio::time::timeout(CLOSING_TIMEOUT, read_requests).await;
 }
 
 #[cfg(test)]

@@ -218,6 +218,7 @@ pub(crate) fn decide(outage: Outage, call: CallFacts, request_timeout: Duration)
     }
 }
 
+/// Returns whether the call fails before it begins.
 fn is_refused(outage: Outage, call: CallFacts) -> bool {
     match (call.method, outage) {
         (Method::Status, _) => false,
@@ -232,6 +233,7 @@ fn is_refused(outage: Outage, call: CallFacts) -> bool {
     }
 }
 
+/// Returns the least time after which the call may fail as unavailable.
 fn delay(outage: Outage, call: CallFacts, request_timeout: Duration) -> Duration {
     let waits_for_leader = outage == Outage::CutOff && !call.recovers_from_refusal();
     if waits_for_leader || call.needs_timeout() {

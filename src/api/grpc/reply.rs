@@ -52,6 +52,9 @@ impl<T> Reply<T> {
     }
 
     /// Returns the response for tonic. The router puts the body of a large one in its place.
+    ///
+    /// A large response travels in the extensions of an empty message. `unfolds` is present if the
+    /// request has come through the router.
     pub(crate) fn into_tonic(self, unfolds: Option<Unfolds>) -> Result<tonic::Response<T>, Status>
     where
         T: Message + Default,

@@ -129,7 +129,7 @@ where
                     call.received_message(&message);
                 }
                 match call_method(&*keys, method, RequestContext { headers, origin }, message) {
-                    Ok(responding) => responding.await,
+                    Ok(response) => response.await,
                     Err(status) => Err(status),
                 }
             }
@@ -179,12 +179,12 @@ fn call_method<K: KvHandler>(
         Method::Txn => {
             // Most transactions have one of each, and a default `Vec` would allocate space for
             // four.
-            let begun = TxnRequest {
+            let preallocated = TxnRequest {
                 compare: Vec::with_capacity(1),
                 success: Vec::with_capacity(1),
                 failure: Vec::with_capacity(1),
             };
-            let txn = keys.txn(context, decode_into(begun, message)?);
+            let txn = keys.txn(context, decode_into(preallocated, message)?);
             Either::Right(Either::Right(txn.map(|reply| body_of(reply?))))
         }
     })
@@ -194,10 +194,10 @@ fn decode<M: Message + Default>(message: Bytes) -> Result<M, Status> {
     decode_into(M::default(), message)
 }
 
-fn decode_into<M: Message>(mut begun: M, message: Bytes) -> Result<M, Status> {
-    let decoded = begun.merge(message);
+fn decode_into<M: Message>(mut target: M, message: Bytes) -> Result<M, Status> {
+    let decoded = target.merge(message);
     decoded.map_err(|error| Status::internal(error.to_string()))?;
-    Ok(begun)
+    Ok(target)
 }
 
 fn body_of(reply: Reply<impl Message>) -> Result<UnaryBody, Status> {
@@ -233,18 +233,20 @@ where
     B::Error: Into<StdError>,
 {
     let mut body = pin!(body);
-    // The message usually arrives in a single chunk.
+    // The message usually arrives in a single chunk, which `first` holds without a copy. Only if a
+    // second chunk arrives are they all copied to `joined`.
     let mut first = Bytes::new();
-    let mut all = BytesMut::new();
+    let mut joined = BytesMut::new();
+    // The size of the message with its prefix, once the prefix is complete.
     let mut announced = None;
     while !body.is_end_stream()
         && let Some(frame) = poll_fn(|context| body.as_mut().poll_frame(context)).await
     {
         let frame = frame.map_err(|error| to_etcd_status(Status::from_error(error.into())))?;
-        let read_bytes = first.len().max(all.len());
+        let read_bytes = first.len().max(joined.len());
         // Data after the first message is ignored.
-        let is_read = announced.is_some_and(|announced| announced <= read_bytes);
-        if is_read {
+        let is_complete = announced.is_some_and(|announced| announced <= read_bytes);
+        if is_complete {
             continue;
         }
         let Ok(chunk) = frame.into_data() else {
@@ -256,15 +258,19 @@ where
             first = chunk;
             continue;
         }
-        if all.is_empty() {
-            all.extend_from_slice(&first);
+        if joined.is_empty() {
+            joined.extend_from_slice(&first);
         }
-        all.extend_from_slice(&chunk);
-        announced = announced_bytes(&all, bytes_max)?;
-        all.reserve(announced.unwrap_or_default().saturating_sub(all.len()));
+        joined.extend_from_slice(&chunk);
+        announced = announced_bytes(&joined, bytes_max)?;
+        joined.reserve(announced.unwrap_or_default().saturating_sub(joined.len()));
     }
 
-    let mut bytes = if all.is_empty() { first } else { all.freeze() };
+    let mut bytes = if joined.is_empty() {
+        first
+    } else {
+        joined.freeze()
+    };
     if bytes.is_empty() {
         return Err(Status::internal("Missing request message."));
     }
@@ -280,16 +286,16 @@ where
 
 /// Returns the declared length of a message including its prefix, or `None` if the prefix is
 /// incomplete.
-fn announced_bytes(mut begun: &[u8], bytes_max: usize) -> Result<Option<usize>, Status> {
-    if begun.len() < PREFIX_BYTES {
+fn announced_bytes(mut received: &[u8], bytes_max: usize) -> Result<Option<usize>, Status> {
+    if received.len() < PREFIX_BYTES {
         return Ok(None);
     }
-    if begun.get_u8() != 0 {
+    if received.get_u8() != 0 {
         return Err(Status::internal(
             "grpc: compressed flag set with identity or empty encoding",
         ));
     }
-    let length = begun.get_u32() as usize;
+    let length = received.get_u32() as usize;
     if length > bytes_max {
         return Err(reject_oversized(length, bytes_max));
     }

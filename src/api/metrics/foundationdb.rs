@@ -4,6 +4,7 @@ use super::text::Page;
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 
 pub(super) fn write(page: &mut Page, status: &FoundationDbStatus) {
+    // FoundationDB gives the reason `workload` when nothing but the clients limits it.
     let is_throttling = status
         .limited_by
         .as_ref()

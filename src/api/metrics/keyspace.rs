@@ -9,20 +9,20 @@ use crate::store::raft::Raft;
 
 /// Writes all metrics of an instance.
 pub async fn write(page: &mut Page, instance: &Instance) {
-    let now = instance.observe().await;
+    let observation = instance.observe().await;
     let stats = instance.stats();
-    server(page, instance, &now, stats);
-    operations(page, &now, stats);
+    server(page, instance, &observation, stats);
+    operations(page, &observation, stats);
     leases(page, stats);
-    watchers(page, &now.audience, stats);
-    disk(page, instance, &now);
-    batches(page, &now, stats);
-    cache(page, &now.coverage);
-    others(page, stats);
+    watchers(page, &observation.audience, stats);
+    disk(page, instance, &observation);
+    batches(page, &observation, stats);
+    cache(page, &observation.coverage);
+    read_index_and_forwarding(page, stats);
 }
 
-fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats) {
-    let leadership = now.leadership;
+fn server(page: &mut Page, instance: &Instance, observation: &Observation, stats: &Stats) {
+    let leadership = observation.leadership;
     page.info(
         "etcd_server_id",
         "Member ID of this server, in the server_id label.",
@@ -83,7 +83,7 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
     page.gauge(
         "etcd_server_proposals_pending",
         "Number of writes that are queued or being committed.",
-        now.pending,
+        observation.pending,
     );
     page.counter(
         "etcd_server_proposals_failed_total",
@@ -97,7 +97,7 @@ fn server(page: &mut Page, instance: &Instance, now: &Observation, stats: &Stats
     );
 }
 
-fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
+fn operations(page: &mut Page, observation: &Observation, stats: &Stats) {
     for (name, help, counter) in [
         (
             "etcd_mvcc_range_total",
@@ -122,9 +122,9 @@ fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     page.gauge(
         "etcd_debugging_mvcc_current_revision",
         "Current revision.",
-        now.state.revision,
+        observation.state.revision,
     );
-    if let Some(keys) = now.keys {
+    if let Some(keys) = observation.keys {
         page.gauge(
             "etcd_debugging_mvcc_keys_total",
             "Number of live keys.",
@@ -134,7 +134,7 @@ fn operations(page: &mut Page, now: &Observation, stats: &Stats) {
     page.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Revision of the last compaction, or -1 if there was none.",
-        now.state.compacted,
+        observation.state.compacted,
     );
 }
 
@@ -198,7 +198,7 @@ fn watchers(page: &mut Page, counts: &WatcherCounts, stats: &Stats) {
     );
 }
 
-fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
+fn disk(page: &mut Page, instance: &Instance, observation: &Observation) {
     if let Some(bytes) = instance.spare_bytes() {
         page.gauge(
             "kvtool_disk_available_bytes",
@@ -207,7 +207,7 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
         );
     }
 
-    if let Some(usage) = now.usage {
+    if let Some(usage) = observation.usage {
         page.gauge(
             "etcd_mvcc_db_total_size_in_bytes",
             "Bytes allocated in the store.",
@@ -220,7 +220,7 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
         );
     }
 
-    if let Some(quota) = now.quota_bytes {
+    if let Some(quota) = observation.quota_bytes {
         page.gauge(
             "etcd_server_quota_backend_bytes",
             "Storage quota in bytes.",
@@ -228,14 +228,14 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
         );
     }
 
-    if let Some(times) = &now.disk_times {
+    if let Some(times) = &observation.disk_times {
         page.times(
             "etcd_disk_wal_fsync_duration_seconds",
             "Latency of journal writes, including fsync.",
             times,
         );
     }
-    if let Some(times) = &now.commit_times {
+    if let Some(times) = &observation.commit_times {
         page.times(
             "etcd_disk_backend_commit_duration_seconds",
             "Latency of writes to the state files.",
@@ -244,16 +244,16 @@ fn disk(page: &mut Page, instance: &Instance, now: &Observation) {
     }
 }
 
-fn batches(page: &mut Page, now: &Observation, stats: &Stats) {
+fn batches(page: &mut Page, observation: &Observation, stats: &Stats) {
     page.gauge(
         "kvtool_queue_requests",
         "Number of writes waiting for a batch.",
-        now.waiting,
+        observation.waiting,
     );
     page.gauge(
         "kvtool_queue_bytes",
         "Bytes of writes that have not completed.",
-        now.pending_bytes,
+        observation.pending_bytes,
     );
 
     page.histogram(
@@ -331,7 +331,7 @@ fn cache(page: &mut Page, coverage: &Coverage) {
     }
 }
 
-fn others(page: &mut Page, stats: &Stats) {
+fn read_index_and_forwarding(page: &mut Page, stats: &Stats) {
     let latencies: Distribution = stats.look_times.get();
     page.times(
         "kvtool_read_index_duration_seconds",

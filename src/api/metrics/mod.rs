@@ -51,6 +51,7 @@ pub struct Metrics {
     shard: Option<Arc<ShardCalls>>,
     disk_cache: Option<Arc<DiskCache>>,
     is_named_etcd: bool,
+    /// The TLS options of the ports whose certificates are reported.
     certificates: Vec<tls::Options>,
     expiries: tls::Reloaded<Vec<Expiry>>,
 }
@@ -263,9 +264,9 @@ impl Metrics {
 
     fn write_calls(&self, page: &mut Page) {
         let calls = self.calls.get();
-        let clients = calls.iter().filter(|calls| !calls.method.is_internal());
-        let received = clients.clone().map(|calls| calls.received_bytes).sum();
-        let sent = clients.map(|calls| calls.sent_bytes).sum();
+        let client_calls = calls.iter().filter(|calls| !calls.method.is_internal());
+        let received = client_calls.clone().map(|calls| calls.received_bytes).sum();
+        let sent = client_calls.map(|calls| calls.sent_bytes).sum();
         page.counter(
             "etcd_network_client_grpc_received_bytes_total",
             "Bytes received from gRPC clients.",

@@ -27,9 +27,9 @@ impl Traffic {
 
     /// Returns the statistics of all peers.
     pub fn get(&self) -> Vec<(u64, Arc<PeerStats>)> {
-        let others = self.0.lock();
-        let others = others.iter().map(|(id, stats)| (*id, stats.clone()));
-        others.collect()
+        let peers = self.0.lock();
+        let peers = peers.iter().map(|(id, stats)| (*id, stats.clone()));
+        peers.collect()
     }
 }
 

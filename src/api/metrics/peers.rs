@@ -8,14 +8,14 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 /// A per-peer counter: its name, label, help text and accessor.
-type Counted = (
+type PeerCounter = (
     &'static str,
     &'static str,
     &'static str,
     fn(&PeerStats) -> &Counter,
 );
 
-const COUNTED: [Counted; 3] = [
+const PEER_COUNTERS: [PeerCounter; 3] = [
     (
         "etcd_network_peer_sent_bytes_total",
         "To",
@@ -38,12 +38,12 @@ const COUNTED: [Counted; 3] = [
 
 /// Writes the metrics for traffic between the member `own` and its peers, if it has any.
 pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
-    let others = traffic.get();
-    if others.is_empty() {
+    let peers = traffic.get();
+    if peers.is_empty() {
         return;
     }
 
-    let others: Vec<(String, Arc<PeerStats>)> = others
+    let peers: Vec<(String, Arc<PeerStats>)> = peers
         .into_iter()
         .map(|(id, stats)| (format!("{id:x}"), stats))
         .collect();
@@ -51,28 +51,28 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
 
     let name = "etcd_network_active_peers";
     page.family(name, "gauge", "Whether a stream to a peer is open.");
-    for (id, stats) in &others {
+    for (id, stats) in &peers {
         let labels = [("Local", &*own), ("Remote", id)];
         page.sample(name, &labels, u8::from(stats.is_connected()));
     }
 
     let name = "etcd_network_disconnected_peers_total";
     page.family(name, "counter", "Number of disconnections from a peer.");
-    for (id, stats) in &others {
+    for (id, stats) in &peers {
         let labels = [("Local", &*own), ("Remote", id)];
         page.sample(name, &labels, stats.disconnections.get());
     }
 
-    for (name, label, help, counter) in COUNTED {
+    for (name, label, help, counter) in PEER_COUNTERS {
         page.family(name, "counter", help);
-        for (id, stats) in &others {
+        for (id, stats) in &peers {
             page.sample(name, &[(label, id)], counter(stats).get());
         }
     }
 
     let name = "etcd_network_peer_round_trip_time_seconds";
     page.family(name, "histogram", "Round-trip time to a peer.");
-    for (id, stats) in &others {
+    for (id, stats) in &peers {
         page.times_of(name, &[("To", id)], &stats.round_trips.get());
     }
 }

@@ -46,6 +46,7 @@ pub(crate) struct ShardCalls {
 
 /// A request whose response has not started.
 pub(crate) struct ShardCall {
+    /// The index in `METHODS`.
     method: usize,
     started: Instant,
 }
@@ -84,6 +85,7 @@ impl ShardCalls {
         self.times[method].note_time(started.elapsed());
 
         let status = response.headers().get("grpc-status");
+        // The label is the name of a gRPC code other than OK, or else an HTTP error status.
         let code = match status.and_then(|code| code.to_str().ok()?.parse::<usize>().ok()) {
             Some(code @ 1..) => CODES.get(code).copied().unwrap_or("Unknown").to_owned(),
             _ if response.status().as_u16() >= 400 => response.status().as_str().to_owned(),

@@ -32,34 +32,48 @@ impl Page {
     }
 
     /// Writes a histogram of unitless values.
-    pub fn histogram(&mut self, name: &str, help: &str, found: &Distribution) {
-        self.scaled(name, help, found, 1.0);
+    pub fn histogram(&mut self, name: &str, help: &str, distribution: &Distribution) {
+        self.scaled(name, help, distribution, 1.0);
     }
 
     /// Writes a histogram of durations, converted from nanoseconds to seconds.
-    pub fn times(&mut self, name: &str, help: &str, found: &Distribution) {
-        self.scaled(name, help, found, NANOSECONDS);
+    pub fn times(&mut self, name: &str, help: &str, distribution: &Distribution) {
+        self.scaled(name, help, distribution, NANOSECONDS);
     }
 
-    fn scaled(&mut self, name: &str, help: &str, found: &Distribution, scale: f64) {
+    fn scaled(&mut self, name: &str, help: &str, distribution: &Distribution, scale: f64) {
         self.family(name, "histogram", help);
-        self.buckets(name, &[], found, scale);
+        self.buckets(name, &[], distribution, scale);
     }
 
     /// Writes one labelled series of a duration histogram, converted from nanoseconds to seconds.
-    pub fn times_of(&mut self, name: &str, labels: &[(&str, &str)], found: &Distribution) {
-        self.buckets(name, labels, found, NANOSECONDS);
+    pub fn times_of(&mut self, name: &str, labels: &[(&str, &str)], distribution: &Distribution) {
+        self.buckets(name, labels, distribution, NANOSECONDS);
     }
 
-    fn buckets(&mut self, name: &str, labels: &[(&str, &str)], found: &Distribution, scale: f64) {
+    fn buckets(
+        &mut self,
+        name: &str,
+        labels: &[(&str, &str)],
+        distribution: &Distribution,
+        scale: f64,
+    ) {
         let bucket = format!("{name}_bucket");
-        for (bound, count) in &found.up_to {
+        for (bound, count) in &distribution.up_to {
             let bound = (*bound as f64 / scale).to_string();
             self.sample(&bucket, &[labels, &[("le", &bound)]].concat(), count);
         }
-        self.sample(&bucket, &[labels, &[("le", "+Inf")]].concat(), found.count);
-        self.sample(&format!("{name}_sum"), labels, found.sum as f64 / scale);
-        self.sample(&format!("{name}_count"), labels, found.count);
+        self.sample(
+            &bucket,
+            &[labels, &[("le", "+Inf")]].concat(),
+            distribution.count,
+        );
+        self.sample(
+            &format!("{name}_sum"),
+            labels,
+            distribution.sum as f64 / scale,
+        );
+        self.sample(&format!("{name}_count"), labels, distribution.count);
     }
 
     /// Writes the `HELP` and `TYPE` lines of a metric family.
@@ -72,8 +86,8 @@ impl Page {
     pub fn sample(&mut self, name: &str, labels: &[(&str, &str)], value: impl Display) {
         self.0 += name;
         for (index, (label, text)) in labels.iter().enumerate() {
-            let before = if index == 0 { '{' } else { ',' };
-            let _ = write!(self.0, "{before}{label}=\"{}\"", escaped(text));
+            let separator = if index == 0 { '{' } else { ',' };
+            let _ = write!(self.0, "{separator}{label}=\"{}\"", escaped(text));
         }
         let end = if labels.is_empty() { "" } else { "}" };
         let _ = writeln!(self.0, "{end} {value}");

@@ -82,11 +82,11 @@ impl corruption_check::PeerHashes for PeerHashClient {
         Box::pin(async move {
             let cluster = self.members.borrow().clone();
             let others = cluster.members.values().filter(|other| other.id != self.id);
-            let asked = others.map(|other| async {
+            let requests = others.map(|other| async {
                 let hash = self.ask_one(cluster.cluster_id, other, revision).await;
                 (other.id, hash)
             });
-            join_all(asked).await
+            join_all(requests).await
         })
     }
 }

@@ -12,7 +12,8 @@ const PAUSE: Duration = Duration::from_millis(25);
 /// After this many checks, the rest is left to the election timeout.
 const CHECKS_MAX: usize = 20;
 
-/// The sender of each stream that other members have open to this one.
+/// The member ID of the sender of each stream that other members have open to this one. A member
+/// appears once for each of its streams.
 #[derive(Clone, Default)]
 pub(super) struct IncomingStreams(watch::Sender<Vec<u64>>);
 
@@ -50,6 +51,7 @@ impl Connections {
     /// Returns whether the leader alone has gone. A proxy in front of the leader leaves the leader's
     /// own streams open, and one between all members also closes those of the others.
     fn only_leader_is_gone(&self) -> bool {
+        // This member counts towards the quorum too.
         !self.has_leader && self.steady + 1 >= quorum(self.voters)
     }
 }
@@ -62,6 +64,7 @@ pub(super) async fn report_dead_leaders(
 ) {
     let mut senders = streams.0.subscribe();
     while senders.changed().await.is_ok() {
+        // Only a follower that has no stream from its leader has anything to check.
         let leadership = *raft.leadership().borrow();
         let is_gone = |id: &u64| !leadership.is_leader && !senders.borrow().contains(id);
         let Some((leader, network)) = leadership.leader.filter(is_gone).zip(network.upgrade())
@@ -69,7 +72,7 @@ pub(super) async fn report_dead_leaders(
             continue;
         };
 
-        let closed = Instant::now();
+        let closed_at = Instant::now();
         let members = raft.members().borrow().members.clone();
         let voters = || members.values().filter(|member| !member.is_learner);
         let urls = members
@@ -84,16 +87,17 @@ pub(super) async fn report_dead_leaders(
         for _ in 0..CHECKS_MAX {
             tokio::time::sleep(PAUSE).await;
             let refusals = join_all(urls.iter().map(|url| network.dialer.is_refused(url))).await;
-            let since = closed.elapsed();
+            let since_close = closed_at.elapsed();
             let connections = Connections {
                 has_leader: senders.borrow().contains(&leader)
                     || !network.connected_for(leader).is_zero(),
                 steady: voters()
-                    .filter(|voter| network.connected_for(voter.id) > since)
+                    .filter(|voter| network.connected_for(voter.id) > since_close)
                     .count(),
                 voters: voters().count(),
             };
 
+            // Stop if there is nothing to check, the leader may be alive, or a new term has begun.
             if urls.is_empty()
                 || refusals.contains(&false)
                 || raft.leadership().borrow().term != report.term

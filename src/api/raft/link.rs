@@ -43,7 +43,7 @@ pub(super) struct Link {
     /// Queue of the messages that are ordered with entries. `others` holds the rest.
     entries: MessageSender,
     others: MessageSender,
-    load: Arc<LinkState>,
+    shared: Arc<LinkState>,
     urls: watch::Sender<Vec<String>>,
     /// The stream that the member has opened for this link's messages.
     offer: watch::Sender<Option<Offer>>,
@@ -52,7 +52,7 @@ pub(super) struct Link {
 
 /// State shared between a link and its task.
 struct LinkState {
-    exchange: Arc<PeerStats>,
+    stats: Arc<PeerStats>,
     /// When the streams were opened.
     open_since: Mutex<Option<Instant>>,
     /// The time of the peer's last disk report, and whether its disk was nearly full.
@@ -64,7 +64,7 @@ struct LinkState {
 impl LinkState {
     /// Records that the streams opened or closed.
     fn set_open(&self, is_open: bool) {
-        self.exchange.set_connected(is_open);
+        self.stats.set_connected(is_open);
         *self.open_since.lock() = is_open.then(Instant::now);
     }
 }
@@ -76,7 +76,7 @@ impl Link {
         caller: Caller,
         urls: Vec<String>,
         inbox: Inbox,
-        exchange: Arc<PeerStats>,
+        stats: Arc<PeerStats>,
     ) -> Self {
         let dialer = caller.dialer.clone();
         let route = caller.route;
@@ -84,14 +84,14 @@ impl Link {
         let (entries, waiting_entries) = message_queue(WAITING_MESSAGES_MAX);
         let (others, waiting_others) = message_queue(WAITING_MESSAGES_MAX);
         let (urls, known_urls) = watch::channel(urls);
-        let load = Arc::new(LinkState {
-            exchange,
+        let shared = Arc::new(LinkState {
+            stats,
             open_since: Mutex::default(),
             disk: Mutex::new((Instant::now(), false)),
             version: Mutex::default(),
         });
 
-        let calling = LinkTask {
+        let link_task = LinkTask {
             caller,
             urls: known_urls,
             offer: offer.clone(),
@@ -100,17 +100,17 @@ impl Link {
                 entries: waiting_entries,
                 others: waiting_others,
             },
-            load: load.clone(),
+            shared: shared.clone(),
         };
         Self {
             dialer,
             route,
             entries,
             others,
-            load,
+            shared,
             urls,
             offer,
-            task: crate::runtime::task::spawn(calling.run()).abort_handle(),
+            task: crate::runtime::task::spawn(link_task.run()).abort_handle(),
         }
     }
 
@@ -130,34 +130,34 @@ impl Link {
 
     /// Queues a message. Returns false if it was dropped.
     pub(super) fn send(&self, message: Message) -> bool {
-        let exchange = &self.load.exchange;
+        let stats = &self.shared.stats;
         let messages = if follows_entries(&message) {
             &self.entries
         } else {
             &self.others
         };
-        let is_taken = exchange.is_connected() && messages.send(message);
-        if !is_taken {
-            exchange.lost_messages.add(1);
+        let is_queued = stats.is_connected() && messages.send(message);
+        if !is_queued {
+            stats.lost_messages.add(1);
         }
-        is_taken
+        is_queued
     }
 
     /// Returns how long the streams have been open.
     pub(super) fn open_for(&self) -> Duration {
-        let since = *self.load.open_since.lock();
+        let since = *self.shared.open_since.lock();
         since.map_or(Duration::ZERO, |since| since.elapsed())
     }
 
     /// Returns whether the member has free disk space, or `None` if it has not reported recently.
     pub(super) fn has_room(&self) -> Option<bool> {
-        let (reported_at, is_full) = *self.load.disk.lock();
+        let (reported_at, is_full) = *self.shared.disk.lock();
         (reported_at.elapsed() < DISK_REPORT_TTL).then_some(!is_full)
     }
 
     /// Returns the version that the member last announced, or `None` if it has not been reached.
     pub(super) fn version(&self) -> Option<u32> {
-        *self.load.version.lock()
+        *self.shared.version.lock()
     }
 
     /// Sends a snapshot to the member on a separate connection.
@@ -192,15 +192,17 @@ struct LinkTask {
     offer: watch::Sender<Option<Offer>>,
     inbox: Inbox,
     queues: Queues,
-    load: Arc<LinkState>,
+    shared: Arc<LinkState>,
 }
 
 impl LinkTask {
+    /// Connects and sends messages, and reconnects with a backoff until the link is dropped.
     async fn run(mut self) {
         let member = format!("{:x}", self.caller.route.to);
         let mut offers = self.offer.subscribe();
         let mut pause = PAUSE_MIN;
-        let mut logged = String::new();
+        // A reason is logged only when it changes, so that the retries do not flood the log.
+        let mut logged_reason = String::new();
         loop {
             let (mut connected, offer) = self.connect(&mut offers).await;
             if let (Err(reason), Some(offer)) = (&connected, offer) {
@@ -221,7 +223,7 @@ impl LinkTask {
                         "established TCP streaming connection with remote peer"
                     );
                     pause = PAUSE_MIN;
-                    logged = String::new();
+                    logged_reason = String::new();
                     let reason = self.send(streams).await;
                     // The member's own connection may be dead too. If not, it makes a new offer.
                     self.offer.send_replace(None);
@@ -231,9 +233,9 @@ impl LinkTask {
                 Err(reason) => reason,
             };
 
-            self.load.set_open(false);
-            self.queues.clear(&self.load.exchange);
-            if reason != logged && reason.contains(OTHER_CLUSTER) {
+            self.shared.set_open(false);
+            self.queues.clear(&self.shared.stats);
+            if reason != logged_reason && reason.contains(OTHER_CLUSTER) {
                 // This is also etcd's log message, which container start scripts wait for.
                 tracing::warn!(
                     member,
@@ -241,9 +243,9 @@ impl LinkTask {
                     "request cluster ID mismatch"
                 );
             }
-            if reason != logged {
+            if reason != logged_reason {
                 tracing::warn!(member, reason, "peer is unreachable; retrying");
-                logged = reason;
+                logged_reason = reason;
             }
 
             tokio::select! {
@@ -264,18 +266,18 @@ impl LinkTask {
     ) -> (Result<Streams, String>, Option<Offer>) {
         // A failure counts only against an offer that preceded the attempt. At startup, earlier
         // attempts fail merely because the member is not running yet.
-        let earlier = offers.borrow_and_update().clone().filter(Offer::is_open);
+        let earlier_offer = offers.borrow_and_update().clone().filter(Offer::is_open);
         let urls = self.urls.borrow_and_update().clone();
 
         // A name can take much longer to resolve than an offer should go unused.
-        let mut waiting = self.offer.subscribe();
+        let mut new_offers = self.offer.subscribe();
         let overdue = async {
             let is_open = |offer: &Option<Offer>| offer.as_ref().is_some_and(Offer::is_open);
-            let _ = waiting.wait_for(is_open).await;
+            let _ = new_offers.wait_for(is_open).await;
             sleep(2 * self.caller.dialer.timeout()).await;
         };
         tokio::select! {
-            connected = self.caller.connect(&urls) => (connected, earlier),
+            connected = self.caller.connect(&urls) => (connected, earlier_offer),
             () = overdue => {
                 let offer = offers.borrow_and_update().clone().filter(Offer::is_open);
                 (Err("resolving or connecting takes too long".to_owned()), offer)
@@ -285,24 +287,24 @@ impl LinkTask {
 
     /// Sends queued messages until either stream ends, and returns the reason.
     async fn send(&mut self, streams: Streams) -> String {
-        *self.load.version.lock() = Some(streams.version);
-        self.load.set_open(true);
+        *self.shared.version.lock() = Some(streams.version);
+        self.shared.set_open(true);
 
         let channel = streams.channel.clone();
-        let mut sending = pin!(streams.send(&mut self.queues, &self.load.exchange));
+        let mut send_messages = pin!(streams.send(&mut self.queues, &self.shared.stats));
         let route = self.caller.route;
-        let exchange = &self.load.exchange;
-        let mut pulling = pin!(pull::receive(channel.clone(), route, &self.inbox, exchange));
+        let stats = &self.shared.stats;
+        let mut pull_messages = pin!(pull::receive(channel.clone(), route, &self.inbox, stats));
         let mut probes = tokio::time::interval(ROUND_TRIP_INTERVAL);
-        let mut sent = exchange.sent_bytes.get();
+        let mut sent = stats.sent_bytes.get();
 
         loop {
             tokio::select! {
-                reason = &mut sending => return reason,
-                never = &mut pulling => match never {},
+                reason = &mut send_messages => return reason,
+                never = &mut pull_messages => match never {},
                 _ = probes.tick() => {
-                    let before = std::mem::replace(&mut sent, exchange.sent_bytes.get());
-                    let probing = probe(RaftClient::new(channel.clone()), self.load.clone());
+                    let before = std::mem::replace(&mut sent, stats.sent_bytes.get());
+                    let probing = probe(RaftClient::new(channel.clone()), self.shared.clone());
                     let inbox = self.inbox.clone();
                     crate::runtime::task::spawn(async move {
                         let measured = probing.await;
@@ -324,10 +326,10 @@ impl LinkTask {
         offer: &Offer,
         offers: &mut watch::Receiver<Option<Offer>>,
     ) -> Result<Streams, String> {
-        *self.load.version.lock() = Some(offer.version);
-        self.load.set_open(true);
+        *self.shared.version.lock() = Some(offer.version);
+        self.shared.set_open(true);
 
-        let connecting = async {
+        let reconnect = async {
             loop {
                 sleep(PAUSE_MAX).await;
                 let urls = self.urls.borrow_and_update().clone();
@@ -337,8 +339,8 @@ impl LinkTask {
             }
         };
         tokio::select! {
-            streams = connecting => return Ok(streams),
-            () = offer.send(&mut self.queues, &self.load.exchange) => {}
+            streams = reconnect => return Ok(streams),
+            () = offer.send(&mut self.queues, &self.shared.stats) => {}
             _ = offers.changed() => {}
         }
         Err("the peer's own connection has ended".to_owned())
@@ -346,14 +348,14 @@ impl LinkTask {
 }
 
 /// Records a member's disk status and round-trip time, and returns that time, if the member responds.
-async fn probe(mut client: RaftClient<Channel>, load: Arc<LinkState>) -> Option<Duration> {
-    let begin = Instant::now();
+async fn probe(mut client: RaftClient<Channel>, shared: Arc<LinkState>) -> Option<Duration> {
+    let started_at = Instant::now();
     let request = client.describe(DescribeRequest {});
     let response = tokio::time::timeout(PROBE_TIMEOUT, request)
         .await
         .ok()?
         .ok()?;
-    load.exchange.round_trips.note_time(begin.elapsed());
-    *load.disk.lock() = (begin, response.into_inner().is_full);
-    Some(begin.elapsed())
+    shared.stats.round_trips.note_time(started_at.elapsed());
+    *shared.disk.lock() = (started_at, response.into_inner().is_full);
+    Some(started_at.elapsed())
 }

@@ -65,10 +65,10 @@ impl PeerPort {
         let connections = connections(listeners, LIMITS.max_connections);
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
 
-        let lagging = use_peers_while_lagging(raft.clone(), network.dialer.clone());
-        let reporting = report_dead_leaders(raft.clone(), Arc::downgrade(network), streams);
+        let use_peers = use_peers_while_lagging(raft.clone(), network.dialer.clone());
+        let watch_leader = report_dead_leaders(raft.clone(), Arc::downgrade(network), streams);
         let serving = crate::runtime::task::spawn(async {
-            tokio::join!(serving, lagging, reporting);
+            tokio::join!(serving, use_peers, watch_leader);
         });
 
         Self {

@@ -82,6 +82,7 @@ fn removal(id: u64) -> String {
 
 /// Sets [`STARTED`] if the member `id` has ever started.
 fn mark_if_started(headers: &mut MetadataMap, members: &Members, id: u64) {
+    // A member publishes its client URLs when it first starts.
     let member = members.members.get(&id);
     if member.is_some_and(|member| !member.client_urls.is_empty()) {
         headers.insert(STARTED, MetadataValue::from_static("yes"));

@@ -26,8 +26,10 @@ pub struct Network {
     links: Mutex<HashMap<u64, Link>>,
     /// The URLs that members have announced, kept until the membership contains them.
     introduced: Mutex<HashMap<u64, Vec<String>>>,
+    /// Notified when a member has announced its URLs.
     has_introduced: Notify,
     traffic: Arc<Traffic>,
+    /// Notified when a peer reports that this member has been removed.
     removed: Arc<Notify>,
     pub(super) inbox: Inbox,
 }
@@ -110,6 +112,7 @@ impl Network {
         others
     }
 
+    /// Opens, updates and closes links, so that member `id` has one to each other member.
     fn connect(&self, id: u64, cluster: &Members, members: &watch::Receiver<Members>) {
         let others = self.others(id, cluster);
         let mut links = self.links.lock();

@@ -38,8 +38,8 @@ pub(super) struct Offer {
 impl Offer {
     /// Returns an offer and the frames that are sent through it.
     pub(super) fn new(version: u32) -> (Self, mpsc::Receiver<Frame>) {
-        let (frames, sent) = mpsc::channel(FRAMES_WAITING);
-        (Self { frames, version }, sent)
+        let (frames, receiver) = mpsc::channel(FRAMES_WAITING);
+        (Self { frames, version }, receiver)
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -47,10 +47,10 @@ impl Offer {
     }
 
     /// Sends queued messages until the stream ends.
-    pub(super) async fn send(&self, queues: &mut Queues, exchange: &PeerStats) {
+    pub(super) async fn send(&self, queues: &mut Queues, stats: &PeerStats) {
         tokio::select! {
-            () = send_frames(&self.frames, &mut queues.entries, exchange) => {}
-            () = send_frames(&self.frames, &mut queues.others, exchange) => {}
+            () = send_frames(&self.frames, &mut queues.entries, stats) => {}
+            () = send_frames(&self.frames, &mut queues.others, stats) => {}
             () = self.frames.closed() => {}
         }
     }
@@ -61,11 +61,11 @@ pub(super) async fn receive(
     channel: Channel,
     route: Route,
     inbox: &Inbox,
-    exchange: &PeerStats,
+    stats: &PeerStats,
 ) -> Infallible {
     let mut client = PullClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
     loop {
-        match receive_once(&mut client, route, inbox, exchange).await {
+        match receive_once(&mut client, route, inbox, stats).await {
             // The peer has an older version.
             Err(status) if status.code() == Code::Unimplemented => return pending().await,
             _ => tokio::time::sleep(PAUSE).await,
@@ -73,11 +73,12 @@ pub(super) async fn receive(
     }
 }
 
+/// Opens one stream, and delivers its messages until it ends.
 async fn receive_once(
     client: &mut PullClient<Channel>,
     route: Route,
     inbox: &Inbox,
-    exchange: &PeerStats,
+    stats: &PeerStats,
 ) -> Result<(), Status> {
     let member = || inbox.get().and_then(Weak::upgrade);
     let mut request = Request::new(PullRequest {});
@@ -91,7 +92,7 @@ async fn receive_once(
             .map_err(Status::failed_precondition)?;
     }
 
-    let back = Route {
+    let reverse_route = Route {
         from: route.to,
         to: route.from,
         ..route
@@ -101,5 +102,5 @@ async fn receive_once(
             raft.receive(message);
         }
     };
-    receive_messages(back, response.into_inner(), exchange, deliver).await
+    receive_messages(reverse_route, response.into_inner(), stats, deliver).await
 }

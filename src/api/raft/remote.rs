@@ -22,7 +22,7 @@ const OUTCOMES: [(Outcome, Result<(), ApplyError>); 4] = [
     (Outcome::TooLarge, Err(ApplyError::TooLarge)),
 ];
 
-/// Returns `None` while the member has no state.
+/// Returns the ID of the member's generation in hexadecimal, or `None` while it has no state.
 fn generation_of(raft: &Raft) -> Option<String> {
     Some(format!("{:x}", raft.generation()?.id))
 }

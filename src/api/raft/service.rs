@@ -146,17 +146,18 @@ impl raft_server::Raft for Service {
         }
 
         let raft = self.raft.clone();
-        let exchange = self.traffic.with(route.from);
-        let gone = gone(raft.members(), route.from);
+        let stats = self.traffic.with(route.from);
+        let sender_removed = wait_for_removal(raft.members(), route.from);
         let open = self.streams.open(route.from);
         let end = async move {
+            // The stream counts as open for as long as this future lives.
             let _open = open;
             let deliver = |message| raft.receive(message);
             tokio::select! {
-                ended = receive_messages(route, request.into_inner(), &exchange, deliver) => {
+                ended = receive_messages(route, request.into_inner(), &stats, deliver) => {
                     ended.map(|()| End {})
                 }
-                () = gone => Ok(End {}),
+                () = sender_removed => Ok(End {}),
             }
         };
         // The response stream carries only the final status. Dropping it with the connection stops
@@ -239,7 +240,7 @@ fn with_version(stream: BoxStream<End>) -> Response<BoxStream<End>> {
 
 /// Completes shortly after member `id` is removed. A lagging member may never receive the entry
 /// that removes it, and instead finds out when it reconnects.
-async fn gone(mut members: watch::Receiver<Members>, id: u64) {
+async fn wait_for_removal(mut members: watch::Receiver<Members>, id: u64) {
     // An error means that the store has closed and accepts no more messages.
     let _ = members.wait_for(|members| members.was_removed(id)).await;
     tokio::time::sleep(REMOVAL_GRACE).await;
@@ -249,14 +250,14 @@ async fn gone(mut members: watch::Receiver<Members>, id: u64) {
 pub(super) async fn receive_messages(
     route: Route,
     mut frames: Streaming<Frame>,
-    exchange: &PeerStats,
+    stats: &PeerStats,
     deliver: impl Fn(Message),
 ) -> Result<(), Status> {
     let ended = loop {
         match frames.message().await {
             Ok(Some(frame)) => {
                 for message in frame.messages {
-                    exchange.received_bytes.add(message.len() as u64);
+                    stats.received_bytes.add(message.len() as u64);
                     match message_of(route, &message) {
                         Some(message) => deliver(message),
                         None => return Err(malformed_message(route)),

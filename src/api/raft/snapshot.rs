@@ -67,8 +67,8 @@ pub(super) async fn send(
     let mut attempts = Attempts::default();
     while attempts.fruitless < ATTEMPTS_MAX {
         attempts.fruitless += 1;
-        let known = urls.borrow_and_update().clone();
-        for url in known {
+        let current_urls = urls.borrow_and_update().clone();
+        for url in current_urls {
             match send_to(&dialer, route, &url, &state, &mut attempts).await {
                 Ok(()) => {
                     tracing::info!(member, "sent snapshot to member");
@@ -82,6 +82,7 @@ pub(super) async fn send(
                             let _request = state.put_off();
                             return tokio::time::sleep(NO_SPACE_BACKOFF).await;
                         }
+                        // The receiver has seen a later term, so a retry would fail too.
                         Code::Aborted => return,
                         _ => {}
                     }
@@ -98,6 +99,12 @@ pub(super) async fn send(
     }
 }
 
+/// Makes one attempt to send a snapshot:
+///
+/// 1. The first chunk holds only the Raft message.
+/// 2. The receiver responds with the last key that it already has.
+/// 3. Further chunks hold the items after that key, and an empty one marks the end.
+/// 4. The receiver responds that it has installed the snapshot.
 async fn send_to(
     dialer: &Dialer,
     route: Route,
@@ -120,15 +127,15 @@ async fn send_to(
 
     let mut request = Request::new(ReceiverStream::new(outgoing));
     route.write(request.metadata_mut());
-    let wanted = tokio::time::timeout(dialer.timeout(), client.install(request)).await;
-    let mut wanted = wanted.map_err(|_| timed_out())??.into_inner();
+    let responses = tokio::time::timeout(dialer.timeout(), client.install(request)).await;
+    let mut responses = responses.map_err(|_| timed_out())??.into_inner();
 
-    let mut after = match while_disk_has_space(state, wanted.message()).await?? {
+    let mut after = match while_disk_has_space(state, responses.message()).await?? {
         Some(Wanted {
             after,
             is_done: false,
         }) => after,
-        last => return conclude(last),
+        response => return conclude(response),
     };
     attempts.note_received(&after);
 
@@ -136,7 +143,7 @@ async fn send_to(
         check_disk_space(state)?;
         let items = state.read_after(after).await;
         let items = items.map_err(|error| Status::unavailable(error.to_string()))?;
-        let last = items.last().map(|(key, _)| key.clone());
+        let last_key = items.last().map(|(key, _)| key.clone());
         let item = |(key, value)| Item { key, value };
         let chunk = Chunk {
             message: Bytes::new(),
@@ -146,18 +153,18 @@ async fn send_to(
         // The response also reports a broken connection, after which nothing reads the chunks.
         let sent = tokio::select! {
             sent = while_disk_has_space(state, chunks.send(chunk)) => sent?,
-            response = wanted.message() => return conclude(response?),
+            response = responses.message() => return conclude(response?),
         };
         if sent.is_err() {
             // The receiver has stopped reading, and its response gives the reason.
             break;
         }
-        match last {
-            Some(last) => after = last,
+        match last_key {
+            Some(last_key) => after = last_key,
             None => break,
         }
     }
-    conclude(while_disk_has_space(state, wanted.message()).await??)
+    conclude(while_disk_has_space(state, responses.message()).await??)
 }
 
 /// Returns the result of a transfer, given the receiver's last response.
@@ -171,11 +178,11 @@ fn conclude(response: Option<Wanted>) -> Result<(), Status> {
 /// Waits for the receiver, unless the tables that the snapshot pins fill the disk first.
 async fn while_disk_has_space<T>(
     state: &Outgoing,
-    waiting: impl Future<Output = T>,
+    future: impl Future<Output = T>,
 ) -> Result<T, Status> {
-    let mut waiting = pin!(waiting);
+    let mut future = pin!(future);
     loop {
-        match tokio::time::timeout(DISK_CHECK_INTERVAL, &mut waiting).await {
+        match tokio::time::timeout(DISK_CHECK_INTERVAL, &mut future).await {
             Ok(done) => return Ok(done),
             Err(_) => check_disk_space(state)?,
         }
@@ -221,6 +228,7 @@ pub(super) async fn receive(
     let _ = wanted.send(done).await;
 }
 
+/// Stages the items of a snapshot and installs it. See [`send_to`] for the order of the messages.
 async fn receive_chunks(
     raft: &Raft,
     route: Route,
@@ -252,11 +260,11 @@ async fn receive_chunks(
     let Some(mut stage) = raft.stage(&message).map_err(failed)? else {
         return Err(Status::unavailable("another state is coming in"));
     };
-    let begin = Wanted {
+    let resume_point = Wanted {
         after: last_key(&mut stage),
         is_done: false,
     };
-    let _ = wanted.send(Ok(begin)).await;
+    let _ = wanted.send(Ok(resume_point)).await;
 
     loop {
         let Chunk { items, .. } = tokio::select! {
@@ -270,18 +278,19 @@ async fn receive_chunks(
         let items = items.into_iter().map(|item| (item.key, item.value));
         let items = items.collect();
 
-        // Both adding and syncing block on the disk.
+        // Both adding and syncing block on the disk. The task takes the stage, and returns it with
+        // whether the chunk was accepted.
         let added = crate::runtime::task::spawn_blocking(move || {
             let Some(state) = stage.state() else {
                 return Ok((stage, false));
             };
-            let is_taken = if is_end {
+            let is_accepted = if is_end {
                 state.sync().map(|()| true)
             } else {
                 state.add(items)
             };
-            match is_taken {
-                Ok(is_taken) => Ok((stage, is_taken)),
+            match is_accepted {
+                Ok(is_accepted) => Ok((stage, is_accepted)),
                 Err(error) => {
                     stage.discard();
                     Err(error)
@@ -290,12 +299,12 @@ async fn receive_chunks(
         });
 
         let added = added.await.map_err(|_| malformed())?;
-        let (kept, is_taken) = added.map_err(not_staged)?;
-        if !is_taken {
+        let (returned_stage, is_accepted) = added.map_err(not_staged)?;
+        if !is_accepted {
             return Err(malformed());
         }
 
-        stage = kept;
+        stage = returned_stage;
         if is_end {
             return raft.install(message, stage).await.map_err(failed);
         }
@@ -316,7 +325,7 @@ async fn next(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
 /// Parses a snapshot message, and returns it only if its sender and recipient match the route.
 fn message_of(route: Route, bytes: &[u8]) -> Option<Message> {
     let message = Message::parse_from_bytes(bytes).ok()?;
-    let is_meant = message.from == route.from && message.to == route.to;
-    let is_state = message.get_msg_type() == MessageType::MsgSnapshot;
-    (is_meant && is_state).then_some(message)
+    let matches_route = message.from == route.from && message.to == route.to;
+    let is_snapshot = message.get_msg_type() == MessageType::MsgSnapshot;
+    (matches_route && is_snapshot).then_some(message)
 }

@@ -33,10 +33,10 @@ pub(super) struct Queues {
 
 impl Queues {
     /// Drops all queued messages.
-    pub(super) fn clear(&mut self, exchange: &PeerStats) {
-        for waiting in [&mut self.entries, &mut self.others] {
-            while waiting.try_recv().is_some() {
-                exchange.lost_messages.add(1);
+    pub(super) fn clear(&mut self, stats: &PeerStats) {
+        for queue in [&mut self.entries, &mut self.others] {
+            while queue.try_recv().is_some() {
+                stats.lost_messages.add(1);
             }
         }
     }
@@ -71,8 +71,8 @@ impl Caller {
 
     async fn connect_to(&self, url: &str) -> Result<Streams, String> {
         let channel = self.dialer.open(url).await?;
-        let (entries, _) = self.begin(channel.clone()).await?;
-        let (others, version) = self.begin(channel.clone()).await?;
+        let (entries, _) = self.open_stream(channel.clone()).await?;
+        let (others, version) = self.open_stream(channel.clone()).await?;
         Ok(Streams {
             channel,
             version,
@@ -82,13 +82,13 @@ impl Caller {
     }
 
     /// Opens one stream on a connection, and returns it with the peer's version.
-    async fn begin(&self, channel: Channel) -> Result<(Stream, u32), String> {
+    async fn open_stream(&self, channel: Channel) -> Result<(Stream, u32), String> {
         let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
         let (frames, outgoing) = mpsc::channel(FRAMES_WAITING);
         let mut request = Request::new(ReceiverStream::new(outgoing));
         self.route.write(request.metadata_mut());
-        if let Ok(own) = self.own_urls().parse() {
-            request.metadata_mut().insert(PEER_URLS, own);
+        if let Ok(own_urls) = self.own_urls().parse() {
+            request.metadata_mut().insert(PEER_URLS, own_urls);
         }
         mark_if_started(
             request.metadata_mut(),
@@ -133,14 +133,15 @@ pub(super) struct Streams {
 
 impl Streams {
     /// Sends queued messages until either stream ends, and returns the reason.
-    pub(super) async fn send(self, queues: &mut Queues, exchange: &PeerStats) -> String {
+    pub(super) async fn send(self, queues: &mut Queues, stats: &PeerStats) -> String {
         tokio::select! {
-            reason = self.entries.send(&mut queues.entries, exchange) => reason,
-            reason = self.others.send(&mut queues.others, exchange) => reason,
+            reason = self.entries.send(&mut queues.entries, stats) => reason,
+            reason = self.others.send(&mut queues.others, stats) => reason,
         }
     }
 }
 
+/// One stream to a member. Its response carries nothing but the reason why it has ended.
 struct Stream {
     frames: mpsc::Sender<Frame>,
     end: Streaming<End>,
@@ -148,14 +149,14 @@ struct Stream {
 
 impl Stream {
     /// Sends queued messages until the stream ends, and returns the reason.
-    async fn send(mut self, waiting: &mut MessageReceiver, exchange: &PeerStats) -> String {
+    async fn send(mut self, queue: &mut MessageReceiver, stats: &PeerStats) -> String {
         tokio::select! {
             biased;
             ended = self.end.message() => match ended {
                 Err(status) => failure(&status),
                 Ok(_) => "peer closed the stream".to_owned(),
             },
-            () = send_frames(&self.frames, waiting, exchange) => "stream is broken".to_owned(),
+            () = send_frames(&self.frames, queue, stats) => "stream is broken".to_owned(),
         }
     }
 }
@@ -163,30 +164,30 @@ impl Stream {
 /// Moves queued messages to `frames` until either is closed.
 pub(super) async fn send_frames(
     frames: &mpsc::Sender<Frame>,
-    waiting: &mut MessageReceiver,
-    exchange: &PeerStats,
+    queue: &mut MessageReceiver,
+    stats: &PeerStats,
 ) {
     // Reserve a slot first, so that messages arriving during the wait join the same frame.
     while let Ok(permit) = frames.reserve().await
-        && let Some(frame) = frame(waiting, exchange).await
+        && let Some(frame) = frame(queue, stats).await
     {
         permit.send(frame);
     }
 }
 
 /// Waits for a message and batches it with other queued messages into one frame.
-async fn frame(waiting: &mut MessageReceiver, exchange: &PeerStats) -> Option<Frame> {
+async fn frame(queue: &mut MessageReceiver, stats: &PeerStats) -> Option<Frame> {
     let mut messages = Vec::new();
     let mut bytes = 0;
-    let mut next = Some(waiting.recv().await?);
+    let mut next = Some(queue.recv().await?);
     while let Some(message) = next {
         let encoded = message.write_to_bytes();
         let encoded = encoded.expect("a message without required fields always serializes");
         bytes += encoded.len();
-        exchange.sent_bytes.add(encoded.len() as u64);
+        stats.sent_bytes.add(encoded.len() as u64);
         messages.push(Bytes::from(encoded));
         next = if bytes < FRAME_BYTES {
-            waiting.try_recv()
+            queue.try_recv()
         } else {
             None
         };

@@ -54,9 +54,9 @@ impl<S: ConnectionService<Body = CountedResponseBody>> Service<Request<Body>> fo
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         match &mut self.shard {
             Some(shard) if is_for_shard(request.uri().path()) => {
-                let responding = shard.call(request);
+                let response_future = shard.call(request);
                 Either::Right(
-                    responding
+                    response_future
                         .map_ok(|response| count_response(response, None))
                         .boxed(),
                 )
@@ -80,12 +80,12 @@ impl<S: ConnectionService<Body = CountedResponseBody>> ConnectionService for Bes
         match &self.shard {
             Some(shard) if request.uri().path().starts_with(data::PATH_PREFIX) => {
                 match shard.start_inline(request, origin) {
-                    Either::Left(responding) => Either::Left(Either::Left(responding)),
+                    Either::Left(response_future) => Either::Left(Either::Left(response_future)),
                     Either::Right(request) => Either::Right(request),
                 }
             }
             _ => match self.etcd.try_inline(request, origin) {
-                Either::Left(responding) => Either::Left(Either::Right(responding)),
+                Either::Left(response_future) => Either::Left(Either::Right(response_future)),
                 Either::Right(request) => Either::Right(request),
             },
         }

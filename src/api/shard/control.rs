@@ -36,6 +36,7 @@ async fn detached<T: Send + 'static>(
 ) -> Result<T, Status> {
     match tokio::time::timeout(CHANGE_TIMEOUT, crate::runtime::task::spawn(change)).await {
         Ok(Ok(result)) => Ok(result?),
+        // The task has panicked or has been cancelled.
         Ok(Err(_)) => Err(crate::error::Error::Stopped.into()),
         Err(_) => Err(Status::deadline_exceeded(
             "the change is still running: use Query to follow it",
@@ -50,6 +51,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         request: Request<pb::QueryRequest>,
     ) -> Result<Response<Configuration>, Status> {
         let number = request.into_inner().number;
+        // The number 0 asks for the latest configuration.
         let mut response = self.configuration((number > 0).then_some(number)).await?;
         if number == 0 {
             let restores = self.operator.unfinished_restores().await?;

@@ -142,14 +142,14 @@ fn respond(result: Result<UnaryBody, Status>) -> http::Response<UnaryBody> {
     result.map_or_else(Status::into_http, grpc_response)
 }
 
-/// Reads the next page of a scan of at most `left` keys, and divides it into responses that stay
-/// below the message size limit of gRPC clients.
+/// Reads the next page of a scan of at most `keys_left` keys, and divides it into responses that
+/// stay below the message size limit of gRPC clients.
 async fn scan_page<K: Keyspace>(
     scanner: &mut Scanner<K>,
-    left: &mut usize,
+    keys_left: &mut usize,
 ) -> Result<Vec<Result<pb::ScanResponse, Status>>, Status> {
-    let pairs = scanner.next(*left).await?;
-    *left -= pairs.len();
+    let pairs = scanner.next(*keys_left).await?;
+    *keys_left -= pairs.len();
 
     let pairs = pairs
         .into_iter()
@@ -218,6 +218,8 @@ impl<K: Keyspace> data_server::Data for Data<K> {
             return Err(Status::invalid_argument("the range ends before it starts"));
         }
 
+        // Scan only the keys that are both in the range and under the prefix. An empty end means
+        // that there is no limit.
         let ends = [request.end, prefix_end(&request.prefix).unwrap_or_default()];
         let end = ends.into_iter().filter(|end| !end.is_empty()).min();
         let start = request.start.max(request.prefix);
@@ -227,12 +229,12 @@ impl<K: Keyspace> data_server::Data for Data<K> {
             .ok()
             .filter(|limit| *limit > 0);
         let state = (scanner, limit.unwrap_or(usize::MAX));
-        let pages = stream::try_unfold(state, |(mut scanner, mut left)| async move {
-            let page = scan_page(&mut scanner, &mut left).await?;
+        let pages = stream::try_unfold(state, |(mut scanner, mut keys_left)| async move {
+            let page = scan_page(&mut scanner, &mut keys_left).await?;
             if page.is_empty() {
                 return Ok::<_, Status>(None);
             }
-            Ok(Some((stream::iter(page), (scanner, left))))
+            Ok(Some((stream::iter(page), (scanner, keys_left))))
         });
         Ok(Response::new(pages.try_flatten().boxed()))
     }
@@ -318,8 +320,8 @@ impl<K: Keyspace> conditional_server::Conditional for Data<K> {
             }
         };
 
-        let writing = self.write_if(write.into(), request.id, Some(condition));
-        let write = match writing.await {
+        let attempt = self.write_if(write.into(), request.id, Some(condition));
+        let write = match attempt.await {
             Err(DataError::ConditionFailed) => None,
             written => Some(written?),
         };

@@ -81,15 +81,15 @@ impl Jobs {
         }
 
         // A new snapshot's file does not exist yet, so only its directory can be resolved.
-        let real = path.canonicalize();
-        let real = real.or_else(|_| parent.canonicalize().map(|parent| parent.join(file)));
-        let real = real.map_err(|error| {
+        let resolved = path.canonicalize();
+        let resolved = resolved.or_else(|_| parent.canonicalize().map(|parent| parent.join(file)));
+        let resolved = resolved.map_err(|error| {
             Status::not_found(format!("cannot use the directory of {name:?}: {error}"))
         })?;
-        if !real.starts_with(directory) {
+        if !resolved.starts_with(directory) {
             return Err(outside());
         }
-        Ok(real)
+        Ok(resolved)
     }
 
     /// Reserves the capacity for one job.

@@ -146,9 +146,9 @@ impl ShardApi {
 
         let call = ShardCall::start(&request);
         let calls = self.calls();
-        let responding = inline(method, request.into_body());
+        let response_future = inline(method, request.into_body());
         Either::Left(
-            responding
+            response_future
                 .inspect(move |response| calls.finish(call, response))
                 .boxed(),
         )
@@ -163,10 +163,11 @@ impl Shared {
         origin: Option<&Origin>,
     ) -> Option<Response<Body>> {
         let path = request.uri().path();
-        let is_call = path.starts_with("/kvtool.") || path.starts_with("/grpc.");
+        let is_grpc_path = path.starts_with("/kvtool.") || path.starts_with("/grpc.");
         // A web page can send other content types, or HTTP/1, to any address.
-        let is_post = request.method() == Method::POST && request.version() == Version::HTTP_2;
-        if is_call && !(is_post && is_grpc(request.headers())) {
+        let is_http2_post =
+            request.method() == Method::POST && request.version() == Version::HTTP_2;
+        if is_grpc_path && !(is_http2_post && is_grpc(request.headers())) {
             let problem = "this path accepts only gRPC\n";
             let response = (StatusCode::UNSUPPORTED_MEDIA_TYPE, problem).into_response();
             return Some(response.map(Body::new));
@@ -174,7 +175,7 @@ impl Shared {
 
         let status = self.check_caller(request, origin).err()?;
 
-        if is_call {
+        if is_grpc_path {
             return Some(status.into_http());
         }
         let text = format!("{}\n", status.message());
@@ -263,14 +264,14 @@ impl Service<Request<Body>> for ShardApi {
         let origin = request.extensions().get::<Arc<Origin>>();
         let call = ShardCall::start(&request);
         let calls = self.calls();
-        let responding = match self
+        let response_future = match self
             .shared
             .rejection(&request, origin.map(|origin| &**origin))
         {
             Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
             None => Either::Right(self.routes.call(request)),
         };
-        responding
+        response_future
             .inspect_ok(move |response| calls.finish(call, response))
             .boxed()
     }

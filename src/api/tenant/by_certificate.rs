@@ -52,13 +52,16 @@ struct Shared {
     receiver: ForwardReceiver,
     /// The open instances. The lock is never held across an await, so lookups do not wait.
     open: Mutex<OpenByName>,
-    /// Each open instance holds a permit of `slots`, and one of `opening` while it is being opened.
+    /// Each open instance holds one permit.
     slots: Arc<Semaphore>,
-    opening: Semaphore,
-    creating: Semaphore,
+    /// An instance holds one permit while it is being opened.
+    open_permits: Semaphore,
+    /// An instance that does not exist yet also holds one of these while it is being opened.
+    creation_permits: Semaphore,
     /// Serializes the opens and closes of each instance, because two opens of one instance would not
     /// see each other's writes.
-    changing: Mutex<HashMap<String, Arc<tokio::sync::Mutex<()>>>>,
+    name_locks: Mutex<HashMap<String, Arc<tokio::sync::Mutex<()>>>>,
+    /// Notified whenever an instance has been closed.
     closed: watch::Sender<()>,
     /// When a failed open was last logged.
     warned: Mutex<Option<Instant>>,
@@ -72,14 +75,15 @@ struct Shared {
 
 /// The open instances by name.
 type OpenByName = HashMap<String, Open>;
-/// Holds an instance's lock in [`Shared::changing`].
-type Changing = OwnedMutexGuard<()>;
+/// Holds an instance's lock in [`Shared::name_locks`].
+type NameGuard = OwnedMutexGuard<()>;
 
 /// An open instance.
 struct Open {
     instance: Instance,
     /// Each connection holds one reference.
     held: Arc<()>,
+    /// When the instance was last handed out or seen in use.
     used: Instant,
     /// Whether the instance is suspended, so that only operators may use it.
     is_suspended: bool,
@@ -134,9 +138,9 @@ impl CertificateTenancy {
             receiver,
             open: Mutex::default(),
             slots: Arc::new(Semaphore::new(open_max.min(Semaphore::MAX_PERMITS))),
-            opening: Semaphore::new(OPENS_AT_ONCE),
-            creating: Semaphore::new(CREATIONS_AT_ONCE),
-            changing: Mutex::default(),
+            open_permits: Semaphore::new(OPENS_AT_ONCE),
+            creation_permits: Semaphore::new(CREATIONS_AT_ONCE),
+            name_locks: Mutex::default(),
             closed: watch::Sender::default(),
             warned: Mutex::default(),
             issuers: Mutex::default(),
@@ -147,20 +151,21 @@ impl CertificateTenancy {
 
     /// Closes idle instances until `stop` completes, then closes all instances.
     pub async fn close_idle(self, stop: oneshot::Receiver<()>) {
-        let closing_idle = async {
+        let close_periodically = async {
             loop {
                 sleep(IDLE).await;
-                (self.0.changing.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
-                for (entry, changing) in self.0.take_unused() {
+                // Forget the locks that no task holds or waits for.
+                (self.0.name_locks.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
+                for (entry, name_guard) in self.0.take_unused() {
                     tracing::debug!(name = entry.instance.name(), "closing idle instance");
-                    self.spawn_close(entry, changing);
+                    self.spawn_close(entry, name_guard);
                 }
             }
         };
 
         tokio::select! {
             _ = stop => {}
-            () = closing_idle => {}
+            () = close_periodically => {}
             never = self.open_alarmed() => match never {},
             never = self.apply_revocations(), if self.0.access.is_kamaji => match never {},
             () = self.open_wanted(), if self.0.options.peers.is_some() => {}
@@ -188,6 +193,8 @@ impl CertificateTenancy {
     /// streams must then show again that they may use it.
     async fn apply_revocations(&self) -> Infallible {
         let own = &self.0.operators;
+        // The check is skipped while the auth state and the number of grants in use are the same as
+        // at the last check that found nothing to revoke.
         let mut checked = None;
         loop {
             sleep(REVOCATION_INTERVAL).await;
@@ -248,7 +255,7 @@ impl CertificateTenancy {
         let name = instance.name();
         let mut changes = pin!(Suspension::follow(self.0.store.clone(), instance.layout()));
         while let Some(is_suspended) = changes.next().await {
-            let changing = self.0.lock_of(name).lock_owned().await;
+            let name_guard = self.0.lock_of(name).lock_owned().await;
             let mut open = self.0.open.lock();
             let entry = open.get_mut(name);
             let Some(entry) = entry.filter(|entry| entry.instance.open_id() == instance.open_id())
@@ -262,14 +269,15 @@ impl CertificateTenancy {
                 && let Some(entry) = open.remove(name)
             {
                 tracing::info!(name, "closing suspended instance");
-                self.spawn_close(entry, changing);
+                self.spawn_close(entry, name_guard);
             }
         }
     }
 
+    /// Closes all instances, after the opens and closes that are in progress have ended.
     async fn close(&self) {
         self.0.closing.send_replace(true);
-        let locks = Vec::from_iter(self.0.changing.lock().values().cloned());
+        let locks = Vec::from_iter(self.0.name_locks.lock().values().cloned());
         for lock in locks {
             drop(lock.lock().await);
         }
@@ -280,12 +288,12 @@ impl CertificateTenancy {
     }
 
     /// Closes an instance in a separate task, because a half-closed one would keep running.
-    fn spawn_close(&self, entry: Open, changing: Changing) -> JoinHandle<()> {
+    fn spawn_close(&self, entry: Open, name_guard: NameGuard) -> JoinHandle<()> {
         let tenants = self.clone();
         crate::runtime::task::spawn(async move {
             drop(entry.slot);
             tenants.close_one(&entry.instance).await;
-            drop(changing);
+            drop(name_guard);
         })
     }
 
@@ -297,9 +305,10 @@ impl CertificateTenancy {
 
     /// Closes the named instance if it has failed.
     async fn close_over(&self, name: &str) {
-        let is_over = |known: &String, entry: &mut Open| known == name && entry.instance.is_over();
-        let over = self.0.open.lock().extract_if(is_over).next();
-        if let Some((_, entry)) = over {
+        let is_over =
+            |entry_name: &String, entry: &mut Open| entry_name == name && entry.instance.is_over();
+        let failed = self.0.open.lock().extract_if(is_over).next();
+        if let Some((_, entry)) = failed {
             self.close_one(&entry.instance).await;
         }
     }
@@ -315,7 +324,7 @@ impl CertificateTenancy {
 
         let name = instance.name();
         tracing::warn!(name, %reason, "closing failed instance");
-        let _changing = self.0.lock_of(name).lock_owned().await;
+        let _name_guard = self.0.lock_of(name).lock_owned().await;
         self.close_over(name).await;
     }
 
@@ -331,28 +340,28 @@ impl CertificateTenancy {
 
     /// Returns the named instance, opening it if necessary.
     async fn open(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
-        if let Some(taken) = self.0.take(name, is_operator) {
-            return taken;
+        if let Some(already_open) = self.0.take(name, is_operator) {
+            return already_open;
         }
 
-        let changing = self.0.lock_of(name).lock_owned().await;
+        let name_guard = self.0.lock_of(name).lock_owned().await;
         let tenants = self.clone();
         let name = name.to_owned();
         // Run in a separate task because the client may cancel. A half-closed instance would keep
         // running, and an interrupted open would restart on every retry.
-        let opening = crate::runtime::task::spawn(async move {
+        let task = crate::runtime::task::spawn(async move {
             let opened =
                 repeat_if_deleted(|| tenants.open_locked(&name, is_operator).boxed()).await;
-            drop(changing);
+            drop(name_guard);
             opened.inspect_err(|error| tenants.0.warn(&name, error))
         });
-        opening.await.unwrap_or(Err(Error::Stopped))
+        task.await.unwrap_or(Err(Error::Stopped))
     }
 
     /// Opens the named instance. The caller must hold its lock.
     async fn open_locked(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
-        if let Some(taken) = self.0.take(name, is_operator) {
-            return taken;
+        if let Some(already_open) = self.0.take(name, is_operator) {
+            return already_open;
         }
         self.close_over(name).await;
 
@@ -363,12 +372,12 @@ impl CertificateTenancy {
 
         // This yields the permits to hold during the open, the stored instance or `None` if it must
         // be created, and whether it is suspended.
-        let checking = async {
-            let permit = self.0.opening.acquire().await;
+        let look_up = async {
+            let permit = self.0.open_permits.acquire().await;
             let mut layout = catalog::layout(&store, name).await;
-            let mut creating = None;
+            let mut creation_permit = None;
             if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
-                creating = Some(self.0.creating.acquire().await);
+                creation_permit = Some(self.0.creation_permits.acquire().await);
                 // It may have been created or restored during the wait.
                 layout = catalog::layout(&store, name).await;
             }
@@ -381,7 +390,7 @@ impl CertificateTenancy {
                     if found.as_ref() != Some(own.layout().prefix()) {
                         return Err(Error::Stopped);
                     }
-                    return Ok((permit, creating, None, false));
+                    return Ok((permit, creation_permit, None, false));
                 }
                 layout => layout?,
             };
@@ -394,18 +403,19 @@ impl CertificateTenancy {
             Ok((permit, None, Some(found), suspension.is_some()))
         };
 
-        let (_permit, _creating, found, is_suspended) = self.0.unless_closing(checking).await?;
+        let (_permit, _creation_permit, found, is_suspended) =
+            self.0.unless_closing(look_up).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
         }
 
         let slot = self.free_slot().await?;
         let resources = self.0.resources.clone();
-        let opening = match found {
+        let open_instance = match found {
             Some(found) => Instance::open_found(store, name, found, options, resources).boxed(),
             None => Instance::open_with(store, name, options, resources).boxed(),
         };
-        let instance = self.0.unless_closing(opening).await?;
+        let instance = self.0.unless_closing(open_instance).await?;
 
         self.0.receiver.begin(&instance);
         crate::runtime::task::spawn(self.clone().close_when_over(instance.clone()));
@@ -416,9 +426,9 @@ impl CertificateTenancy {
             is_suspended,
             slot,
         };
-        let taken = (entry.instance.clone(), entry.held.clone());
+        let held_instance = (entry.instance.clone(), entry.held.clone());
         self.0.open.lock().insert(name.to_owned(), entry);
-        Ok(taken)
+        Ok(held_instance)
     }
 
     /// Returns a permit to open an instance. At the limit of instances or of memory, it closes the least
@@ -434,18 +444,20 @@ impl CertificateTenancy {
             0 => Error::TooManyInstances,
             _ => self.0.resources.memory.reject(Share::Calls),
         };
-        let (entry, _changing) = self.0.take_oldest().ok_or_else(refusal)?;
+        let (entry, _name_guard) = self.0.take_oldest().ok_or_else(refusal)?;
         self.close_one(&entry.instance).await;
         Ok(entry.slot)
     }
 }
 
 impl Shared {
+    /// Returns the lock that serializes the opens and closes of the named instance.
     fn lock_of(&self, name: &str) -> Arc<tokio::sync::Mutex<()>> {
-        let mut locks = self.changing.lock();
+        let mut locks = self.name_locks.lock();
         locks.entry(name.to_owned()).or_default().clone()
     }
 
+    /// Runs `work`, but fails as soon as the server shuts down.
     async fn unless_closing<T>(&self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let mut closing = self.closing.subscribe();
         tokio::select! {
@@ -530,13 +542,13 @@ impl Shared {
     }
 
     /// Removes an instance from `open`, unless another task is opening or closing it.
-    fn try_remove(&self, open: &mut OpenByName, name: &str) -> Option<(Open, Changing)> {
-        let changing = self.lock_of(name).try_lock_owned().ok()?;
-        Some((open.remove(name)?, changing))
+    fn try_remove(&self, open: &mut OpenByName, name: &str) -> Option<(Open, NameGuard)> {
+        let name_guard = self.lock_of(name).try_lock_owned().ok()?;
+        Some((open.remove(name)?, name_guard))
     }
 
     /// Removes and returns the instances that have been idle for [`IDLE`].
-    fn take_unused(&self) -> Vec<(Open, Changing)> {
+    fn take_unused(&self) -> Vec<(Open, NameGuard)> {
         let mut open = self.open.lock();
         let mut names = Vec::new();
         for (name, entry) in open.iter_mut() {
@@ -558,7 +570,7 @@ impl Shared {
     }
 
     /// Removes and returns the least recently used idle instance.
-    fn take_oldest(&self) -> Option<(Open, Changing)> {
+    fn take_oldest(&self) -> Option<(Open, NameGuard)> {
         let mut open = self.open.lock();
         let idle = open.iter().filter(|(_, entry)| entry.is_idle());
         let mut idle = Vec::from_iter(idle.map(|(name, entry)| (entry.used, name.clone())));
@@ -603,6 +615,8 @@ impl Tenancy for CertificateTenancy {
                 return Err(own.leaderless_error());
             }
 
+            // The instance's name comes from the certificate, or from the role of Kamaji's user.
+            // Only an operator may select another one.
             let schema = if self.0.access.is_kamaji && !is_operator {
                 Some(self.0.schema_of(name).await?)
             } else {
@@ -659,13 +673,13 @@ impl Tenancy for CertificateTenancy {
 
     fn release<'a>(&'a self, name: &'a str) -> BoxFuture<'a, ()> {
         async move {
-            let changing = self.0.lock_of(name).lock_owned().await;
+            let name_guard = self.0.lock_of(name).lock_owned().await;
             let Some(entry) = self.0.open.lock().remove(name) else {
                 return;
             };
             entry.instance.end_watches();
             // An error is a panic, which has already been logged.
-            let _ = self.spawn_close(entry, changing).await;
+            let _ = self.spawn_close(entry, name_guard).await;
         }
         .boxed()
     }

@@ -63,13 +63,13 @@ impl ConnectionLimiter {
         let count = share.count();
 
         let within_memory = self.memory.pool_bytes() / CONNECTION_BYTES;
-        let each_max = (self.connections_max.min(within_memory) / SHARES).max(1);
+        let tenant_max = (self.connections_max.min(within_memory) / SHARES).max(1);
         let all_max = self.connections_max - (self.connections_max / RESERVED_SHARES).max(1);
-        let all = Arc::strong_count(&self.all) - 1;
-        if count < each_max && all < all_max.max(1) {
+        let all_count = Arc::strong_count(&self.all) - 1;
+        if count < tenant_max && all_count < all_max.max(1) {
             // A tenant that hovers around the limit is not logged again until it drops to half of
             // it.
-            share.is_logged &= count > each_max / 2;
+            share.is_logged &= count > tenant_max / 2;
             return Some(connection.holding([share.held.clone(), self.all.clone()]));
         }
 
@@ -77,7 +77,7 @@ impl ConnectionLimiter {
             tracing::warn!(
                 name,
                 connections = count,
-                of_all_tenants = all,
+                of_all_tenants = all_count,
                 "tenant reached its connection limit; closing new connections"
             );
         }

@@ -99,9 +99,9 @@ pub(super) fn certified_key(
         )
     })?;
 
-    let own = certificates.first().ok_or(Error::NoCertificatesPresented)?;
+    let leaf = certificates.first().ok_or(Error::NoCertificatesPresented)?;
     let public = key.public_key();
-    if public.as_deref() != Some(chain::parse(own)?.key.encoded) {
+    if public.as_deref() != Some(chain::parse(leaf)?.key.encoded) {
         return Err(invalid("the key does not belong to the certificate"));
     }
     Ok(Arc::new(CertifiedKey::new(certificates, key).into()))
@@ -142,7 +142,7 @@ const YEAR: std::time::Duration = std::time::Duration::from_secs(366 * 24 * 60 *
 const OWNER_ONLY: u32 = 0o600;
 
 fn write(path: &Path, text: &str) -> Result<(), TlsError> {
-    let written = || {
+    let write_file = || {
         if let Some(directory) = path.parent() {
             std::fs::create_dir_all(directory)?;
         }
@@ -151,7 +151,7 @@ fn write(path: &Path, text: &str) -> Result<(), TlsError> {
         let mut file = options.mode(OWNER_ONLY).open(path)?;
         file.write_all(text.as_bytes())
     };
-    written().map_err(|error| TlsError::File {
+    write_file().map_err(|error| TlsError::File {
         path: path.to_owned(),
         error,
     })

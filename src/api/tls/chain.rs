@@ -116,12 +116,16 @@ impl Roots {
             return check_chain(&[leaf], role);
         }
 
-        let is_named = |root: &&Root| {
+        let is_named_as_issuer = |root: &&Root| {
             presented
                 .iter()
                 .any(|child| child.issuer.encoded == root.subject)
         };
-        let roots = self.0.iter().filter(is_named).map(|root| parse(&root.der));
+        let roots = self
+            .0
+            .iter()
+            .filter(is_named_as_issuer)
+            .map(|root| parse(&root.der));
         let mut search = Search {
             role,
             now,
@@ -220,13 +224,13 @@ impl<'a> Search<'a> {
         issuer: &Certificate<'_>,
     ) -> Result<(), Error> {
         let algorithms = self.algorithms.all.iter();
-        let named = algorithms
+        let matching = algorithms
             .filter(|algorithm| *algorithm.signature_alg_id() == *child.signature_algorithm);
-        if named.clone().next().is_none() {
+        if matching.clone().next().is_none() {
             let cause = "its signature algorithm is weak, like SHA-1, or unsupported";
             return Err(rejected(child, cause));
         }
-        verify_signature(issuer, named, child.signed, child.signature)
+        verify_signature(issuer, matching, child.signed, child.signature)
     }
 }
 

@@ -24,9 +24,12 @@ const SYSTEM_BUNDLES: [&str; 4] = [
 
 /// Returns the path of the system CA bundle, if there is one.
 pub fn system_authorities() -> Option<PathBuf> {
-    let named = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from);
-    let known = SYSTEM_BUNDLES.iter().map(PathBuf::from);
-    named.into_iter().chain(known).find(|file| file.exists())
+    let from_environment = std::env::var_os("SSL_CERT_FILE").map(PathBuf::from);
+    let usual = SYSTEM_BUNDLES.iter().map(PathBuf::from);
+    from_environment
+        .into_iter()
+        .chain(usual)
+        .find(|file| file.exists())
 }
 
 /// Which server certificates a client accepts.

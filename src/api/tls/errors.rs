@@ -42,6 +42,7 @@ pub(super) fn date(time: UnixTime) -> humantime::Rfc3339Timestamp {
     humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(time.as_secs()))
 }
 
+/// Returns a more helpful message than rustls's own, if there is one.
 fn replacement(error: &Error) -> Option<String> {
     match error {
         Error::General(message) => Some(message.clone()),

@@ -212,11 +212,11 @@ impl Tls {
         let current = match (read_all(&options), &options.self_signed) {
             (Err(why), Some((hosts, years))) if why.is_key_pair_error(&options) => {
                 tracing::info!(%why, "generating a self-signed certificate");
-                let made = SelfSigned {
+                let files = SelfSigned {
                     certificate: &options.certificate,
                     key: &options.key,
                 };
-                made.make(hosts, *years)?;
+                files.make(hosts, *years)?;
                 read_all(&options)?
             }
             (read, _) => read?,
@@ -260,7 +260,7 @@ impl Tls {
         };
 
         let shown = CertificateNames::read(certificate);
-        let why = match (&shown, address) {
+        let reason = match (&shown, address) {
             (None, _) => "cannot parse the client certificate".to_owned(),
             (Some(shown), Some(address))
                 if self.options.is_for_caller
@@ -273,7 +273,7 @@ impl Tls {
         Err(Rejected {
             server_name,
             shown,
-            error: io::Error::new(io::ErrorKind::PermissionDenied, why),
+            error: io::Error::new(io::ErrorKind::PermissionDenied, reason),
         })
     }
 
@@ -287,6 +287,7 @@ impl Tls {
         self.options.names_users
     }
 
+    /// Returns the configuration, after reloading it if the files have changed.
     fn newest(&self) -> Arc<ServerConfig> {
         let mut current = self.current.lock();
         let files = file_versions(&self.options);
@@ -314,8 +315,13 @@ fn files(options: &Options) -> impl Iterator<Item = &PathBuf> {
 
 fn file_versions(options: &Options) -> Vec<Option<FileVersion>> {
     let version_of = |path: &PathBuf| {
-        let found = path.metadata().ok()?;
-        Some((found.ino(), found.ctime(), found.ctime_nsec(), found.len()))
+        let metadata = path.metadata().ok()?;
+        Some((
+            metadata.ino(),
+            metadata.ctime(),
+            metadata.ctime_nsec(),
+            metadata.len(),
+        ))
     };
     files(options).map(version_of).collect()
 }
@@ -366,6 +372,7 @@ fn read_pem<T>(
     })
 }
 
+/// Builds the configuration from the certificate, the key and the trusted CAs.
 fn read_all(options: &Options) -> Result<Current, TlsError> {
     // Record the versions first, so that a change during the read triggers another reload.
     let files = file_versions(options);

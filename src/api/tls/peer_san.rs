@@ -20,8 +20,8 @@ pub(super) async fn matches_address(shown: &CertificateNames, address: IpAddr) -
         ..
     } = shown;
     let address = address.to_canonical();
-    let names_none = addresses.is_empty() && dns_names.is_empty();
-    if names_none || addresses.contains(&address) {
+    let has_no_names = addresses.is_empty() && dns_names.is_empty();
+    if has_no_names || addresses.contains(&address) {
         return true;
     }
 
@@ -60,21 +60,23 @@ async fn reverse_lookup_matches(address: IpAddr, names: &[String]) -> bool {
     if names.is_empty() {
         return false;
     }
-    let found = dns::names_of(address).await;
-    (found.iter()).any(|found| names.iter().any(|name| covers(name, found)))
+    let hosts = dns::names_of(address).await;
+    (hosts.iter()).any(|host| names.iter().any(|name| covers(name, host)))
 }
 
 /// Returns whether one of `names` resolves to `address`.
 async fn resolves_to(names: &[String], address: IpAddr) -> bool {
     let resolves = move |name: String| async move {
-        let found = lookup_host((name, 0)).await;
-        found.is_ok_and(|mut found| found.any(|found| found.ip().to_canonical() == address))
+        let lookup = lookup_host((name, 0)).await;
+        lookup.is_ok_and(|mut sockets| sockets.any(|socket| socket.ip().to_canonical() == address))
     };
     let hosts = names.iter().filter(|name| !name.starts_with("*."));
     let lookups = futures_util::stream::iter(Vec::from_iter(hosts.cloned())).map(resolves);
     lookups.buffer_unordered(LOOKUPS_MAX).any(ready).await
 }
 
+/// Returns whether a name in a certificate matches `host`. Here a wildcard stands for any number of
+/// labels, so `*.example.com` matches `a.b.example.com`.
 fn covers(name: &str, host: &str) -> bool {
     match name.strip_prefix('*') {
         Some(domain) if domain.starts_with('.') => host.ends_with(domain),

@@ -17,11 +17,19 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
     let mut expected = HashSet::from([ANY_POLICY]);
     // The number of certificates after which each rule applies: a policy is required, mappings are
     // ignored, and `anyPolicy` is ignored.
-    let [mut explicit, mut mapping, mut any] = [chain.len(); 3];
+    let [
+        mut until_required,
+        mut until_no_mapping,
+        mut until_no_any_policy,
+    ] = [chain.len(); 3];
     for certificate in intermediates.iter().rev() {
         let extensions = &certificate.extensions;
         let is_self_issued = certificate.issuer.encoded == certificate.subject.encoded;
-        let valid = continued(&expected, certificate, any > 0 || is_self_issued);
+        let valid = continued(
+            &expected,
+            certificate,
+            until_no_any_policy > 0 || is_self_issued,
+        );
 
         // A mapping replaces a policy of the issuer with one of the subject. Once mappings are
         // inhibited, the issuer's policy is only removed.
@@ -29,7 +37,7 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
         for (from, _) in &extensions.policy_mappings {
             expected.remove(from);
         }
-        if mapping > 0 {
+        if until_no_mapping > 0 {
             for (from, to) in &extensions.policy_mappings {
                 if [from, to].contains(&&ANY_POLICY) {
                     return false;
@@ -42,17 +50,17 @@ pub(super) fn are_valid(chain: &[&Certificate<'_>]) -> bool {
 
         // A certificate counts unless it is self-issued, and it may lower each number further.
         for (count, limit) in [
-            (&mut explicit, extensions.require_explicit_policy),
-            (&mut mapping, extensions.inhibit_policy_mapping),
-            (&mut any, extensions.inhibit_any_policy),
+            (&mut until_required, extensions.require_explicit_policy),
+            (&mut until_no_mapping, extensions.inhibit_policy_mapping),
+            (&mut until_no_any_policy, extensions.inhibit_any_policy),
         ] {
             let left = count.saturating_sub(usize::from(!is_self_issued));
             *count = left.min(limit.unwrap_or(left));
         }
     }
 
-    let is_required = explicit <= 1 || leaf.extensions.require_explicit_policy == Some(0);
-    !is_required || !continued(&expected, leaf, any > 0).is_empty()
+    let is_required = until_required <= 1 || leaf.extensions.require_explicit_policy == Some(0);
+    !is_required || !continued(&expected, leaf, until_no_any_policy > 0).is_empty()
 }
 
 /// Returns the policies that are valid for `certificate`.

@@ -15,7 +15,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_millis(250);
 pub(crate) struct Reloaded<T> {
     state: Arc<Mutex<State<T>>>,
     /// Held during a load, so that a stalled disk occupies only one thread.
-    turn: Arc<tokio::sync::Mutex<()>>,
+    load_lock: Arc<tokio::sync::Mutex<()>>,
 }
 
 struct State<T> {
@@ -31,7 +31,7 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
         };
         Self {
             state: Arc::new(Mutex::new(state)),
-            turn: Arc::default(),
+            load_lock: Arc::default(),
         }
     }
 
@@ -40,7 +40,7 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
     pub(crate) async fn get(&self, load: impl FnOnce() -> T + Send + 'static) -> Option<T> {
         let state = self.state.clone();
         let mut loading = pin!(async {
-            let guard = self.turn.clone().lock_owned().await;
+            let guard = self.load_lock.clone().lock_owned().await;
             let task = crate::runtime::task::spawn_blocking(move || {
                 let _guard = guard;
                 state.lock().loading_since = Some(Instant::now());
@@ -54,6 +54,8 @@ impl<T: Clone + Send + 'static> Reloaded<T> {
             let _ = task.await;
         });
 
+        // Time that an earlier load has already taken counts too, so that callers do not each wait
+        // anew for a disk that has stalled.
         let waited = self.state.lock().loading_since.map(|since| since.elapsed());
         let limit = LOAD_TIMEOUT.saturating_sub(waited.unwrap_or_default());
         let is_late = tokio::time::timeout(limit, &mut loading).await.is_err();
@@ -92,7 +94,7 @@ mod tests {
         assert_eq!(files.get(move || read.recv().unwrap()).await, Some(1));
         assert_eq!(files.get(|| 3).await, Some(1));
         disk.send(2).unwrap();
-        drop(files.turn.lock().await);
+        drop(files.load_lock.lock().await);
         assert_eq!(files.last(), Some(2));
     }
 }

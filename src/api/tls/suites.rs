@@ -87,6 +87,7 @@ impl Ciphers {
         Ok(self)
     }
 
+    /// Returns whether a suite is allowed.
     fn has(&self, suite: &SupportedCipherSuite) -> bool {
         suite.tls13().is_some() || self.suites.is_empty() || self.suites.contains(&name_of(suite))
     }

@@ -68,67 +68,70 @@ const SHORTEST_BITS: usize = 5;
 /// is evicted from the HPACK table, and an empty one is sent with every request.
 #[derive(Debug, Default)]
 pub(crate) struct AuthorityRewriter {
-    held: BytesMut,
-    /// Number of bytes of `held` that are ready to be passed on.
+    /// The bytes that have been received but not yet taken.
+    buffer: BytesMut,
+    /// Number of bytes of `buffer` that are ready to be passed on.
     ready_bytes: usize,
     preface_seen: bool,
     has_rewritten: bool,
-    over: bool,
+    /// Whether further input passes through without inspection.
+    is_done: bool,
 }
 
 impl AuthorityRewriter {
     /// Adds bytes received from the client.
     pub fn feed(&mut self, bytes: &[u8]) {
-        self.held.extend_from_slice(bytes);
-        while !self.over && self.pass_one() {}
-        if self.over {
-            self.ready_bytes = self.held.len();
+        self.buffer.extend_from_slice(bytes);
+        while !self.is_done && self.pass_one() {}
+        if self.is_done {
+            self.ready_bytes = self.buffer.len();
         }
     }
 
     /// Returns whether the connection uses HTTP/2, or `None` if that is not known yet.
     pub fn is_http2(&self) -> Option<bool> {
-        (self.preface_seen || self.over).then_some(self.preface_seen)
+        (self.preface_seen || self.is_done).then_some(self.preface_seen)
     }
 
     /// Marks the end of the input and releases all buffered bytes.
     pub fn end(&mut self) {
-        self.over = true;
-        self.ready_bytes = self.held.len();
+        self.is_done = true;
+        self.ready_bytes = self.buffer.len();
     }
 
     /// Removes and returns up to `limit` processed bytes.
     pub fn take(&mut self, limit: usize) -> BytesMut {
-        let taken = self.held.split_to(self.ready_bytes.min(limit));
+        let taken = self.buffer.split_to(self.ready_bytes.min(limit));
         self.ready_bytes -= taken.len();
         taken
     }
 
     /// Returns whether the buffer is empty and further input needs no inspection.
     pub fn is_over(&self) -> bool {
-        self.over && self.held.is_empty()
+        self.is_done && self.buffer.is_empty()
     }
 
     /// Processes the preface or one complete frame, and returns whether there was one.
     fn pass_one(&mut self) -> bool {
-        let next = &mut self.held[self.ready_bytes..];
+        let next = &mut self.buffer[self.ready_bytes..];
         if !self.preface_seen {
             let length = next.len().min(PREFACE.len());
             // Anything else is HTTP/1, which needs no rewriting.
-            self.over = next[..length] != PREFACE[..length];
-            self.preface_seen = length == PREFACE.len() && !self.over;
+            self.is_done = next[..length] != PREFACE[..length];
+            self.preface_seen = length == PREFACE.len() && !self.is_done;
             if self.preface_seen {
                 self.ready_bytes += PREFACE.len();
             }
             return self.preface_seen;
         }
 
-        let [a, b, c, kind, ..] = *next else {
+        // A frame header starts with the length of the payload in three bytes, and then the type.
+        let [high, middle, low, kind, ..] = *next else {
             return false;
         };
-        let length = u32::from_be_bytes([0, a, b, c]) as usize;
+        let length = u32::from_be_bytes([0, high, middle, low]) as usize;
         if length > FRAME_BYTES_MAX {
-            self.over = true;
+            self.is_done = true;
             return false;
         }
 
@@ -138,7 +141,7 @@ impl AuthorityRewriter {
 
         if kind == HEADERS {
             self.has_rewritten |= rewrite_frame(frame);
-            self.over = !self.has_rewritten;
+            self.is_done = !self.has_rewritten;
         }
         self.ready_bytes += FRAME_HEADER_BYTES + length;
         true
@@ -194,6 +197,7 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
             // A dynamic table size update.
             at = integer(block, at, 5)?.1;
         } else {
+            // A literal header field. Its name is an index, or a string if that index is 0.
             let prefix_bits = if first & 0x40 != 0 { 6 } else { 4 };
             let (name, after) = integer(block, at, prefix_bits)?;
             at = after;
@@ -215,10 +219,12 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
 
 /// Decodes the HPACK integer at `at`, and returns its value and end offset.
 fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> {
-    let full = (1 << prefix_bits) - 1;
-    let mut value = usize::from(*block.get(at)?) & full;
+    // A value that does not fit in the prefix sets all of its bits, and continues with seven bits
+    // in each further byte.
+    let prefix_max = (1 << prefix_bits) - 1;
+    let mut value = usize::from(*block.get(at)?) & prefix_max;
     let mut at = at + 1;
-    if value < full {
+    if value < prefix_max {
         return Some((value, at));
     }
 
@@ -286,6 +292,8 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             Some(is_letter)
         };
 
+        // `is_letter` yields `None` at the end of the text. If no length matches at all, the code
+        // is longer than any that a URL uses, and `found?` gives up.
         let found = CODES
             .into_iter()
             .map(is_letter)
@@ -302,23 +310,26 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
 }
 
 /// Writes a Huffman-encoded host name with exactly this many characters and bits.
+///
+/// Each character takes at least five bits. The remaining bits are spread over the first
+/// characters, up to three each, by choosing the code of that length from [`NAME`].
 fn write_name(text: &mut [u8], letters: usize, bits: usize) {
-    let Some(mut more) = bits.checked_sub(letters * SHORTEST_BITS) else {
+    let Some(mut spare_bits) = bits.checked_sub(letters * SHORTEST_BITS) else {
         return;
     };
-    if more > letters * (NAME.len() - 1) {
+    if spare_bits > letters * (NAME.len() - 1) {
         // The string would have been shorter unencoded, so encoders do not produce it.
         return;
     }
 
     let mut at = 0;
     for _ in 0..letters {
-        let longer = more.min(NAME.len() - 1);
-        more -= longer;
-        for bit in (0..SHORTEST_BITS + longer).rev() {
+        let extra_bits = spare_bits.min(NAME.len() - 1);
+        spare_bits -= extra_bits;
+        for bit in (0..SHORTEST_BITS + extra_bits).rev() {
             let shift = 7 - at % 8;
             let byte = &mut text[at / 8];
-            *byte = *byte & !(1 << shift) | (NAME[longer] >> bit & 1) << shift;
+            *byte = *byte & !(1 << shift) | (NAME[extra_bits] >> bit & 1) << shift;
             at += 1;
         }
     }

@@ -82,6 +82,7 @@ impl ConnectionBudget {
         client: Option<SocketAddr>,
     ) -> Arc<Self> {
         let streams = match limits.max_concurrent_streams {
+            // This value means that the operator has set no limit.
             u32::MAX => 0,
             streams => streams as usize,
         };
@@ -240,13 +241,13 @@ pub(super) struct CallBudget {
 impl CallBudget {
     /// Reserves the memory for a request message.
     pub(super) fn hold_request(&self, bytes: usize) -> Result<(), Status> {
-        let more = bytes.saturating_sub(self.request_bytes.load(Relaxed));
-        if more > 0 {
+        let additional = bytes.saturating_sub(self.request_bytes.load(Relaxed));
+        if additional > 0 {
             match &mut *self.request.lock() {
                 Some(held) => held
-                    .grow(more)
+                    .grow(additional)
                     .map_err(|refusal| self.connection.reject(refusal))?,
-                none => *none = Some(self.connection.reserve(Share::Requests, more)?),
+                none => *none = Some(self.connection.reserve(Share::Requests, additional)?),
             }
             self.request_bytes.store(bytes, Relaxed);
         }

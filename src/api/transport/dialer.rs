@@ -211,8 +211,8 @@ impl Dialer {
     async fn probe(&self, url: &str) -> io::Result<()> {
         let target = Target::parse(url).map_err(io::Error::other)?;
         let addresses = target.resolve().await.unwrap_or_default();
-        let connecting = target.connect(&addresses, self.local);
-        tokio::time::timeout(self.timeout(), connecting)
+        let attempt = target.connect(&addresses, self.local);
+        tokio::time::timeout(self.timeout(), attempt)
             .await?
             .map(drop)
     }
@@ -236,8 +236,8 @@ impl Dialer {
     pub async fn open(&self, url: &str) -> Result<Channel, String> {
         let connector = self.connector(url).await?;
         // The connector handles TLS, so tonic treats the stream as plaintext.
-        let endpoint =
-            configured(Uri::from_static(LOCAL_URL)).origin(connector.target.origin.clone());
+        let endpoint = configured_endpoint(Uri::from_static(LOCAL_URL))
+            .origin(connector.target.origin.clone());
         let timeout = self.timeout();
         let service = tower::service_fn(move |_| {
             let connector = connector.clone();
@@ -250,8 +250,8 @@ impl Dialer {
         // tonic's connect timeout does not cover the HTTP/2 handshake.
         let endpoint = endpoint.connect_timeout(timeout);
         // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
-        let connecting = endpoint.connect_with_connector(service).boxed();
-        match tokio::time::timeout(timeout, connecting).await {
+        let attempt = endpoint.connect_with_connector(service).boxed();
+        match tokio::time::timeout(timeout, attempt).await {
             Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),
         }
@@ -279,7 +279,7 @@ impl Connector {
     }
 }
 
-fn configured(uri: Uri) -> Endpoint {
+fn configured_endpoint(uri: Uri) -> Endpoint {
     Endpoint::from(uri)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
@@ -394,18 +394,19 @@ async fn connect_to(address: SocketAddr, local: Option<IpAddr>) -> io::Result<Tc
 async fn first<T>(
     mut attempts: impl Iterator<Item: Future<Output = io::Result<T>>>,
 ) -> io::Result<T> {
-    let mut begun = FuturesUnordered::new();
-    let mut failed = io::Error::from(io::ErrorKind::AddrNotAvailable);
+    let mut running = FuturesUnordered::new();
+    let mut last_error = io::Error::from(io::ErrorKind::AddrNotAvailable);
     loop {
         match attempts.next() {
-            Some(attempt) => begun.push(attempt),
-            None if begun.is_empty() => return Err(failed),
+            Some(attempt) => running.push(attempt),
+            None if running.is_empty() => return Err(last_error),
             None => {}
         }
 
-        match tokio::time::timeout(ATTEMPT_DELAY, begun.next()).await {
+        match tokio::time::timeout(ATTEMPT_DELAY, running.next()).await {
             Ok(Some(Ok(done))) => return Ok(done),
-            Ok(Some(Err(error))) => failed = error,
+            Ok(Some(Err(error))) => last_error = error,
+            // The delay has passed without a result, so the next attempt starts.
             Ok(None) | Err(_) => {}
         }
     }
@@ -433,7 +434,8 @@ fn with_causes(mut text: String, error: &dyn Error) -> String {
     go_style_tls_alert(text)
 }
 
-/// Rewrites a received TLS alert to Go's wording, which appears in etcd's logs.
+/// Rewrites a received TLS alert to Go's wording, which appears in etcd's logs. For example,
+/// `received fatal alert: BadCertificate` becomes `remote error: tls: bad certificate`.
 fn go_style_tls_alert(text: String) -> String {
     let Some((before, alert)) = text.split_once("received fatal alert: ") else {
         return text;

@@ -44,11 +44,12 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Send + 'static> BodyDrain<B>
         }
 
         let mut body = axum::body::Body::new(body).into_data_stream();
-        let mut left = bytes_max;
+        let mut bytes_left = bytes_max;
         loop {
             match timeout(SILENCE_MAX, body.next()).await {
                 Ok(None) => return true,
-                Ok(Some(Ok(bytes))) if bytes.len() <= left => left -= bytes.len(),
+                Ok(Some(Ok(bytes))) if bytes.len() <= bytes_left => bytes_left -= bytes.len(),
+                // The body is too long, has failed, or has been silent for too long.
                 _ => return false,
             }
         }

@@ -23,7 +23,8 @@ const LONG_RUNS_FOR: Duration = Duration::from_millis(500);
 /// How often a hidden end is checked again.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Returns what a request holds until it has its response.
+/// Returns the reference that a request holds until it has its response. For a call that can stay
+/// open for hours, a timer holds the reference for [`LONG_RUNS_FOR`] instead.
 pub(super) fn begin(running: &Weak<()>, is_long: bool) -> Option<Arc<()>> {
     let running = running.upgrade();
     if !is_long {

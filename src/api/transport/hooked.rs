@@ -68,11 +68,11 @@ impl<S: AsyncWrite + Unpin, H: Hooks> AsyncWrite for Hooked<S, H> {
             _ => Pin::new(stream).poll_write_vectored(context, slices),
         };
 
-        let taken = match result {
-            Poll::Ready(Ok(taken)) => taken,
+        let written = match result {
+            Poll::Ready(Ok(written)) => written,
             _ => 0,
         };
-        hooks.after(Output::Write(slices, taken), result.is_pending(), context)?;
+        hooks.after(Output::Write(slices, written), result.is_pending(), context)?;
         result
     }
 

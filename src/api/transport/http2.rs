@@ -81,6 +81,7 @@ where
     B: Body<Data = Bytes, Error: Into<StdError>> + Send + Unpin + 'static,
 {
     let (stream, driver) = coalesce(&mut io);
+    // `spawned` moves into the future below, so the driver needs a second handle.
     let spawned = PendingCalls::default();
     let all_spawned = spawned.clone();
 
@@ -230,15 +231,15 @@ fn start<S, L, A, B>(
     B: Body<Data = Bytes, Error: Into<StdError>> + Send + Unpin + 'static,
 {
     match dispatch {
-        Dispatch::Short(responding) => {
-            let mut call = ResponseWriter::new(responding, responder, None);
+        Dispatch::Short(response) => {
+            let mut call = ResponseWriter::new(response, responder, None);
             if call.poll_unpin(context).is_pending() {
                 inline.push(call);
             }
         }
-        Dispatch::Long(responding) => {
+        Dispatch::Long(response) => {
             let underway = Some(spawned.begin());
-            tokio::spawn(ResponseWriter::new(responding, responder, underway));
+            tokio::spawn(ResponseWriter::new(response, responder, underway));
         }
     }
 }

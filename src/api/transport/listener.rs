@@ -228,14 +228,14 @@ impl Listener {
             };
 
             let tls_mode = self.tls_mode.clone();
-            let opening =
+            let task =
                 crate::runtime::task::spawn(open(stream, origin, tls_mode, permit, ready.clone()));
             if is_for_peers {
                 handshakes.retain(|handshake| !handshake.is_finished());
                 if handshakes.len() == PEER_HANDSHAKES_MAX {
                     handshakes.remove(0).abort();
                 }
-                handshakes.push(opening.abort_handle());
+                handshakes.push(task.abort_handle());
             }
         }
     }
@@ -283,7 +283,7 @@ pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, So
 }
 
 async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
-    let both = || {
+    let listen_dual_stack = || {
         let socket = TcpSocket::new_v6()?;
         SockRef::from(&socket).set_only_v6(false)?;
         socket.set_reuseaddr(true)?;
@@ -291,7 +291,7 @@ async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
         socket.listen(BACKLOG)
     };
 
-    match both() {
+    match listen_dual_stack() {
         // IPv6 may be unavailable.
         Err(error) if error.kind() != io::ErrorKind::AddrInUse => TcpListener::bind(address).await,
         bound => bound,
@@ -300,8 +300,8 @@ async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// Returns whether `path` is a socket without a listener, as left by a killed server.
 async fn is_stale_socket(path: &Path) -> bool {
-    let found = path.symlink_metadata();
-    if !found.is_ok_and(|found| found.file_type().is_socket()) {
+    let metadata = path.symlink_metadata();
+    if !metadata.is_ok_and(|metadata| metadata.file_type().is_socket()) {
         return false;
     }
     let connected = UnixStream::connect(path).await;
@@ -442,12 +442,12 @@ pub(crate) fn connections(
     limit: impl Into<ConnectionLimit>,
 ) -> impl Stream<Item = Connection> {
     let limit = Arc::new(limit.into());
-    let (ready, mut taken) = mpsc::channel(READY_CONNECTIONS_MAX);
+    let (ready, mut receiver) = mpsc::channel(READY_CONNECTIONS_MAX);
     for listener in listeners {
         crate::runtime::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
     }
 
-    futures_util::stream::poll_fn(move |context| taken.poll_recv(context))
+    futures_util::stream::poll_fn(move |context| receiver.poll_recv(context))
 }
 
 /// A bidirectional byte stream.
@@ -473,7 +473,7 @@ impl Connection {
         &self.hooks.origin
     }
 
-    /// Attaches a reference that is held until the connection closes.
+    /// Attaches references that are held until the connection closes.
     pub(crate) fn holding(mut self, held: [Arc<()>; 2]) -> Self {
         self.hooks._held = Some(held);
         self
@@ -489,7 +489,7 @@ impl Connection {
                 if let Some(is_http2) = rewriter.is_http2() {
                     return Poll::Ready(Ok(is_http2));
                 }
-                ready!(poll_begin(Pin::new(&mut self.stream), rewriter, context))?;
+                ready!(poll_feed(Pin::new(&mut self.stream), rewriter, context))?;
             }
         })
         .await
@@ -497,7 +497,7 @@ impl Connection {
 }
 
 /// Reads more bytes into the authority rewriter.
-fn poll_begin(
+fn poll_feed(
     stream: Pin<&mut impl AsyncRead>,
     rewriter: &mut AuthorityRewriter,
     context: &mut Context<'_>,
@@ -535,7 +535,7 @@ impl Hooks for Opened {
             if rewriter.is_over() {
                 return Poll::Ready(Ok(()));
             }
-            ready!(poll_begin(stream.as_mut(), rewriter, context))?;
+            ready!(poll_feed(stream.as_mut(), rewriter, context))?;
         }
     }
 }

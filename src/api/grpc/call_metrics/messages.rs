@@ -5,10 +5,12 @@ use crate::api::transport::framing::PREFIX_BYTES;
 /// A position in a body.
 #[derive(Debug, Default)]
 pub(super) struct MessageCounter {
-    /// How much of the next prefix has passed, and the last four bytes of that.
+    /// The number of bytes of the next prefix that have been seen.
     prefix_bytes: usize,
+    /// The last four prefix bytes that have been seen. A prefix is a flag and then the length in
+    /// four bytes, so this is the length of the message once the prefix is complete.
     length: u32,
-    /// The rest of the current message.
+    /// The number of bytes of the current message that are still to come.
     left_bytes: usize,
 }
 
@@ -16,6 +18,7 @@ impl MessageCounter {
     /// Moves past `data`, and returns the number of prefixes that end in it.
     pub(super) fn count(&mut self, mut data: &[u8]) -> u64 {
         let mut messages = 0;
+        // Each round skips what is left of the current message, and takes one byte of a prefix.
         while let Some([byte, rest @ ..]) = data.get(self.left_bytes..) {
             data = rest;
             self.left_bytes = 0;
@@ -26,6 +29,7 @@ impl MessageCounter {
                 messages += 1;
             }
         }
+        // Any remaining data belongs to the current message.
         self.left_bytes -= data.len();
         messages
     }

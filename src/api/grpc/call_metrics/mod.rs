@@ -118,7 +118,8 @@ const METHODS: &[Method] = &include!(concat!(env!("OUT_DIR"), "/methods.rs"));
 /// The call counters of a server.
 #[derive(Debug)]
 pub struct Calls {
-    lines: Vec<[CounterStripe; STRIPES]>,
+    /// The counters of each method, in the order of [`METHODS`].
+    stripes: Vec<[CounterStripe; STRIPES]>,
     versions: Versions,
     slow: SlowCallLog,
     pub(crate) clients: ClientTable,
@@ -172,7 +173,7 @@ impl Calls {
     /// Creates zeroed counters. Unary calls slower than `slow_after` are logged.
     pub fn new(slow_after: Duration) -> Self {
         Self {
-            lines: METHODS.iter().map(|_| Default::default()).collect(),
+            stripes: METHODS.iter().map(|_| Default::default()).collect(),
             versions: Versions::default(),
             slow: SlowCallLog::new(slow_after),
             clients: ClientTable::default(),
@@ -181,8 +182,8 @@ impl Calls {
 
     /// Records the start of a call. Returns `None` if `path` is not a known method.
     pub fn begin(self: &Arc<Self>, path: &str, client: Option<SocketAddr>) -> Option<Call> {
-        let is_asked = |(_, method): &(usize, &Method)| method.path == path;
-        let (index, method) = METHODS.iter().enumerate().find(is_asked)?;
+        let has_path = |(_, method): &(usize, &Method)| method.path == path;
+        let (index, method) = METHODS.iter().enumerate().find(has_path)?;
 
         let call = Call {
             method,
@@ -195,7 +196,7 @@ impl Calls {
             is_ended: false,
             calls: self.clone(),
         };
-        call.line().started.fetch_add(1, Ordering::Relaxed);
+        call.counters().started.fetch_add(1, Ordering::Relaxed);
         Some(call)
     }
 
@@ -216,38 +217,38 @@ impl Calls {
 
     /// Returns a snapshot of the counters of all methods.
     pub fn get(&self) -> Vec<MethodCalls> {
-        let calls = |(method, lines): (&Method, &[CounterStripe; STRIPES])| {
+        let calls = |(method, stripes): (&Method, &[CounterStripe; STRIPES])| {
             let sum = |number: &dyn Fn(&CounterStripe) -> &AtomicU64| {
-                let parts = lines.iter().map(number);
+                let parts = stripes.iter().map(number);
                 parts.map(|part| part.load(Ordering::Relaxed)).sum()
             };
-            let [first, rest @ ..] = lines;
-            let times = rest.iter().map(|line| line.times.get());
+            let [first, rest @ ..] = stripes;
+            let times = rest.iter().map(|counters| counters.times.get());
             MethodCalls {
                 method: *method,
-                started: sum(&|line| &line.started),
-                handled: std::array::from_fn(|code| sum(&|line| &line.handled[code])),
-                received_bytes: sum(&|line| &line.received_bytes),
-                sent_bytes: sum(&|line| &line.sent_bytes),
+                started: sum(&|counters| &counters.started),
+                handled: std::array::from_fn(|code| sum(&|counters| &counters.handled[code])),
+                received_bytes: sum(&|counters| &counters.received_bytes),
+                sent_bytes: sum(&|counters| &counters.sent_bytes),
                 times: times.fold(first.times.get(), |all, times| all.plus(&times)),
             }
         };
-        METHODS.iter().zip(&self.lines).map(calls).collect()
+        METHODS.iter().zip(&self.stripes).map(calls).collect()
     }
 
     /// Returns the number of messages that each method has received and sent.
     pub(crate) fn messages(&self) -> impl Iterator<Item = (&Method, u64, u64)> {
-        METHODS.iter().zip(&self.lines).map(|(method, lines)| {
+        METHODS.iter().zip(&self.stripes).map(|(method, stripes)| {
             let sum = |number: fn(&CounterStripe) -> &AtomicU64| {
-                lines
+                stripes
                     .iter()
-                    .map(|line| number(line).load(Ordering::Relaxed))
+                    .map(|counters| number(counters).load(Ordering::Relaxed))
                     .sum()
             };
             (
                 method,
-                sum(|line| &line.received_messages),
-                sum(|line| &line.sent_messages),
+                sum(|counters| &counters.received_messages),
+                sum(|counters| &counters.sent_messages),
             )
         })
     }
@@ -262,6 +263,7 @@ impl Calls {
 #[derive(Debug)]
 pub struct Call {
     method: &'static Method,
+    /// The position of the method in [`METHODS`].
     index: usize,
     client: Option<SocketAddr>,
     sender: Option<Sender>,
@@ -282,6 +284,7 @@ enum RequestStart {
 }
 
 impl RequestStart {
+    /// Returns as much of the encoded message as has been kept, without its gRPC prefix.
     fn start(&self) -> Option<&[u8]> {
         match self {
             Self::Unknown => None,
@@ -302,8 +305,9 @@ impl std::fmt::Debug for RequestStart {
 }
 
 impl Call {
-    fn line(&self) -> &CounterStripe {
-        &self.calls.lines[self.index][stripe()]
+    /// Returns the stripe of the method's counters that the current thread adds to.
+    fn counters(&self) -> &CounterStripe {
+        &self.calls.stripes[self.index][stripe()]
     }
 
     /// Counts the call under the client's API version.
@@ -332,9 +336,11 @@ impl Call {
     }
 
     fn sent(&mut self, bytes: u64, messages: u64) {
-        let line = self.line();
-        line.sent_messages.fetch_add(messages, Ordering::Relaxed);
-        line.sent_bytes.fetch_add(bytes, Ordering::Relaxed);
+        let counters = self.counters();
+        counters
+            .sent_messages
+            .fetch_add(messages, Ordering::Relaxed);
+        counters.sent_bytes.fetch_add(bytes, Ordering::Relaxed);
         self.sent_bytes += bytes;
         if let Some(sender) = &self.sender {
             sender.count(&self.calls.clients, |usage| {
@@ -357,9 +363,9 @@ impl Call {
 
         let now = Instant::now();
         let time = now.duration_since(self.began);
-        let line = self.line();
-        line.handled[code as usize].fetch_add(1, Ordering::Relaxed);
-        line.times.note_time(time);
+        let counters = self.counters();
+        counters.handled[code as usize].fetch_add(1, Ordering::Relaxed);
+        counters.times.note_time(time);
 
         let is_unary = self.method.kind == UNARY;
         if let Some(sender) = &self.sender {
@@ -384,10 +390,11 @@ impl Call {
 }
 
 fn count_received(calls: &Calls, index: usize, sender: Option<&Sender>, bytes: u64, messages: u64) {
-    let line = &calls.lines[index][stripe()];
-    line.received_messages
+    let counters = &calls.stripes[index][stripe()];
+    counters
+        .received_messages
         .fetch_add(messages, Ordering::Relaxed);
-    line.received_bytes.fetch_add(bytes, Ordering::Relaxed);
+    counters.received_bytes.fetch_add(bytes, Ordering::Relaxed);
     if let Some(sender) = sender {
         sender.count(&calls.clients, |usage| {
             usage.received_bytes.fetch_add(bytes, Ordering::Relaxed);
@@ -507,6 +514,7 @@ impl http_body::Body for CountedResponseBody {
                     }
                 },
                 Some(Err(status)) => call.end(status.code()),
+                // The body has ended. This has an effect only if it has had no status.
                 None => call.end(Code::Unknown),
             }
         }

@@ -7,6 +7,7 @@ const KEY: u32 = 1;
 const RANGE_END: u32 = 2;
 const COMPARE: u32 = 1;
 const COMPARE_KEY: u32 = 3;
+/// The `success` and `failure` lists of a transaction.
 const BRANCHES: [u32; 2] = [2, 3];
 /// The methods of the operations of a transaction, by field number.
 const OPS: [(u32, &str); 3] = [(1, "Range"), (2, "Put"), (3, "DeleteRange")];
@@ -21,8 +22,8 @@ pub(super) fn find<'a>(method: &str, request: &'a [u8]) -> Option<(&'a [u8], Opt
             Some(compare) => Some((field(compare, COMPARE_KEY)?, None)),
             None => {
                 let op = BRANCHES.iter().find_map(|branch| field(request, *branch))?;
-                let of_method = |(number, method): &(u32, &str)| find(method, field(op, *number)?);
-                OPS.iter().find_map(of_method)
+                let key_of_op = |(number, method): &(u32, &str)| find(method, field(op, *number)?);
+                OPS.iter().find_map(key_of_op)
             }
         },
         _ => None,
@@ -32,13 +33,14 @@ pub(super) fn find<'a>(method: &str, request: &'a [u8]) -> Option<(&'a [u8], Opt
 /// Returns the first length-delimited field `number`, or as much of it as `message` has.
 fn field(mut message: &[u8], number: u32) -> Option<&[u8]> {
     loop {
-        let (found, kind) = decode_key(&mut message).ok()?;
+        let (field_number, kind) = decode_key(&mut message).ok()?;
+        // This is the value of a varint field, or the length of a length-delimited one.
         let length = decode_varint(&mut message).ok()?;
         match kind {
             WireType::Varint => {}
             WireType::LengthDelimited => {
                 let (bytes, rest) = message.split_at(length.min(message.len() as u64) as usize);
-                if found == number {
+                if field_number == number {
                     return Some(bytes);
                 }
                 message = rest;

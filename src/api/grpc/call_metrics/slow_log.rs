@@ -14,7 +14,7 @@ const NAME_BYTES_MAX: usize = 512;
 /// The threshold and the rate limit of the log.
 #[derive(Debug)]
 pub(super) struct SlowCallLog {
-    after: Duration,
+    threshold: Duration,
     window: Mutex<LogWindow>,
 }
 
@@ -28,14 +28,14 @@ struct LogWindow {
 }
 
 impl SlowCallLog {
-    pub(super) fn new(after: Duration) -> Self {
+    pub(super) fn new(threshold: Duration) -> Self {
         let window = LogWindow {
             since: Instant::now(),
             calls: 0,
             suppressed: 0,
         };
         Self {
-            after,
+            threshold,
             window: Mutex::new(window),
         }
     }
@@ -43,7 +43,7 @@ impl SlowCallLog {
     /// Logs a unary call that has ended at `now`, if it was slow.
     pub(super) fn check(&self, call: &Call, code: Code, now: Instant) {
         let time = now.duration_since(call.began);
-        if time <= self.after {
+        if time <= self.threshold {
             return;
         }
         let Some(suppressed) = self.admit(now) else {
@@ -57,10 +57,10 @@ impl SlowCallLog {
         tracing::warn!(
             "time spent" = ?time,
             remote = call.client.map(|client| client.to_string()),
-            user = user.map(|user| shown(user.as_bytes())),
+            user = user.map(|user| printable(user.as_bytes())),
             "response type" = call.method.path,
-            key = keys.map(|(key, _)| shown(key)),
-            range_end = keys.and_then(|(_, end)| end).map(shown),
+            key = keys.map(|(key, _)| printable(key)),
+            range_end = keys.and_then(|(_, end)| end).map(printable),
             "response size" = call.sent_bytes,
             code = CODES[code as usize],
             untold = suppressed,
@@ -86,7 +86,7 @@ impl SlowCallLog {
 }
 
 /// Returns the start of a name, with all bytes but printable ASCII escaped.
-fn shown(name: &[u8]) -> String {
+fn printable(name: &[u8]) -> String {
     let start = &name[..name.len().min(NAME_BYTES_MAX)];
     start.escape_ascii().to_string()
 }

@@ -43,6 +43,7 @@ pub(in crate::api::raft) async fn use_peers_while_lagging(raft: Raft, dialer: Di
     let running = async {
         loop {
             raft.wait_until_lagging().await;
+            // The pause begins now, so the time that the attempts take counts towards it.
             let pause = sleep(RETRY_INTERVAL);
             use_peers(&raft, &dialer).await;
             pause.await;
@@ -124,6 +125,8 @@ struct Peer {
 }
 
 impl Peer {
+    /// Connects to the member `to`, and returns it with the stream of its reports. Returns `None`
+    /// if it cannot be reached, refuses to offer its state, or cannot open a view.
     async fn connect(
         raft: &Raft,
         dialer: &Dialer,
@@ -160,6 +163,7 @@ impl Peer {
         request
     }
 
+    /// Runs `call`, but returns `None` as soon as this member is given up.
     async fn unless_lost<T>(&self, call: impl Future<Output = Option<T>>) -> Option<T> {
         let mut is_lost = self.is_lost.subscribe();
         tokio::select! {
@@ -183,14 +187,14 @@ impl RemoteStore for Peer {
         Box::pin(async move {
             let (reads, queued) = mpsc::channel(QUEUED_READS_MAX);
             // Each reply belongs to a sent request, and flow control limits those.
-            let (awaited, mut replies) = mpsc::unbounded_channel::<Reply>();
-            let later = ReceiverStream::new(queued).map(move |(read, reply)| {
+            let (sent_replies, mut replies) = mpsc::unbounded_channel::<Reply>();
+            let later_requests = ReceiverStream::new(queued).map(move |(read, reply)| {
                 // If the stream has failed, this drops the reply, which fails the read.
-                let _ = awaited.send(reply);
+                let _ = sent_replies.send(reply);
                 ReadRequest { read: Some(read) }
             });
 
-            let request = self.request(stream::iter([ReadRequest { read }]).chain(later));
+            let request = self.request(stream::iter([ReadRequest { read }]).chain(later_requests));
             let mut client = self.client.clone();
             let Ok(opened) = timeout(OPEN_TIMEOUT, client.read(request).boxed()).await else {
                 self.is_lost.send_replace(true);
@@ -219,7 +223,7 @@ impl RemoteStore for Peer {
     }
 
     fn apply(&self, batch: Bytes) -> BoxFuture<'_, AtIndex<Result<(), ApplyError>>> {
-        let proposing = async move {
+        let proposal = async move {
             let request = self.request(ProposeRequest { batch });
             let response = self.client.clone().propose(request).await.ok()?;
             let response = response.into_inner();
@@ -228,8 +232,8 @@ impl RemoteStore for Peer {
                 .find(|(outcome, _)| *outcome == response.outcome())?;
             Some((result, response.index))
         };
-        let known = self.unless_lost(proposing);
-        Box::pin(known.map(|result| result.unwrap_or((Err(ApplyError::Unknown), 0))))
+        let outcome = self.unless_lost(proposal);
+        Box::pin(outcome.map(|result| result.unwrap_or((Err(ApplyError::Unknown), 0))))
     }
 }
 
@@ -239,6 +243,7 @@ type Reply = oneshot::Sender<ReadResponse>;
 struct PeerView {
     peer: Peer,
     reads: mpsc::Sender<(Read, Reply)>,
+    /// Whether the reader cannot restart in a new view. See [`LASTING_READ_TIMEOUT`].
     is_lasting: AtomicBool,
 }
 
@@ -250,6 +255,8 @@ impl PeerView {
             self.reads.send((read, reply)).await.ok()?;
             response.await.ok()
         });
+        // The outer `None` means that the member has been given up, and the inner one that the
+        // stream has failed.
         let response = match self.peer.unless_lost(reading.as_mut().map(Some)).await {
             None if self.is_lasting.load(Ordering::Relaxed) => {
                 timeout(LASTING_READ_TIMEOUT, reading).await.ok()

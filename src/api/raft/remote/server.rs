@@ -47,24 +47,29 @@ impl remote_server::Remote for Service {
             self.raft.applied_changes(),
             Instant::now(),
         );
-        let reports = stream::unfold(start, move |(raft, mut changes, mut led_at)| async move {
-            let changed = tokio::time::timeout(REPORT_INTERVAL, changes.recv()).await;
-            let changed = changed.ok().map(|keys| keys.ok().flatten());
-            if raft.has_current_leader() {
-                led_at = Instant::now();
-            }
-            let report = Applied {
-                index: raft.progress().applied,
-                has_changes: changed.is_some(),
-                is_incomplete: changed == Some(None),
-                keys: changed.flatten().unwrap_or_default(),
-            };
+        let reports = stream::unfold(
+            start,
+            move |(raft, mut changes, mut leader_seen_at)| async move {
+                let changed = tokio::time::timeout(REPORT_INTERVAL, changes.recv()).await;
+                // `None` means that nothing has changed in this interval. `Some(None)` means that
+                // the changed keys are unknown.
+                let changed = changed.ok().map(|keys| keys.ok().flatten());
+                if raft.has_current_leader() {
+                    leader_seen_at = Instant::now();
+                }
+                let report = Applied {
+                    index: raft.progress().applied,
+                    has_changes: changed.is_some(),
+                    is_incomplete: changed == Some(None),
+                    keys: changed.flatten().unwrap_or_default(),
+                };
 
-            let goes_on = raft.can_serve_peers()
-                && led_at.elapsed() < LEADERLESS_MAX
-                && !raft.members().borrow().was_removed(from);
-            goes_on.then_some((Ok(report), (raft, changes, led_at)))
-        });
+                let keeps_serving = raft.can_serve_peers()
+                    && leader_seen_at.elapsed() < LEADERLESS_MAX
+                    && !raft.members().borrow().was_removed(from);
+                keeps_serving.then_some((Ok(report), (raft, changes, leader_seen_at)))
+            },
+        );
         Ok(Response::new(Box::pin(reports)))
     }
 
@@ -92,20 +97,20 @@ impl remote_server::Remote for Service {
             index,
             ..ReadResponse::default()
         };
-        let rest = requests.ready_chunks(READS_PER_TASK).then(move |requests| {
+        let later_responses = requests.ready_chunks(READS_PER_TASK).then(move |requests| {
             let view = view.clone();
             let respond =
                 move |request: Result<_, Status>| read(&view, request?).map_err(unavailable);
             async move {
                 let _permit = READ_TASKS.acquire().await;
-                let all = move || Vec::from_iter(requests.into_iter().map(respond));
-                let responses = crate::runtime::task::spawn_blocking(all).await;
+                let respond_to_all = move || Vec::from_iter(requests.into_iter().map(respond));
+                let responses = crate::runtime::task::spawn_blocking(respond_to_all).await;
                 stream::iter(responses.unwrap_or_else(|error| vec![Err(unavailable(error))]))
             }
         });
 
         Ok(Response::new(Box::pin(
-            stream::iter([Ok(first)]).chain(rest.flatten()),
+            stream::iter([Ok(first)]).chain(later_responses.flatten()),
         )))
     }
 
@@ -134,6 +139,7 @@ fn read(view: &LocalView, request: ReadRequest) -> Result<ReadResponse, StoreErr
         Some(Read::Get(get)) => {
             for key in get.keys {
                 let value = view.get(&key)?;
+                // The client knows the keys, and matches the values by their order.
                 let key = Bytes::new();
                 response.items.push(Item { key, value });
             }

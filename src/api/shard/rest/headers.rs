@@ -74,7 +74,8 @@ fn versions(headers: &HeaderMap, name: &HeaderName) -> Result<Option<Versions>, 
     }
 }
 
-/// Parses `*` or a list of entity tags. Tags that this service never issues match nothing.
+/// Parses `*` or a list of entity tags, such as `"a", W/"b"`. `W/` marks a weak tag. Tags that this
+/// service never issues match nothing.
 fn parse_tags(text: &str, matches_weak: bool) -> Option<Versions> {
     const SEPARATORS: [char; 3] = [',', ' ', '\t'];
     if text.trim() == "*" {
@@ -84,11 +85,14 @@ fn parse_tags(text: &str, matches_weak: bool) -> Option<Versions> {
     let mut rest = text.trim_start_matches(SEPARATORS);
     let mut versions = Vec::new();
     loop {
-        let weak = rest.strip_prefix("W/");
-        let (tag, after) = weak.unwrap_or(rest).strip_prefix('"')?.split_once('"')?;
+        let after_weak_mark = rest.strip_prefix("W/");
+        let (tag, after) = after_weak_mark
+            .unwrap_or(rest)
+            .strip_prefix('"')?
+            .split_once('"')?;
         if let Ok(version) = tag.parse::<Version>()
             && version.to_string() == tag
-            && (matches_weak || weak.is_none())
+            && (matches_weak || after_weak_mark.is_none())
         {
             versions.push(version);
         }

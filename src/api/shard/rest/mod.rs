@@ -131,7 +131,7 @@ async fn apply<K: Keyspace>(
     write: impl Into<Batch>,
     options: Options,
 ) -> Response {
-    let has_key = options.identity != Identity::Automatic;
+    let has_idempotency_key = options.identity != Identity::Automatic;
     let mut request = WriteRequest::new(write, options.identity);
     if options.condition != Condition::default() {
         request.condition = Some(options.condition);
@@ -142,7 +142,7 @@ async fn apply<K: Keyspace>(
             let tag = outcome
                 .value
                 .map(|value| [(header::ETAG, entity_tag(&value))]);
-            let is_replay = has_key && outcome.is_duplicate;
+            let is_replay = has_idempotency_key && outcome.is_duplicate;
             let replayed = is_replay.then_some([("idempotent-replayed", "true")]);
             (StatusCode::NO_CONTENT, tag, replayed, ()).into_response()
         }

@@ -182,7 +182,8 @@ fn contains(constraint: &str, name: &str) -> bool {
     constraint.is_empty() || (is_at_label && end.eq_ignore_ascii_case(constraint))
 }
 
-/// Like [`contains`], but also true for a wildcard that may stand for the domain.
+/// Like [`contains`], but also true for a wildcard that may stand for the domain. For example,
+/// `*.example.com` overlaps the constraint `a.example.com`.
 fn overlaps(constraint: &str, name: &str) -> bool {
     let parents = name.split_once('.').zip(constraint.split_once('.'));
     let is_sibling = parents.is_some_and(|((_, one), (_, other))| one.eq_ignore_ascii_case(other));
@@ -192,6 +193,7 @@ fn overlaps(constraint: &str, name: &str) -> bool {
 /// A range of IP addresses.
 #[derive(Debug)]
 struct Network {
+    /// The address as the certificate gives it, which may have host bits set.
     written: IpAddr,
     /// The mask, aligned like the result of [`high_bits`].
     mask: u128,
@@ -208,6 +210,7 @@ impl Network {
         Some(Self { written, mask })
     }
 
+    /// Returns whether `address` is of the same family, IPv4 or IPv6.
     fn is_for(&self, address: IpAddr) -> bool {
         self.written.is_ipv4() == address.is_ipv4()
     }

@@ -50,6 +50,8 @@ impl<'a> Der<'a> {
         // X.509 has no tags of several bytes.
         require(tag & 0x1f != 0x1f)?;
 
+        // A length below 128 is the byte itself. Otherwise the low bits give the number of bytes
+        // that hold the length, which must not be more than it needs.
         let (length, rest) = match first {
             0..=0x7f => (usize::from(first), rest),
             0x81..=0x84 => {
@@ -79,7 +81,8 @@ impl<'a> Der<'a> {
         Some(&before[..before.len() - self.0.len()])
     }
 
-    /// Calls `read` if the next element has this tag.
+    /// Calls `read` if the next element has this tag. Returns `Some(None)` if that element is
+    /// absent, and `None` if it is malformed.
     pub(super) fn optional<T>(
         &mut self,
         tag: u8,
@@ -112,6 +115,7 @@ impl<'a> Der<'a> {
     /// Reads an integer of any size, in big-endian two's complement.
     pub(super) fn integer(&mut self, tag: u8) -> Option<&'a [u8]> {
         match self.read(tag)?.0 {
+            // The first byte must not merely repeat the sign of the second.
             [] | [0, 0..=0x7f, ..] | [0xff, 0x80..=0xff, ..] => None,
             digits => Some(digits),
         }
@@ -120,6 +124,7 @@ impl<'a> Der<'a> {
     /// Reads an integer that fits in 64 bits.
     pub(super) fn number(&mut self, tag: u8) -> Option<i64> {
         let digits = self.integer(tag).filter(|digits| digits.len() <= 8)?;
+        // Starting from 0 or -1 extends the sign to 64 bits.
         let sign = -i64::from(digits[0] >> 7);
         Some((digits.iter()).fold(sign, |sum, digit| sum << 8 | i64::from(*digit)))
     }
@@ -127,14 +132,16 @@ impl<'a> Der<'a> {
     /// Reads a bit string, and returns the number of unused bits at its end and its bytes.
     pub(super) fn bits(&mut self) -> Option<(u8, &'a [u8])> {
         let (&unused, bytes) = self.read(BIT_STRING)?.0.split_first()?;
-        let last = bytes.last().map_or(0, |last| last.trailing_zeros().min(7));
-        (u32::from(unused) <= last).then_some((unused, bytes))
+        // The unused bits must be zero, and there are at most seven.
+        let unused_max = bytes.last().map_or(0, |last| last.trailing_zeros().min(7));
+        (u32::from(unused) <= unused_max).then_some((unused, bytes))
     }
 
     /// Reads an object identifier whose parts may have any size.
     pub(super) fn large_oid(&mut self) -> Option<&'a [u8]> {
         let oid = self.read(OID)?.0;
         let is_complete = oid.last().is_some_and(|last| last & 0x80 == 0);
+        // A part that starts with 0x80 has a leading zero, which DER forbids.
         (is_complete && oid_parts(oid).all(|part| part[0] != 0x80)).then_some(oid)
     }
 
@@ -144,7 +151,8 @@ impl<'a> Der<'a> {
         self.large_oid().filter(|oid| oid_parts(oid).all(fits))
     }
 
-    /// Reads a time in one of the two forms of RFC 5280, as seconds since 1970.
+    /// Reads a time in one of the two forms of RFC 5280, as seconds since 1970. The forms are
+    /// `YYMMDDhhmmssZ` and `YYYYMMDDhhmmssZ`.
     pub(super) fn time(&mut self) -> Option<i64> {
         let (tag, digits) = if self.is_at(UTC_TIME) {
             (UTC_TIME, 12)
@@ -176,6 +184,8 @@ impl<'a> Der<'a> {
     }
 }
 
+/// Splits an object identifier into its parts. Each byte holds seven bits of a part, and its
+/// highest bit is set if the part continues.
 fn oid_parts(oid: &[u8]) -> impl Iterator<Item = &[u8]> {
     oid.split_inclusive(|byte| byte & 0x80 == 0)
 }
@@ -184,7 +194,7 @@ fn oid_parts(oid: &[u8]) -> impl Iterator<Item = &[u8]> {
 pub(super) fn oid_text(oid: &[u8]) -> String {
     let number = |part: &[u8]| (part.iter()).fold(0, |sum, byte| sum << 7 | u32::from(byte & 0x7f));
     let mut numbers = oid_parts(oid).map(number);
-    // The first part holds two numbers.
+    // The first part holds two numbers, as 40 times the first plus the second.
     let both = numbers.next().unwrap_or_default();
     let first = (both / 40).min(2);
     let start = format!("{first}.{}", both - 40 * first);

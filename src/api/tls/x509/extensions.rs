@@ -79,7 +79,7 @@ impl<'a> Extensions<'a> {
         Ok(parsed)
     }
 
-    /// Parses one extension, and returns whether it is understood.
+    /// Parses one extension, and returns whether it is understood, or `None` if it is malformed.
     fn add(&mut self, extension: &Extension<'a>) -> Option<bool> {
         let mut value = extension.value;
         // Go ignores a negative count in the policy extensions.

@@ -43,6 +43,7 @@ impl<'a> Key<'a> {
         let encoded = input.encoded(SEQUENCE)?;
         let mut fields = Der(encoded).read(SEQUENCE)?;
         let mut parameters = Der(fields.algorithm()?);
+        // A key is a whole number of bytes, so its bit string has no unused bits.
         let (0, key) = fields.bits()? else {
             return None;
         };
