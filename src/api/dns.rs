@@ -74,7 +74,8 @@ async fn ask(config: &str, name: &str, kind: TYPE) -> io::Result<Vec<String>> {
             timeout(QUERY_TIMEOUT, query(server, name, kind)).await?
         })
     });
-    Ok(select_ok(queries).await?.0)
+    let (names, _unfinished) = select_ok(queries).await?;
+    Ok(names)
 }
 
 /// Returns the words of each line of a configuration file, without comments.

@@ -230,7 +230,7 @@ where
 }
 
 fn has_pair(query: &[(String, String)], name: &str, value: &str) -> bool {
-    query.iter().any(|pair| pair.0 == name && pair.1 == value)
+    query.iter().any(|(key, text)| key == name && text == value)
 }
 
 async fn metrics_page(State(state): State<ProbeState>) -> Response {

@@ -341,7 +341,9 @@ impl Shared {
         let refused = limit.refused().clone();
         let connections = connections(listeners, limit).filter_map(move |connection| {
             let admitted = shares.admit(connection);
-            refused.add(admitted.is_none().into());
+            if admitted.is_none() {
+                refused.add(1);
+            }
             ready(admitted)
         });
 

@@ -188,7 +188,9 @@ impl Middleware {
         let path = request.uri().path();
         let origin = request.extensions().get::<Arc<Origin>>();
         let mut call = self.shared.calls.begin_from(origin, &request);
-        call.iter_mut().for_each(Call::keep_request_start);
+        if let Some(call) = &mut call {
+            call.keep_request_start();
+        }
 
         let checked = instance.and_then(|instance| {
             let tenant = self.tenant(instance);
@@ -324,12 +326,13 @@ impl ConnectionService for Middleware {
             return Either::Right(request);
         }
 
-        let last = self
-            .last
-            .as_ref()
-            .filter(|last| Outage::of(&last.instance).is_none());
-        let keys = last.and_then(|last| Some((last, last.services.keys()?)));
-        let (Some(method), Some((tenant, keys))) = (Method::of(&request), keys) else {
+        let Some(tenant) = &self.last else {
+            return Either::Right(request);
+        };
+        if Outage::of(&tenant.instance).is_some() {
+            return Either::Right(request);
+        }
+        let (Some(method), Some(keys)) = (Method::of(&request), tenant.services.keys()) else {
             return Either::Right(request);
         };
 

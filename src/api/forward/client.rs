@@ -253,7 +253,9 @@ impl Outbox {
     fn take_reply(&mut self, number: u64) -> Option<oneshot::Sender<ForwardOutcome>> {
         let index = number.checked_sub(self.completed + 1)?;
         let reply = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
-        self.in_flight -= usize::from(reply.is_some());
+        if reply.is_some() {
+            self.in_flight -= 1;
+        }
         // Responses can arrive out of order, so an emptied slot stays until it is the first.
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();

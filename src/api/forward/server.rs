@@ -322,7 +322,9 @@ impl ForwardConnection {
             || responses.iter().any(is_refusal);
         let starts_closing = is_closing && !self.is_closing;
         let must_send = is_heartbeat_due || starts_closing;
-        self.is_closing |= is_closing;
+        if starts_closing {
+            self.is_closing = true;
+        }
 
         while let Some(Some(batch)) = next_batch(&mut self.relayed).now_or_never() {
             batches.push(batch);

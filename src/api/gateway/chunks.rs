@@ -69,8 +69,10 @@ impl Part {
         let rest_bytes = (mark == Some(SplitMessages::HEAD)).then(|| message.get_u64() as usize);
 
         let text = json::translated(kind, message).await?;
-        let text = &text[removed.0.len()..text.len() - removed.1.len()];
-        let text = [added.0.as_bytes(), text, added.1.as_bytes()].concat();
+        let (old_start, old_end) = removed;
+        let (new_start, new_end) = added;
+        let middle = &text[old_start.len()..text.len() - old_end.len()];
+        let text = [new_start.as_bytes(), middle, new_end.as_bytes()].concat();
         Ok(Self { text, rest_bytes })
     }
 }

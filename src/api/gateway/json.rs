@@ -220,7 +220,9 @@ impl JsonSplitter {
 
         while let Some(byte) = self.buffer.get(self.scanned) {
             self.scanned += 1;
-            self.parts += usize::from(!self.in_string && b"{,".contains(byte));
+            if !self.in_string && b"{,".contains(byte) {
+                self.parts += 1;
+            }
             match byte {
                 _ if self.is_escaped => self.is_escaped = false,
                 b'\\' if self.in_string => self.is_escaped = true,

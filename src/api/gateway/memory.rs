@@ -117,7 +117,9 @@ where
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(context));
-        if let Some(data) = frame.iter().flatten().find_map(Frame::data_ref) {
+        if let Some(Ok(frame)) = &frame
+            && let Some(data) = frame.data_ref()
+        {
             let bytes = self.sizes.largest(data);
             if bytes > 0 {
                 self.memory.reserve(bytes)?;

@@ -284,7 +284,10 @@ struct Call {
 
 /// The gRPC services, with responses that count against the server's memory.
 #[derive(Clone)]
-struct Counted(Middleware, ResponseMemory);
+struct Counted {
+    services: Middleware,
+    memory: ResponseMemory,
+}
 
 impl Service<Request<Body>> for Counted {
     type Response = Response<memory::CountedResponse<CountedResponseBody>>;
@@ -292,19 +295,22 @@ impl Service<Request<Body>> for Counted {
     type Future = BoxFuture<'static, Result<Self::Response, Infallible>>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        self.0.poll_ready(context)
+        self.services.poll_ready(context)
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let responding = self.0.call(request);
-        let memory = self.1.clone();
-        Box::pin(async move { Ok(responding.await?.map(|body| memory.count(body))) })
+        let response = self.services.call(request);
+        let memory = self.memory.clone();
+        Box::pin(async move { Ok(response.await?.map(|body| memory.count(body))) })
     }
 }
 
 impl Call {
     fn client(&self) -> Grpc<Counted> {
-        let services = Counted(self.grpc.clone(), self.memory.clone());
+        let services = Counted {
+            services: self.grpc.clone(),
+            memory: self.memory.clone(),
+        };
         Grpc::new(services).max_decoding_message_size(usize::MAX)
     }
 

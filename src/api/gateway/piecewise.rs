@@ -23,9 +23,10 @@ type Nested = BTreeMap<u32, Vec<Piecewise>>;
 impl Piecewise {
     /// Returns the nested messages, and a message with the other fields.
     fn split(&self) -> Result<(Nested, DynamicMessage), DecodeError> {
+        let Self(message_kind, encoded) = self;
         let mut nested = Nested::new();
         let mut others = Vec::new();
-        let mut rest = self.1.clone();
+        let mut rest = encoded.clone();
         // `field` and `value` first reach to the end of the message. Once the field has been
         // skipped, they are cut off where `rest` begins.
         while rest.has_remaining() {
@@ -34,7 +35,9 @@ impl Piecewise {
             let mut value = rest.clone();
             skip_field(wire_type, number, &mut rest, DecodeContext::default())?;
 
-            let descriptor = self.0.get_field(number).filter(|field| !field.is_map());
+            let descriptor = message_kind
+                .get_field(number)
+                .filter(|field| !field.is_map());
             if let Some(Kind::Message(kind)) = descriptor.map(|field| field.kind()) {
                 // Skip the length that precedes the nested message.
                 decode_varint(&mut value)?;
@@ -45,14 +48,18 @@ impl Piecewise {
                 others.extend_from_slice(&field);
             }
         }
-        Ok((nested, DynamicMessage::decode(self.0.clone(), &others[..])?))
+        Ok((
+            nested,
+            DynamicMessage::decode(message_kind.clone(), &others[..])?,
+        ))
     }
 }
 
 impl Serialize for Piecewise {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.1.len() <= WHOLE_BYTES_MAX {
-            let whole = DynamicMessage::decode(self.0.clone(), self.1.clone());
+        let Self(kind, encoded) = self;
+        if encoded.len() <= WHOLE_BYTES_MAX {
+            let whole = DynamicMessage::decode(kind.clone(), encoded.clone());
             return whole
                 .map_err(Error::custom)?
                 .serialize_with_options(serializer, &WRITTEN);
@@ -63,7 +70,7 @@ impl Serialize for Piecewise {
         let others = others.map_err(Error::custom)?;
 
         let mut object = serializer.serialize_map(None)?;
-        for field in self.0.fields() {
+        for field in kind.fields() {
             match (nested.get(&field.number()), others.get(field.name())) {
                 (Some(items), _) if field.is_list() => {
                     object.serialize_entry(field.name(), items)?

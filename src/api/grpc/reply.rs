@@ -30,11 +30,12 @@ impl<T> Reply<T> {
     where
         T: HasPairs,
     {
-        if reserved.is_none()
-            && let bytes @ ..=WHOLE_BYTES_MAX = response.encoded_len()
-        {
-            memory.admit_response(bytes)?;
-            return Ok(Self::Whole(response));
+        if reserved.is_none() {
+            let bytes = response.encoded_len();
+            if bytes <= WHOLE_BYTES_MAX {
+                memory.admit_response(bytes)?;
+                return Ok(Self::Whole(response));
+            }
         }
 
         let mut body = PairsBody::new(response)?;
@@ -62,14 +63,18 @@ impl<T> Reply<T> {
         let mut response = tonic::Response::new(T::default());
         match self {
             Self::Whole(message) => *response.get_mut() = message,
-            Self::Listing(range) => drop(response.extensions_mut().insert(*range)),
+            Self::Listing(range) => {
+                response.extensions_mut().insert(*range);
+            }
             // A user of the library may serve the service without the router.
             Self::Pairs(body) if unfolds.is_none() => {
                 let message = body.into_message();
                 *response.get_mut() =
                     message.map_err(|error| Status::internal(error.to_string()))?;
             }
-            Self::Pairs(body) => drop(response.extensions_mut().insert(*body)),
+            Self::Pairs(body) => {
+                response.extensions_mut().insert(*body);
+            }
         }
         Ok(response)
     }

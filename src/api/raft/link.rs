@@ -303,12 +303,14 @@ impl LinkTask {
                 reason = &mut send_messages => return reason,
                 never = &mut pull_messages => match never {},
                 _ = probes.tick() => {
-                    let before = std::mem::replace(&mut sent, stats.sent_bytes.get());
-                    let probing = probe(RaftClient::new(channel.clone()), self.shared.clone());
+                    let sent_before = sent;
+                    sent = stats.sent_bytes.get();
+                    let is_busy = sent >= sent_before + BUSY_BYTES;
+
+                    let round_trip = probe(RaftClient::new(channel.clone()), self.shared.clone());
                     let inbox = self.inbox.clone();
                     crate::runtime::task::spawn(async move {
-                        let measured = probing.await;
-                        let is_busy = sent >= before + BUSY_BYTES;
+                        let measured = round_trip.await;
                         let time = if is_busy { None } else { measured };
                         if let Some(raft) = inbox.get().and_then(Weak::upgrade) {
                             raft.note_round_trip(route.to, time);

@@ -69,11 +69,14 @@ impl ConnectionLimiter {
         if count < tenant_max && all_count < all_max.max(1) {
             // A tenant that hovers around the limit is not logged again until it drops to half of
             // it.
-            share.is_logged &= count > tenant_max / 2;
+            if count <= tenant_max / 2 {
+                share.is_logged = false;
+            }
             return Some(connection.holding([share.held.clone(), self.all.clone()]));
         }
 
-        if !std::mem::replace(&mut share.is_logged, true) {
+        if !share.is_logged {
+            share.is_logged = true;
             tracing::warn!(
                 name,
                 connections = count,

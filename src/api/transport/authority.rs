@@ -140,7 +140,9 @@ impl AuthorityRewriter {
         };
 
         if kind == HEADERS {
-            self.has_rewritten |= rewrite_frame(frame);
+            if rewrite_frame(frame) {
+                self.has_rewritten = true;
+            }
             self.is_done = !self.has_rewritten;
         }
         self.ready_bytes += FRAME_HEADER_BYTES + length;
@@ -195,7 +197,8 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
             at = after;
         } else if first & 0xe0 == 0x20 {
             // A dynamic table size update.
-            at = integer(block, at, 5)?.1;
+            let (_size, after) = integer(block, at, 5)?;
+            at = after;
         } else {
             // A literal header field. Its name is an index, or a string if that index is 0.
             let prefix_bits = if first & 0x40 != 0 { 6 } else { 4 };
@@ -260,9 +263,12 @@ fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
         return is_invalid;
     }
 
-    let Some((letters, bits, true)) = measure(authority) else {
+    let Some((letters, bits, is_invalid)) = measure(authority) else {
         return false;
     };
+    if !is_invalid {
+        return false;
+    }
     write_name(authority, letters, bits);
     true
 }
@@ -303,7 +309,9 @@ fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
             return Some((letters, end, is_invalid));
         }
 
-        is_invalid |= INVALID_CHAR_CODES.contains(&(length, code));
+        if INVALID_CHAR_CODES.contains(&(length, code)) {
+            is_invalid = true;
+        }
         letters += 1;
         end += length;
     }

@@ -376,7 +376,8 @@ impl Keepalive {
                 self.pending = None;
             } else {
                 ready!(self.sleep.as_mut().poll(context));
-                let is_idle = !std::mem::take(&mut self.has_activity);
+                let is_idle = !self.has_activity;
+                self.has_activity = false;
                 if is_idle && self.pings.send_ping(Ping::opaque()).is_ok() {
                     self.pending = Some(StallTimer::start(self.meter, self.timeout));
                 }

@@ -357,7 +357,8 @@ impl Accepted {
 fn log_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     let Rejected { error, .. } = rejected;
     if error.kind() == io::ErrorKind::UnexpectedEof {
-        return tracing::debug!(%error, "TLS handshake failed");
+        tracing::debug!(%error, "TLS handshake failed");
+        return;
     }
 
     let address = |address: Option<SocketAddr>| address.map(|address| address.to_string());
@@ -390,9 +391,8 @@ async fn open(
             match first.await {
                 Ok(begins_with_tls) => begins_with_tls.then_some(tls),
                 Err(_) => {
-                    return tracing::debug!(
-                        "closing connection: timed out waiting for the first byte"
-                    );
+                    tracing::debug!("closing connection: timed out waiting for the first byte");
+                    return;
                 }
             }
         }
@@ -416,12 +416,16 @@ async fn open(
                     None
                 };
                 origin.shown = shown.map(Arc::new);
-                let chain = stream.get_ref().1.peer_certificates();
+                let (_, session) = stream.get_ref();
+                let chain = session.peer_certificates();
                 origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));
                 Box::new(stream)
             }
             Ok(Err(rejected)) => return log_rejected(&origin, tls.side(), &rejected),
-            Err(_) => return tracing::debug!("TLS handshake timed out"),
+            Err(_) => {
+                tracing::debug!("TLS handshake timed out");
+                return;
+            }
         },
     };
 

@@ -357,9 +357,10 @@ impl Call {
 
     /// Records the status code of the call. Later calls to this method have no effect.
     pub fn end(&mut self, code: Code) {
-        if std::mem::replace(&mut self.is_ended, true) {
+        if self.is_ended {
             return;
         }
+        self.is_ended = true;
 
         let now = Instant::now();
         let time = now.duration_since(self.began);
@@ -472,7 +473,9 @@ impl http_body::Body for CountedRequestBody {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let polled = ready!(Pin::new(&mut self.body).poll_frame(context));
-        if let Some(data) = polled.iter().flatten().find_map(Frame::data_ref) {
+        if let Some(Ok(frame)) = &polled
+            && let Some(data) = frame.data_ref()
+        {
             let this = &mut *self;
             if let Some((calls, index, sender)) = &this.counted {
                 let messages = this.messages.count(data);

@@ -75,7 +75,8 @@ async fn use_peers(raft: &Raft, dialer: &Dialer) {
                 "the disk lags; serving clients from another member's state"
             );
             if follow(raft, &peer, reports).await {
-                return tracing::info!("the disk has caught up");
+                tracing::info!("the disk has caught up");
+                return;
             }
             peer.is_lost.send_replace(true);
         }
@@ -150,10 +151,10 @@ impl Peer {
         // A member that is behind this one cannot open the view.
         let trial = peer.view(Consistency::Serializable, raft.required_index());
         let following = client.follow(request).boxed();
-        let (reports, _) = tokio::try_join!(async { following.await.map_err(drop) }, async {
-            trial.await.ok_or(())
-        })
-        .ok()?;
+        // Both calls run at once, and the first failure ends the attempt.
+        let reports = async { following.await.map_err(drop) };
+        let trial_view = async { trial.await.ok_or(()) };
+        let (reports, _) = tokio::try_join!(reports, trial_view).ok()?;
         Some((peer, reports.into_inner()))
     }
 

@@ -162,8 +162,9 @@ impl<S: Sync> FromRequestParts<S> for Key {
     }
 }
 
-async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
-    let value = match plane.router.read(&key.0, false).await {
+async fn read<K: Keyspace>(State(plane): Plane<K>, Key(key): Key, options: Options) -> Response {
+    let allows_stale = false;
+    let value = match plane.router.read(&key, allows_stale).await {
         Ok(Some(value)) => value,
         Ok(None) => return StatusCode::NOT_FOUND.into_response(),
         Err(error) => return error_response(error),
@@ -185,11 +186,11 @@ async fn read<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -
 
 async fn write<K: Keyspace>(
     State(plane): Plane<K>,
-    key: Key,
+    Key(key): Key,
     options: Options,
     value: Bytes,
 ) -> Response {
-    apply(&plane, Write::Put([(key.0, value)].into()), options).await
+    apply(&plane, Write::Put([(key, value)].into()), options).await
 }
 
 async fn write_all<K: Keyspace>(
@@ -212,15 +213,15 @@ async fn write_all<K: Keyspace>(
 
 async fn append<K: Keyspace>(
     State(plane): Plane<K>,
-    key: Key,
+    Key(key): Key,
     options: Options,
     value: Bytes,
 ) -> Response {
-    apply(&plane, Write::Append(key.0, value), options).await
+    apply(&plane, Write::Append(key, value), options).await
 }
 
-async fn remove<K: Keyspace>(State(plane): Plane<K>, key: Key, options: Options) -> Response {
-    apply(&plane, Write::Remove(key.0), options).await
+async fn remove<K: Keyspace>(State(plane): Plane<K>, Key(key): Key, options: Options) -> Response {
+    apply(&plane, Write::Remove(key), options).await
 }
 
 /// Describes the groups, and checks that each one serves linearizable reads of its partitions.
