@@ -39,8 +39,8 @@ impl EtcdVersion {
     pub fn of_cluster(text: &str) -> Option<Self> {
         // Pre-release and build suffixes do not affect the cluster version.
         let numbers = text.split(['-', '+']).next().unwrap_or_default();
-        let whole = numbers.parse().or_else(|_| format!("{numbers}.0").parse());
-        whole.ok().map(Self::cluster)
+        let version = numbers.parse().or_else(|_| format!("{numbers}.0").parse());
+        version.ok().map(Self::cluster)
     }
 
     /// Returns the cluster version of the previous minor release.

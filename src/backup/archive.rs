@@ -56,7 +56,8 @@ impl Span {
         }
     }
 
-    /// Parses the name of a merged object.
+    /// Parses the name of a merged object. For example, `merged/000000000132-000000000005` holds
+    /// the segments 5 to 132.
     pub(super) fn of(object: &str) -> Option<Self> {
         let (last, first) = object.strip_prefix(MERGED)?.get(1..)?.split_once('-')?;
         let span = Self {
@@ -80,6 +81,7 @@ impl Span {
     }
 }
 
+/// Returns the name for `number` in `folder`, such as `log/000000000042`.
 pub(super) fn path(folder: &str, number: u64) -> Path {
     format!("{folder}/{number:0NUMBER_DIGITS$}").into()
 }
@@ -87,11 +89,11 @@ pub(super) fn path(folder: &str, number: u64) -> Path {
 /// Returns the number of an object in `folder`, or `None` if a backup would not name one like that.
 pub(super) fn number_of(folder: &str, object: &str) -> Option<u64> {
     let name = object.strip_prefix(folder)?.strip_prefix('/')?;
-    let (number, rest) = name.split_at_checked(NUMBER_DIGITS)?;
+    let (number, suffix) = name.split_at_checked(NUMBER_DIGITS)?;
     let is_ours = match folder {
-        BASES => rest.trim_end_matches(".age").ends_with(".db.zst") && !rest.contains('/'),
+        BASES => suffix.trim_end_matches(".age").ends_with(".db.zst") && !suffix.contains('/'),
         MERGED => Span::of(object).is_some(),
-        _ => rest.is_empty(),
+        _ => suffix.is_empty(),
     };
     if !is_ours {
         return None;
@@ -218,8 +220,11 @@ impl Archive {
     ) -> Result<Vec<(u64, T)>> {
         let prefix = Path::from(folder);
         let list = || {
+            // A listing starts after its offset, so the offset is the number before `first`.
             let objects = match first.checked_sub(1) {
-                Some(before) => (self.store).list_with_offset(Some(&prefix), &path(folder, before)),
+                Some(previous_number) => {
+                    (self.store).list_with_offset(Some(&prefix), &path(folder, previous_number))
+                }
                 None => self.store.list(Some(&prefix)),
             };
             let wanted = objects.try_filter_map(|object| {

@@ -1,4 +1,4 @@
-//! Uploads and downloads bases.
+//! Uploads and downloads bases, which are the snapshots in an archive.
 
 use super::archive::{BASES, path};
 use super::encryption::{Identities, Recipients};
@@ -70,9 +70,9 @@ async fn send_parts(upload: &mut dyn MultipartUpload, file: File, bytes: u64) ->
     let mut file = tokio::fs::File::from_std(file);
     let part_bytes = PART_BYTES.max(bytes.div_ceil(PARTS_MAX));
     let bar = progress::sized("uploading");
-    for done in (0..bytes).step_by(part_bytes as usize) {
-        progress::advance(&bar, done, bytes);
-        let mut part = vec![0; part_bytes.min(bytes - done) as usize];
+    for sent_bytes in (0..bytes).step_by(part_bytes as usize) {
+        progress::advance(&bar, sent_bytes, bytes);
+        let mut part = vec![0; part_bytes.min(bytes - sent_bytes) as usize];
         file.read_exact(&mut part).await?;
 
         // The store gets a clone, so that the buffer is freed here, where it was allocated.
@@ -135,8 +135,8 @@ impl Download {
 
     fn finish(mut self, base: &Base) -> Result<(), ArchiveError> {
         // The hash covers the whole object, so whatever the caller has left is read now.
-        let mut rest = vec![0; BUFFER_BYTES];
-        while self.failure.is_none() && self.read(&mut rest).is_ok_and(|count| count > 0) {}
+        let mut buffer = vec![0; BUFFER_BYTES];
+        while self.failure.is_none() && self.read(&mut buffer).is_ok_and(|count| count > 0) {}
 
         match self.failure {
             Some(error) => Err(error),

@@ -13,7 +13,8 @@ use std::pin::pin;
 
 type Result<T, E = ArchiveError> = std::result::Result<T, E>;
 
-/// The retained part of a timeline.
+/// The part of a timeline that can still be restored: from its oldest base that has not been pruned
+/// to its last readable segment.
 #[derive(Debug, Clone)]
 pub(crate) struct Period {
     /// The bases from the oldest to the newest. There is at least one.
@@ -33,7 +34,8 @@ impl Period {
         &self.bases[self.bases.len() - 1]
     }
 
-    /// Moves `end` to the timeline's last readable segment up to the number `last`.
+    /// Moves `end` to the timeline's last readable segment up to the number `last`. It searches
+    /// backward, and notes in `lost_end` why it had to pass over a segment.
     async fn find_end(&mut self, archive: &Archive, mut last: u64) -> Result<()> {
         while last > self.end.number {
             let problem = match archive.header(last).await {
@@ -77,19 +79,23 @@ impl Catalog {
         let mut index = archive.numbers(INDEX, 0).await?;
         // An entry of the index is written before its segment, so the last one may be ahead of the
         // log by one.
-        let known = index.last().map_or(0, |number| number.saturating_sub(1));
-        let last_single = archive.numbers(LOG, known).await?.pop().unwrap_or(known);
+        let last_known = index.last().map_or(0, |number| number.saturating_sub(1));
+        let last_single = archive
+            .numbers(LOG, last_known)
+            .await?
+            .pop()
+            .unwrap_or(last_known);
         let last_merged = archive.list_merged(0).await?.pop();
         let last_segment = last_single.max(last_merged.map_or(0, |(span, _)| span.last));
 
         // A backup may have started a timeline between the listings.
-        let next = index.last().map_or(0, |number| number + 1);
-        index.extend(archive.numbers(INDEX, next).await?);
+        let first_unlisted = index.last().map_or(0, |number| number + 1);
+        index.extend(archive.numbers(INDEX, first_unlisted).await?);
         index.retain(|number| *number <= last_segment);
 
-        let (mut announcing, mut problems) = read_index(archive, &index).await?;
-        add_unindexed(archive, &mut announcing, last_segment).await?;
-        let mut periods = group_by_timeline(announcing);
+        let (mut announcements, mut problems) = read_index(archive, &index).await?;
+        add_unindexed(archive, &mut announcements, last_segment).await?;
+        let mut periods = group_by_timeline(announcements);
 
         // Each period ends before the timeline of the next one begins.
         let mut last = last_segment;
@@ -186,11 +192,11 @@ impl Catalog {
 }
 
 /// Groups the headers that announce bases into periods. Each ends at its last announcement.
-fn group_by_timeline(announcing: BTreeMap<u64, Header>) -> Vec<Period> {
+fn group_by_timeline(announcements: BTreeMap<u64, Header>) -> Vec<Period> {
     let mut periods = Vec::<Period>::new();
-    for end in announcing.into_values() {
-        let same = periods.pop_if(|period| period.end.timeline == end.timeline);
-        let mut bases = same.map_or(Vec::new(), |period| period.bases);
+    for end in announcements.into_values() {
+        let same_timeline = periods.pop_if(|period| period.end.timeline == end.timeline);
+        let mut bases = same_timeline.map_or(Vec::new(), |period| period.bases);
         bases.extend(end.base.clone());
         periods.push(Period {
             bases,
@@ -210,13 +216,13 @@ async fn read_index(
     let headers = stream::iter(index.iter().copied()).map(read);
     let mut headers = headers.buffered(REQUESTS_AT_ONCE);
 
-    let mut announcing = BTreeMap::new();
+    let mut announcements = BTreeMap::new();
     let mut problems = Vec::new();
     while let Some((number, header)) = headers.next().await {
         match header {
             Ok(header) if header.base.is_none() => {}
             Ok(header) => {
-                announcing.insert(number, header);
+                announcements.insert(number, header);
             }
             // Pruning deletes an entry of the index before its segment. If both are gone, the
             // segment was pruned rather than lost.
@@ -225,7 +231,7 @@ async fn read_index(
             Err(error) => return Err(error),
         }
     }
-    Ok((announcing, problems))
+    Ok((announcements, problems))
 }
 
 /// Searches the log for the announcements of bases that exist but are not in the index. A lost
@@ -233,22 +239,23 @@ async fn read_index(
 /// entry.
 async fn add_unindexed(
     archive: &Archive,
-    announcing: &mut BTreeMap<u64, Header>,
+    announcements: &mut BTreeMap<u64, Header>,
     last_segment: u64,
 ) -> Result<()> {
     let name_in = |header: &Header| header.base.as_ref().map(|base| base.object.clone());
-    let known: HashSet<_> = announcing.values().filter_map(name_in).collect();
+    let indexed_bases: HashSet<_> = announcements.values().filter_map(name_in).collect();
 
     let bases = archive.list(BASES, 0, |object| String::from(object.location));
     let bases = bases.await?.into_iter();
-    for (first, _) in bases.filter(|(_, name)| !known.contains(name)) {
+    for (first, _) in bases.filter(|(_, name)| !indexed_bases.contains(name)) {
+        // A base is announced by the first header with a base from its first segment on.
         let mut headers = pin!(archive.headers(first..=last_segment));
         while let Some(header) = headers.next().await {
             match header {
                 Ok(header) if header.base.is_none() => continue,
                 // The header may announce a different base, if a backup was killed just after it
                 // had uploaded this one.
-                Ok(header) => drop(announcing.insert(header.number, header)),
+                Ok(header) => drop(announcements.insert(header.number, header)),
                 Err(error) if error.is_data_loss() => {}
                 Err(error) => return Err(error),
             }

@@ -29,6 +29,8 @@ impl Profile {
     }
 }
 
+/// Reads the `key = value` lines after the line `[profile]`. If a key is repeated, its last value
+/// counts. Returns `None` if the profile or a required key is missing.
 fn parse(text: &str, profile: &str) -> Option<AwsCredential> {
     let mut lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
     let name_of =

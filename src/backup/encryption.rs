@@ -101,17 +101,17 @@ impl RecipientArgs {
         texts.sort();
         texts.dedup();
 
-        let all = texts.join(" ");
+        let joined_keys = texts.join(" ");
         let keys = texts.iter().map(|text| recipient(text));
         let recipients = Recipients {
             keys: keys.collect::<Result<_, _>>()?,
-            id: (!texts.is_empty()).then(|| sha256(format!("recipients {all}").as_bytes())),
-            fingerprint_key: hmac::Key::new(hmac::HMAC_SHA256, all.as_bytes()),
+            id: (!texts.is_empty()).then(|| sha256(format!("recipients {joined_keys}").as_bytes())),
+            fingerprint_key: hmac::Key::new(hmac::HMAC_SHA256, joined_keys.as_bytes()),
         };
 
         // Encrypting nothing shows whether the keys can be used together.
-        let tried = recipients.encode(io::empty(), io::sink());
-        tried.map_err(|error| UsageError::new(format!("cannot use the recipients: {error}")))?;
+        let trial = recipients.encode(io::empty(), io::sink());
+        trial.map_err(|error| UsageError::new(format!("cannot use the recipients: {error}")))?;
         Ok(recipients)
     }
 }
@@ -136,13 +136,14 @@ impl IdentityArgs {
         let mut keys = Vec::new();
         for path in &self.identity {
             let file = IdentityFile::from_buffer(key_lines(path)?.join("\n").as_bytes());
-            let Ok(Ok(found)) = file.map(IdentityFile::into_identities) else {
+            // The outer error is for a malformed file, and the inner one for unusable keys.
+            let Ok(Ok(file_keys)) = file.map(IdentityFile::into_identities) else {
                 return Err(UsageError::new(format!(
                     "{} is not a key file of age-keygen, whose keys begin with AGE-SECRET-KEY-",
                     path.display()
                 )));
             };
-            keys.extend(found);
+            keys.extend(file_keys);
         }
         let flag = self.flag;
         Ok(Identities { keys, flag })

@@ -27,6 +27,7 @@ pub(super) enum Kind {
     Archive(ArchiveError),
     /// The source cannot continue the timeline.
     Break(Cause),
+    /// The user has to correct the command or its configuration.
     Usage,
     Other,
 }
@@ -162,6 +163,7 @@ impl ArchiveError {
 impl From<object_store::Error> for ArchiveError {
     fn from(error: object_store::Error) -> Self {
         use object_store::Error::{PermissionDenied, Unauthenticated};
+        // All of these variants hold a `StoreError`, so the match only selects the constructor.
         let variant = match (Refusal::of(&error), &error) {
             (Some(Refusal::Expired), _) => Self::Expired,
             (Some(Refusal::Untrusted), _) => Self::Untrusted,
@@ -182,13 +184,13 @@ pub(crate) struct StoreError(Arc<dyn Error + Send + Sync>);
 impl Display for StoreError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = self.0.to_string();
-        let root = std::iter::successors(self.0.source(), |&cause| cause.source()).last();
-        let root = root.map(ToString::to_string).unwrap_or_default();
-        if !text.contains(&root) {
-            text = format!("{root}: {text}");
+        let root_cause = std::iter::successors(self.0.source(), |&cause| cause.source()).last();
+        let root_cause = root_cause.map(ToString::to_string).unwrap_or_default();
+        if !text.contains(&root_cause) {
+            text = format!("{root_cause}: {text}");
         }
 
-        // The signature in an Azure URL is a credential.
+        // The signature in an Azure URL is a credential, so each `sig=VALUE` is removed.
         let mut parts = text.split("sig=");
         let mut shown = parts.next().unwrap_or_default().to_owned();
         shown.extend(parts.map(|part| part.trim_start_matches(|c| c != '&' && c != ' ')));

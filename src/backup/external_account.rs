@@ -32,8 +32,8 @@ pub(super) struct ExternalAccount {
 
 /// Returns the string that a JSON pointer selects.
 fn text<'a>(json: &'a Value, pointer: &str) -> Result<&'a str> {
-    let found = json.pointer(pointer).and_then(Value::as_str);
-    found.ok_or_else(|| format!("the field {} is missing", &pointer[1..]).into())
+    let value = json.pointer(pointer).and_then(Value::as_str);
+    value.ok_or_else(|| format!("the field {} is missing", &pointer[1..]).into())
 }
 
 fn read(file: &str) -> Result<String> {
@@ -61,6 +61,7 @@ impl ExternalAccount {
             client: Connector.connect(options)?,
             token: Mutex::default(),
         };
+        // Building the request once reports a missing field or an unreadable token file early.
         account.exchange_form()?;
         Ok(Some(account))
     }
@@ -69,10 +70,11 @@ impl ExternalAccount {
     /// because Kubernetes replaces the token in it.
     fn exchange_form(&self) -> Result<String> {
         let field = |pointer| text(&self.config, pointer);
-        let mut subject = read(field("/credential_source/file")?)?;
+        let mut subject_token = read(field("/credential_source/file")?)?;
         if field("/credential_source/format/type").is_ok_and(|format| format == "json") {
             let name = field("/credential_source/format/subject_token_field_name")?;
-            subject = text(&serde_json::from_str(&subject)?, &format!("/{name}"))?.to_owned();
+            subject_token =
+                text(&serde_json::from_str(&subject_token)?, &format!("/{name}"))?.to_owned();
         }
 
         let fields = [
@@ -81,11 +83,11 @@ impl ExternalAccount {
             ("scope", SCOPE),
             ("audience", field("/audience")?),
             ("subject_token_type", field("/subject_token_type")?),
-            ("subject_token", &subject),
+            ("subject_token", &subject_token),
         ];
-        let pair =
+        let encode_field =
             |(name, value)| format!("{name}={}", utf8_percent_encode(value, NON_ALPHANUMERIC));
-        Ok(fields.map(pair).join("&"))
+        Ok(fields.map(encode_field).join("&"))
     }
 
     async fn post(&self, request: hyper::http::request::Builder, body: String) -> Result<Value> {
@@ -119,8 +121,10 @@ impl ExternalAccount {
             .header(AUTHORIZATION, format!("Bearer {token}"));
         let body = json!({"scope": [SCOPE], "lifetime": format!("{LIFETIME_SECONDS}s")});
         let response = self.post(request, body.to_string()).await?;
-        let end = text(&response, "/expireTime").and_then(|time| Ok(time.parse::<Time>()?));
-        let seconds = end.map_or(LIFETIME_SECONDS, |end| end.since(Time::now()).as_secs());
+        let expires_at = text(&response, "/expireTime").and_then(|time| Ok(time.parse::<Time>()?));
+        let seconds = expires_at.map_or(LIFETIME_SECONDS, |expires_at| {
+            expires_at.since(Time::now()).as_secs()
+        });
         let token = text(&response, "/accessToken")?;
         Ok((token.into(), seconds.min(LIFETIME_SECONDS)))
     }
@@ -132,13 +136,16 @@ impl CredentialProvider for ExternalAccount {
 
     async fn get_credential(&self) -> object_store::Result<Arc<GcpCredential>> {
         let mut token = self.token.lock().await;
-        if let Some((credential, _)) = token.as_ref().filter(|(_, end)| Instant::now() < *end) {
+        if let Some((credential, _)) = token
+            .as_ref()
+            .filter(|(_, refresh_at)| Instant::now() < *refresh_at)
+        {
             return Ok(credential.clone());
         }
 
         let (bearer, seconds) = self.fetch().await.map_err(failure_of("GCS"))?;
-        let end = Instant::now() + Duration::from_secs(seconds) / 2;
-        let (credential, _) = token.insert((GcpCredential { bearer }.into(), end));
+        let refresh_at = Instant::now() + Duration::from_secs(seconds) / 2;
+        let (credential, _) = token.insert((GcpCredential { bearer }.into(), refresh_at));
         Ok(credential.clone())
     }
 }

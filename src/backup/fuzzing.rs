@@ -42,8 +42,8 @@ pub(crate) fn archive_index_seeds() -> Vec<Vec<u8>> {
 /// Reads a header's line and plain records. The hash is added here, so that mutations get past it.
 pub(crate) fn archive_segment(input: &[u8]) -> bool {
     let line = input.split(|byte| *byte == b'\n').next().unwrap_or(input);
-    let first = format!("kvtool-backup {FORMAT} {}\n", sha256(line));
-    let object = Bytes::from([first.as_bytes(), input].concat());
+    let first_line = format!("kvtool-backup {FORMAT} {}\n", sha256(line));
+    let object = Bytes::from([first_line.as_bytes(), input].concat());
     let Ok(segment) = Segment::parse("a segment", 1, &object) else {
         return false;
     };
@@ -53,9 +53,9 @@ pub(crate) fn archive_segment(input: &[u8]) -> bool {
     loop {
         match Record::read(&mut records) {
             Ok(Some(record)) => {
-                let mut again = Vec::new();
-                record.write(&mut again);
-                assert!(Record::read(&mut &again[..]).is_ok_and(|read| read == Some(record)));
+                let mut rewritten = Vec::new();
+                record.write(&mut rewritten);
+                assert!(Record::read(&mut &rewritten[..]).is_ok_and(|read| read == Some(record)));
             }
             end => return end.is_ok(),
         }

@@ -51,8 +51,8 @@ impl Refusal {
     /// Reads the error code in the XML of S3, AWS STS, GCS or Azure.
     fn of_response(status: u16, body: &[u8]) -> Self {
         let body = String::from_utf8_lossy(body);
-        let rest = body.split("<Code>").nth(1).unwrap_or_default();
-        match rest.split('<').next() {
+        let after_tag = body.split("<Code>").nth(1).unwrap_or_default();
+        match after_tag.split('<').next() {
             Some("ExpiredToken" | "ExpiredTokenException") => Self::Expired,
             Some("InvalidObjectState" | "BlobArchived") => Self::Cold,
             _ => Self::Status(status),
@@ -75,6 +75,7 @@ impl Refusal {
     }
 }
 
+/// The original cause of an error, together with the refusal behind it. It has that cause's text.
 #[derive(Debug, thiserror::Error)]
 #[error("{1}")]
 struct Refused(Refusal, #[source] BoxError);
@@ -90,9 +91,12 @@ pub(super) async fn with_refusal<T>(
     use object_store::Error::{AlreadyExists, Generic, NotFound, Precondition};
     use object_store::Error::{PermissionDenied, Unauthenticated};
 
-    let noting = async { (operation.await, LAST_REFUSAL.with(Cell::get)) };
-    let (mut result, refusal) = LAST_REFUSAL.scope(Cell::new(None), noting).await;
+    let operation_and_refusal = async { (operation.await, LAST_REFUSAL.with(Cell::get)) };
+    let (mut result, refusal) = LAST_REFUSAL
+        .scope(Cell::new(None), operation_and_refusal)
+        .await;
 
+    // The original cause is wrapped in place. The empty error only stands in for it meanwhile.
     if let Some(refusal) = refusal
         && let Err(Generic { source, .. } | NotFound { source, .. })
         | Err(AlreadyExists { source, .. } | Precondition { source, .. })
@@ -103,6 +107,7 @@ pub(super) async fn with_refusal<T>(
     result
 }
 
+/// Sets or clears the refusal that the enclosing [`with_refusal`] reports, if there is one.
 fn note(refusal: Option<Refusal>) {
     let _ = LAST_REFUSAL.try_with(|last| last.set(refusal));
 }
@@ -164,6 +169,7 @@ fn authorities() -> Result<Vec<u8>, BoxError> {
         return Ok(fs::read(&file).map_err(failed)?);
     }
 
+    // Directories and files that cannot be read are skipped.
     let directories = variable("SSL_CERT_DIR").unwrap_or_default();
     let entries = env::split_paths(&directories).flat_map(fs::read_dir);
     let files = entries.flatten().flatten().map(|entry| entry.path());
@@ -197,8 +203,8 @@ impl HttpService for Client {
         // The wait for the response starts again whenever the upload makes progress.
         let request = hyper::Request::from_parts(head, body).try_into();
         let mut sending = Box::pin(self.0.execute(request.map_err(classify)?));
-        let draining = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
-        let stall_timeout = STALL_TIMEOUT + Duration::from_secs(draining as u64);
+        let drain_seconds = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
+        let stall_timeout = STALL_TIMEOUT + Duration::from_secs(drain_seconds as u64);
         let response = loop {
             tokio::select! {
                 response = &mut sending => break response.map_err(classify)?,
@@ -226,9 +232,12 @@ impl HttpService for Client {
     }
 }
 
+/// Splits `chunk` into parts of at most [`PIECE_BYTES`], without copying it.
 fn pieces(chunk: Bytes) -> impl Stream<Item = Result<Bytes, axum::Error>> {
     let starts = (0..chunk.len()).step_by(PIECE_BYTES);
-    stream::iter(starts.map(move |at| Ok(chunk.slice(at..chunk.len().min(at + PIECE_BYTES)))))
+    stream::iter(
+        starts.map(move |start| Ok(chunk.slice(start..chunk.len().min(start + PIECE_BYTES)))),
+    )
 }
 
 /// A response body. The lock only makes it `Sync`, which `object_store` requires.

@@ -41,10 +41,10 @@ pub(super) fn directory(url: &str) -> Option<&Path> {
     let path = url.strip_prefix("file://").unwrap_or(url);
 
     // `s3:bucket` and `s3//bucket` are mistyped URLs, and must not become a local directory.
-    let first = path.split('/').next().unwrap_or_default();
+    let first_component = path.split('/').next().unwrap_or_default();
     let begins_with = |scheme: &&str| path.starts_with(&scheme.replace(':', ""));
     let lacks_colon = SCHEMES.iter().any(begins_with);
-    if path.is_empty() || first.contains(':') || lacks_colon {
+    if path.is_empty() || first_component.contains(':') || lacks_colon {
         return None;
     }
     Some(Path::new(path))
@@ -69,9 +69,10 @@ fn variable<'a>(variables: &'a Variables, name: &str) -> Option<&'a str> {
 /// Returns the profile in AWS's credentials file, if there is such a file. With the instance's
 /// credentials, the file in the home directory is ignored.
 fn profile(variables: &Variables, uses_instance: bool) -> Option<Profile> {
-    let named = variable(variables, "AWS_SHARED_CREDENTIALS_FILE").map(Into::into);
-    let usual = variable(variables, "HOME").map(|home| Path::new(home).join(".aws/credentials"));
-    let file = named.or(usual.filter(|file| !uses_instance && file.exists()))?;
+    let configured_file = variable(variables, "AWS_SHARED_CREDENTIALS_FILE").map(Into::into);
+    let default_file =
+        variable(variables, "HOME").map(|home| Path::new(home).join(".aws/credentials"));
+    let file = configured_file.or(default_file.filter(|file| !uses_instance && file.exists()))?;
     let name = variable(variables, "AWS_PROFILE").map_or("default".into(), String::from);
     Some(Profile { file, name })
 }
@@ -120,8 +121,10 @@ impl CredentialArgs {
     }
 
     fn remote(self, url: &str, variables: &Variables) -> Result<Store> {
-        let (scheme, rest) = url.split_once("://").unwrap_or_default();
-        let (bucket, prefix) = rest.split_once('/').unwrap_or((rest, ""));
+        let (scheme, bucket_and_prefix) = url.split_once("://").unwrap_or_default();
+        let (bucket, prefix) = bucket_and_prefix
+            .split_once('/')
+            .unwrap_or((bucket_and_prefix, ""));
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
         let is_valid = !bucket.is_empty() && bucket.chars().all(is_allowed);
 
@@ -139,7 +142,8 @@ impl CredentialArgs {
         Ok(Arc::new(PrefixStore::new(store, prefix)))
     }
 
-    /// Fails if there are no credentials, unless those of the cloud instance may be used.
+    /// Fails if there are no credentials, unless those of the cloud instance may be used. The error
+    /// advises the user to set `variables`.
     fn require(self, has_credentials: bool, variables: &str) -> Result<()> {
         if has_credentials || self.instance_credentials {
             return Ok(());

@@ -18,6 +18,7 @@ use std::pin::pin;
 pub(super) const REQUESTS_AT_ONCE: usize = 16;
 
 type Result<T> = std::result::Result<T, ArchiveError>;
+/// A range of segment numbers.
 type Numbers = RangeInclusive<u64>;
 
 impl Archive {
@@ -83,8 +84,9 @@ impl Archive {
             && gaps(&self.spans(first).await?, first..=last).is_empty())
     }
 
-    /// Returns the bases and the log from the segment `first` on, each with a text that changes when
-    /// the object is altered.
+    /// Returns the names of the bases and the log's objects from the segment `first` on. Each comes
+    /// with its stamp: a text of its size, modification time and ETag, which changes when the
+    /// object is altered.
     pub(super) async fn stamps(&self, first: u64) -> Result<HashMap<String, String>> {
         let stamp = |object: object_store::ObjectMeta| {
             let stamp = format!(
@@ -112,7 +114,8 @@ impl Archive {
 
             let first = next;
             let known = self.merged.lock();
-            // Objects overlap only if two programs have merged at once.
+            // The map is ordered by last segments, so the first candidate usually decides. More are
+            // tried because objects overlap if two programs have merged at once.
             let mut candidates = known.range(first..).take(8).map(|(_, span)| *span);
             let span = candidates.find(|span| span.first <= first);
             let span = span.unwrap_or(Span::single(first));
@@ -201,9 +204,10 @@ fn split(
             }]
         };
 
-        // Parsing stops at a corrupt header. A caller that wants a later segment gets that error.
-        let end = (segments.len() as u64 - 1).saturating_add(span.first);
-        let wanted = end.min(*wanted.start())..=*wanted.end();
+        // Parsing stops at a corrupt header, whose error is then the last entry. If all wanted
+        // segments come after it, the range is extended back so that the caller gets that error.
+        let last_parsed = (segments.len() as u64 - 1).saturating_add(span.first);
+        let wanted = last_parsed.min(*wanted.start())..=*wanted.end();
         let numbered = (span.first..=span.last).zip(segments);
         let numbered = numbered.filter(move |(number, _)| wanted.contains(number));
         stream::iter(numbered.map(|(_, segment)| segment))

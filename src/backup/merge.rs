@@ -6,6 +6,7 @@ use futures_util::TryStreamExt;
 
 /// A merged object holds this many segments, unless they are large or a base ends their run.
 pub(super) const SEGMENTS_MAX: u64 = 128;
+/// A shorter run of segments is not merged.
 const SEGMENTS_MIN: u64 = 4;
 /// The newest segments stay single, because backups look for them by name.
 const TAIL_SEGMENTS: u64 = 16;
@@ -16,7 +17,7 @@ type Result<T> = std::result::Result<T, ArchiveError>;
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Merge {
     pub(super) span: Span,
-    /// Whether an interrupted run has created the object.
+    /// Whether an interrupted merge has created the object, but has left single segments behind.
     exists: bool,
 }
 
@@ -30,12 +31,15 @@ pub(super) async fn plan(archive: &Archive, first: u64) -> Result<(Vec<Merge>, u
 
 /// Divides the ordered `spans` into runs of single segments, and returns a merge for each run that
 /// has ended. The last run can still grow, so its first segment is where the next search begins.
+///
+/// `index` has the numbers of the segments in the index, and `bases` has the first segment of each
+/// base. Both are sorted.
 fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (Vec<Merge>, u64) {
     let newest = spans.last().map_or(0, |(span, _)| span.last);
     let mut merges = Vec::new();
     let mut run = Run::at(first);
-    let mut rest = spans;
-    while let Some(&(span, bytes)) = rest.split_off_first() {
+    let mut remaining_spans = spans;
+    while let Some(&(span, bytes)) = remaining_spans.split_off_first() {
         // Every command reads the headers of the segments in the index, so those stay single.
         let can_merge = !span.is_merged()
             && bytes <= merged::BYTES_MAX / SEGMENTS_MIN
@@ -59,11 +63,13 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
         }
 
         // Single segments within a merged object are left over from an interrupted merge.
-        let within = rest.iter().take_while(|(later, _)| later.last <= span.last);
+        let within = remaining_spans
+            .iter()
+            .take_while(|(later, _)| later.last <= span.last);
         if within.clone().any(|(later, _)| !later.is_merged()) {
             merges.push(Merge { span, exists: true });
         }
-        rest = &rest[within.count()..];
+        remaining_spans = &remaining_spans[within.count()..];
     }
     (merges, run.first)
 }

@@ -31,26 +31,28 @@ pub(super) fn encode(segments: Vec<Segment>) -> io::Result<Vec<Bytes>> {
 }
 
 /// Returns the first line and its length with the line feed, if that is at most `LINE_BYTES_MAX`.
-fn line(bytes: &[u8]) -> Option<(&str, usize)> {
-    let mut front = bytes.iter().take(LINE_BYTES_MAX);
-    let length = front.position(|byte| *byte == b'\n')?;
+fn first_line(bytes: &[u8]) -> Option<(&str, usize)> {
+    let mut head = bytes.iter().take(LINE_BYTES_MAX);
+    let length = head.position(|byte| *byte == b'\n')?;
     Some((str::from_utf8(&bytes[..length]).ok()?, length + 1))
 }
 
 /// Returns the format of the object that begins with `bytes`, and the position of its table.
-fn front(bytes: &[u8]) -> Option<(u32, std::ops::Range<usize>)> {
-    let (line, start) = line(bytes)?;
+fn parse_first_line(bytes: &[u8]) -> Option<(u32, std::ops::Range<usize>)> {
+    let (line, start) = first_line(bytes)?;
     let (format, size) = line.strip_prefix(MAGIC)?.trim_start().split_once(' ')?;
     let end = start.checked_add(size.parse().ok()?)?;
     Some((format.parse().ok()?, start..end))
 }
 
-/// Returns whether the rest of an object that begins with `bytes` cannot belong to its table.
+/// Returns whether `bytes`, the start of an object, include its whole table. This also holds once
+/// they show that the first line is malformed, because reading more would not help.
 pub(super) fn has_table(bytes: &[u8]) -> bool {
-    bytes.len() >= front(bytes).map_or(LINE_BYTES_MAX, |(_, table)| table.end)
+    bytes.len() >= parse_first_line(bytes).map_or(LINE_BYTES_MAX, |(_, table)| table.end)
 }
 
 /// Returns the segments of an object up to the first corrupt header, and an error for that one.
+/// Unless `has_records` is set, `bytes` may end after the table, and only the headers are returned.
 pub(super) fn decode(
     span: Span,
     bytes: &Bytes,
@@ -73,27 +75,27 @@ fn decode_into(
 ) -> Result<(), ArchiveError> {
     let object = span.path();
     let corrupt = || ArchiveError::corrupt(&object, "its table is incomplete or malformed");
-    let (format, at) = front(bytes).ok_or_else(corrupt)?;
+    let (format, table_range) = parse_first_line(bytes).ok_or_else(corrupt)?;
     if format > FORMAT {
         return Err(ArchiveError::NewerFormat(format));
     }
 
-    let packed = bytes.get(at.clone()).ok_or_else(corrupt)?;
+    let compressed_table = bytes.get(table_range.clone()).ok_or_else(corrupt)?;
     let mut table = Vec::new();
-    zstd::Decoder::new(packed)
+    zstd::Decoder::new(compressed_table)
         .and_then(|decoder| decoder.take(BYTES_MAX * 2).read_to_end(&mut table))
         .map_err(|_| corrupt())?;
 
     let mut table = Bytes::from(table);
-    let mut records = bytes.slice(at.end..);
+    let mut records = bytes.slice(table_range.end..);
     for number in span.first..=span.last {
         // `parse` returns all that follows the header as records. Here, that is the rest of the
         // table.
         let mut segment = Segment::parse(&object, number, &table)?;
         table = std::mem::take(&mut segment.records);
-        let (size, length) = line(&table).ok_or_else(corrupt)?;
+        let (size, line_bytes) = first_line(&table).ok_or_else(corrupt)?;
         let size: usize = size.parse().map_err(|_| corrupt())?;
-        table = table.slice(length..);
+        table = table.slice(line_bytes..);
 
         if has_records {
             segment.records = records.split_to(size.min(records.len()));

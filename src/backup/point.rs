@@ -64,7 +64,7 @@ pub(super) struct Point {
     pub(super) revision: i64,
     /// The state has all changes up to this time.
     pub(super) time: Time,
-    /// The bases that are not newer, from the oldest on.
+    /// The bases that are not newer than this state, from the oldest on.
     pub(super) bases: Vec<Base>,
     pub(super) last_segment: u64,
 }
@@ -102,7 +102,7 @@ impl Point {
         // Read the headers until the log reaches the target. `seen` is the last observation of the
         // source that is not after the target.
         let mut seen = Mark::at(base.revision, base.time);
-        let mut previous = base.previous.clone();
+        let mut previous_hash = base.previous.clone();
         let mut reached_revision = base.revision;
         let mut reached_time = base.time;
         let mut headers = pin!(archive.headers(base.first_segment..=period.end.number));
@@ -111,7 +111,7 @@ impl Point {
         {
             let broken = |error| intact_until(error, reached_revision);
             let header = header.map_err(broken)?;
-            follow_chain(&mut previous, &header).map_err(broken)?;
+            follow_chain(&mut previous_hash, &header).map_err(broken)?;
 
             let is_seen = |mark: &&Mark| {
                 mark.revision >= base.revision && target.includes(mark.revision, mark.from)
@@ -160,8 +160,17 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
 
     let has_begun =
         |period: &&Period| target.includes(period.start().revision, period.start().time);
-    let lasts = |period: &&Period| target.is_reached_by(period.end.revision, period.end.time);
-    let covering = Vec::from_iter(periods.iter().copied().filter(has_begun).filter(lasts));
+    let reaches_target =
+        |period: &&Period| target.is_reached_by(period.end.revision, period.end.time);
+    let covering = Vec::from_iter(
+        periods
+            .iter()
+            .copied()
+            .filter(has_begun)
+            .filter(reaches_target),
+    );
+    // Several timelines can have the same revision, for example after a restore. Only `Latest` then
+    // has an obvious choice, which is the newest timeline.
     match (&covering[..], target) {
         ([period], _) | ([.., period], Target::Latest) => return Ok(period),
         ([], _) => {}
@@ -177,17 +186,21 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
     }
 
     // No period covers the target. If the one before it has lost its end, that is the reason.
-    let before = periods.iter().copied().rfind(has_begun);
-    if let Some(period) = before
+    let period_before = periods.iter().copied().rfind(has_begun);
+    if let Some(period) = period_before
         && let Some(problem) = &period.lost_end
     {
         return Err(intact_until(problem.clone(), period.end.revision));
     }
-    let after = periods.iter().copied().find(lasts).map(Period::start);
+    let base_after = periods
+        .iter()
+        .copied()
+        .find(reaches_target)
+        .map(Period::start);
 
-    let end =
-        before.map(|period| format!("revision {} at {}", period.end.revision, period.end.time));
-    let start = after.map(|base| format!("revision {} at {}", base.revision, base.time));
+    let end = period_before
+        .map(|period| format!("revision {} at {}", period.end.revision, period.end.time));
+    let start = base_after.map(|base| format!("revision {} at {}", base.revision, base.time));
     let wanted = match target {
         Target::Latest => String::new(),
         Target::Time(time) => time.to_string(),

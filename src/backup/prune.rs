@@ -14,8 +14,10 @@ use serde::Serialize;
 use std::pin::pin;
 use std::time::Duration;
 
-/// The kept time divided by this is the spacing of bases. No base that is younger than the spacing
-/// is thinned out, and thinning creates no gap between two bases that exceeds it.
+/// The kept time divided by this is the spacing of bases: one day if a week is kept. To thin out is
+/// to delete bases within the kept time whose states an earlier base and the log also give. No base
+/// that is younger than the spacing is thinned out, and thinning creates no gap between two bases
+/// that exceeds it.
 const SPACING_DIVISOR: u32 = 7;
 /// Opening a segment takes about as long as applying this many bytes of its records.
 const SEGMENT_COST_BYTES: u64 = 4 << 10;
@@ -93,13 +95,13 @@ pub(super) async fn delete_unneeded(
     // The newest of the old bases stays, because a restore to the start of the kept time needs it.
     // That also holds if its timeline has ended by then: the last state of a timeline is the best
     // one for the times in the gap after it.
-    let first = bases[old_bases.saturating_sub(1)];
+    let oldest_kept = bases[old_bases.saturating_sub(1)];
     let mut pruner = Pruner {
         archive,
         is_dry_run,
         pruned: Pruned {
-            first_revision: first.revision,
-            first_time: first.time,
+            first_revision: oldest_kept.revision,
+            first_time: oldest_kept.time,
             ..Pruned::default()
         },
     };
@@ -114,19 +116,25 @@ pub(super) async fn delete_unneeded(
         return Err(refused(problem.clone().into()));
     }
     if old_bases > 1 {
-        pruner.verify(first, first).await.map_err(refused)?;
+        pruner
+            .verify(oldest_kept, oldest_kept)
+            .await
+            .map_err(refused)?;
     }
 
-    pruner.expire(first).await?;
+    pruner.expire(oldest_kept).await?;
     let spacing = keep / SPACING_DIVISOR;
-    let thinned = pruner.thin_periods(&catalog, first, spacing).await;
+    let thinned = pruner.thin_periods(&catalog, oldest_kept, spacing).await;
     thinned.map_err(|error| error.context("cannot thin out the old bases"))?;
 
     let may_merge = catalog
         .periods
         .last()
         .is_some_and(|period| period.end.format > 1);
-    Ok((pruner.pruned, may_merge.then_some(first.first_segment)))
+    Ok((
+        pruner.pruned,
+        may_merge.then_some(oldest_kept.first_segment),
+    ))
 }
 
 /// Returns how many bases, from the oldest on, are old. All old bases but the newest one expire.
@@ -168,19 +176,19 @@ fn count_old_bases(archive: &Archive, catalog: &Catalog, keep: Duration, expirab
 
 /// Returns pairs of a base to keep and the later bases that it and the log make redundant.
 fn redundant(mut bases: &[Base], spacing: Duration) -> Vec<(&Base, &[Base])> {
-    let mut found = Vec::new();
+    let mut groups = Vec::new();
     while let [kept, later @ ..] = bases {
         let count = later
             .windows(2)
             .take_while(|pair| is_redundant(kept, &pair[0], &pair[1], spacing))
             .count();
-        let (others, rest) = later.split_at(count);
-        if !others.is_empty() {
-            found.push((kept, others));
+        let (redundant_bases, remaining_bases) = later.split_at(count);
+        if !redundant_bases.is_empty() {
+            groups.push((kept, redundant_bases));
         }
-        bases = rest;
+        bases = remaining_bases;
     }
-    found
+    groups
 }
 
 /// Returns whether `base` may be deleted, so that its states up to the base `next` are restored
@@ -222,11 +230,11 @@ impl Pruner<'_> {
         let base = kept.clone();
         crate::runtime::task::spawn_blocking(move || base::check(&archive, &base)).await??;
 
-        let mut previous = kept.previous.clone();
+        let mut previous_hash = kept.previous.clone();
         let numbers = kept.first_segment..=last.announced_in;
         let mut segments = pin!(self.archive.segments(numbers));
         while let Some(segment) = segments.try_next().await? {
-            follow_chain(&mut previous, &segment.header)?;
+            follow_chain(&mut previous_hash, &segment.header)?;
         }
         Ok(())
     }
@@ -272,8 +280,8 @@ impl Pruner<'_> {
         for period in &catalog.periods {
             let is_expired = |base: &Base| base.first_segment < first.first_segment;
             let expired = period.bases.partition_point(is_expired);
-            for (kept, others) in redundant(&period.bases[expired..], spacing) {
-                if let Err(error) = self.thin(kept, others).await {
+            for (kept, redundant_bases) in redundant(&period.bases[expired..], spacing) {
+                if let Err(error) = self.thin(kept, redundant_bases).await {
                     outcome = Err(error);
                 }
             }
@@ -281,26 +289,27 @@ impl Pruner<'_> {
         outcome
     }
 
-    /// Deletes `others`, whose states can also be restored from `kept`.
-    async fn thin(&mut self, kept: &Base, others: &[Base]) -> Result<()> {
+    /// Deletes `redundant_bases`, whose states can also be restored from `kept`.
+    async fn thin(&mut self, kept: &Base, redundant_bases: &[Base]) -> Result<()> {
         if !self.is_dry_run {
-            self.verify(kept, others.last().unwrap_or(kept)).await?;
+            self.verify(kept, redundant_bases.last().unwrap_or(kept))
+                .await?;
         }
 
         let mut objects = Vec::new();
-        for base in others {
+        for base in redundant_bases {
             let object = Path::from(base.object.as_str());
             let bytes = self.archive.size_of(&object).await.unwrap_or_default();
             objects.push((object, bytes));
         }
 
         // The order matters: first the index entries, then the check of `kept`, and then the bases.
-        let entries = others
+        let entries = redundant_bases
             .iter()
             .map(|base| (path(INDEX, base.announced_in), 0));
         self.delete(entries.collect()).await?;
         self.confirm(kept).await?;
-        self.pruned.thinned_bases += others.len() as u64;
+        self.pruned.thinned_bases += redundant_bases.len() as u64;
         self.delete(objects).await
     }
 

@@ -66,6 +66,7 @@ pub(crate) struct Latest {
     pub(crate) raft_index: u64,
     /// Why this may not be the state that the operator wants.
     pub(crate) rollback: Option<Rollback>,
+    /// The number of the last segment.
     segment: u64,
 }
 
@@ -180,7 +181,7 @@ async fn find(
     }
 
     // Clients can have seen the revisions of any timeline, so the bump starts from the highest.
-    let highest = catalog
+    let highest_revision = catalog
         .periods
         .iter()
         .map(|period| period.end.revision)
@@ -189,7 +190,7 @@ async fn find(
         timeline: point.timeline.number,
         revision: point.revision,
         time: point.time,
-        bump_revision: highest.unwrap_or_default() - point.revision + BUMP_MARGIN,
+        bump_revision: highest_revision.unwrap_or_default() - point.revision + BUMP_MARGIN,
     };
     Ok((restored, point))
 }
@@ -208,10 +209,10 @@ pub(crate) async fn restore(
     let write = move || {
         let (base, snapshot) = newest_intact(&archive, &identities, &point.bases)?;
         let output = file.try_clone()?;
-        let unknown = rebuild(&archive, &identities, (base, &snapshot), &point, output)?;
-        if unknown > 0 {
+        let unknown_ttls = rebuild(&archive, &identities, (base, &snapshot), &point, output)?;
+        if unknown_ttls > 0 {
             progress::warn(format_args!(
-                "{unknown} leases had ended before the backup could read their TTLs, and get \
+                "{unknown_ttls} leases had ended before the backup could read their TTLs, and get \
                  {UNKNOWN_LEASE_SECONDS} seconds"
             ));
         }
@@ -237,12 +238,13 @@ async fn was_pruned(archive: &Archive, error: &BackupError, time: Time) -> bool 
     let Some(missing @ ArchiveError::Missing(_)) = error.data_loss() else {
         return false;
     };
-    let Ok(later) = Catalog::read(archive).await else {
+    let Ok(current_catalog) = Catalog::read(archive).await else {
         return false;
     };
-    later.has_pruned(missing) && later.bases().all(|base| base.time > time)
+    current_catalog.has_pruned(missing) && current_catalog.bases().all(|base| base.time > time)
 }
 
+/// Appends the SHA-256 of the file's contents, with which an etcd snapshot ends.
 fn append_hash(file: &File) -> std::io::Result<()> {
     let bar = progress::sized("hashing");
     let bytes = file.metadata()?.len();
@@ -288,13 +290,13 @@ pub(super) fn rebuild(
 
     let bar = progress::counted("applying", "segments");
     bar.set_length((point.last_segment + 1).saturating_sub(base.first_segment));
-    let mut previous = base.previous.clone();
-    let mut reached = base.revision;
+    let mut previous_hash = base.previous.clone();
+    let mut reached_revision = base.revision;
     let mut segments = pin!(archive.segments(base.first_segment..=point.last_segment));
     while let Some(segment) = Handle::current().block_on(segments.next()) {
-        let broken = |error| intact_until(error, reached);
+        let broken = |error| intact_until(error, reached_revision);
         let segment = segment.map_err(broken)?;
-        follow_chain(&mut previous, &segment.header).map_err(broken)?;
+        follow_chain(&mut previous_hash, &segment.header).map_err(broken)?;
 
         let header = segment.header;
         let is_encrypted = point.timeline.recipients.is_some();
@@ -305,7 +307,7 @@ pub(super) fn rebuild(
             apply(&mut output, record, base, point)?;
         }
 
-        reached = reached.max(header.revision);
+        reached_revision = reached_revision.max(header.revision);
         bar.inc(1);
     }
     Ok(output.finish(point.revision)?)

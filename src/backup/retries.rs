@@ -55,6 +55,8 @@ impl Retries {
 
     /// Returns `error` unless the read should try again. Its first attempt began at `since`.
     fn check(&self, error: object_store::Error, since: Instant) -> Result<()> {
+        // A store that throttles (429 or 503) is there, and is worth waiting for. A timeout,
+        // another server error or no response is transient only if the store has worked before.
         let is_transient = match Refusal::of(&error) {
             Some(Refusal::Status(429 | 503)) => true,
             Some(Refusal::Status(408 | 500..)) | None => self.has_responded.load(Relaxed),
@@ -79,14 +81,14 @@ impl Retries {
     ) -> Result<GetResult> {
         let mut response = self.retry(|| store.get(path)).await?;
         if let GetResultPayload::Stream(chunks) = &mut response.payload {
-            let rest = Download {
+            let download = Download {
                 retries: self.clone(),
                 store: store.clone(),
                 path: path.clone(),
-                left: 0..response.meta.size,
+                remaining: 0..response.meta.size,
                 chunks: std::mem::replace(chunks, stream::empty().boxed()),
             };
-            *chunks = stream::try_unfold(rest, Download::next).boxed();
+            *chunks = stream::try_unfold(download, Download::next).boxed();
         }
         Ok(response)
     }
@@ -97,29 +99,33 @@ struct Download {
     retries: Arc<Retries>,
     store: Arc<dyn ObjectStore>,
     path: Path,
-    left: std::ops::Range<u64>,
+    /// The range of the object's bytes that have not been received yet.
+    remaining: std::ops::Range<u64>,
     chunks: stream::BoxStream<'static, Result<bytes::Bytes>>,
 }
 
 impl Download {
+    /// Returns the next chunk, or `None` at the end. After a broken connection, it requests the
+    /// remaining bytes again.
     async fn next(mut self) -> Result<Option<(bytes::Bytes, Self)>> {
         let since = Instant::now();
         let mut backoff = Backoff::endless();
         loop {
             match with_refusal(self.chunks.try_next()).await {
                 Ok(Some(chunk)) => {
-                    self.left.start += chunk.len() as u64;
+                    self.remaining.start += chunk.len() as u64;
                     return Ok(Some((chunk, self)));
                 }
-                Err(error) if !self.left.is_empty() => self.retries.check(error, since)?,
+                Err(error) if !self.remaining.is_empty() => self.retries.check(error, since)?,
+                // The stream has ended, or has failed only after its last byte.
                 _ => return Ok(None),
             }
 
             backoff.pause().await;
-            let rest = GetOptions::new().with_range(Some(self.left.clone()));
+            let options = GetOptions::new().with_range(Some(self.remaining.clone()));
             let response = self
                 .retries
-                .retry(|| self.store.get_opts(&self.path, rest.clone()));
+                .retry(|| self.store.get_opts(&self.path, options.clone()));
             self.chunks = response.await?.into_stream();
         }
     }

@@ -1,7 +1,9 @@
-//! Finds the place where an archive's revision went back, and no operator has chosen a side since.
+//! Finds where an archive's revision went back, unless an operator has since chosen between the
+//! data before and after that point.
 //!
 //! A source that has lost its disks looks like one that was restored on purpose. Whichever data the
-//! operator keeps, its revision must then be raised, so a raised timeline is the record of the choice.
+//! operator keeps, its revision must then be raised. So a timeline that starts at a raised revision
+//! is the record of the choice.
 
 use super::catalog::{Catalog, Period};
 use super::{Archive, Time};
@@ -17,6 +19,7 @@ use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 pub(crate) struct Rollback {
     pub(crate) timeline: u64,
     pub(crate) time: Time,
+    /// The last revision of `timeline`, and the revision at which the next period starts.
     from: i64,
     to: i64,
 }
@@ -40,7 +43,7 @@ impl Catalog {
 /// 2. If the next one starts at least `BUMP_MARGIN` higher, an operator has raised the revision.
 ///    That settles each earlier rollback whose lost revisions are all below the new one.
 fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
-    let mut found = Vec::<Rollback>::new();
+    let mut rollbacks = Vec::<Rollback>::new();
     for (older, newer) in periods.iter().zip(periods.iter().skip(1)) {
         let end = &older.end;
         let to = newer.start().revision;
@@ -53,15 +56,16 @@ fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
         // An emptied source can pass the old revision by its own writes, but hardly by a billion.
         let is_raised = to - end.revision >= BUMP_MARGIN;
         if is_raised && !is_recovery {
-            found.retain(|rollback| to <= rollback.from);
+            rollbacks.retain(|rollback| to <= rollback.from);
         }
 
-        // A cluster with --cluster-size has another generation after it has lost its data, so within
-        // one generation, it is a deletion that takes a tenant's revision back.
+        // A cluster with --cluster-size has another generation after it has lost its data. So if a
+        // tenant's revision goes back within one generation, the tenant was deleted and created
+        // again.
         let is_managed = end.origin.as_ref().is_some_and(|origin| origin.site != 0);
         let is_recreated = is_tenant && is_managed && end.origin == newer.end.origin;
         if to < end.revision && !is_recreated {
-            found.push(Rollback {
+            rollbacks.push(Rollback {
                 timeline: end.timeline.number,
                 time: end.time,
                 from: end.revision,
@@ -69,7 +73,7 @@ fn undecided(periods: &[Period], is_tenant: bool) -> Vec<Rollback> {
             });
         }
     }
-    found
+    rollbacks
 }
 
 #[cfg(test)]

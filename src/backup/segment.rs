@@ -52,7 +52,9 @@ pub(crate) struct Header {
     pub(super) logged_bytes: u64,
     /// Whether the backup had stopped or had lost its source.
     pub(super) is_final: bool,
+    /// When the source was seen at which revision. A restore to a time finds its revision in these.
     pub(super) marks: Vec<Mark>,
+    /// The base that this segment announces, if any.
     pub(super) base: Option<Base>,
 }
 
@@ -169,11 +171,11 @@ impl Segment {
             base.announced_in = number;
         }
 
-        let length = bytes.len() - records.len();
+        let header_bytes = bytes.len() - records.len();
         Ok(Self {
             header,
-            lines: bytes.slice(..length),
-            records: bytes.slice(length..),
+            lines: bytes.slice(..header_bytes),
+            records: bytes.slice(header_bytes..),
         })
     }
 
@@ -186,7 +188,8 @@ impl Segment {
     }
 }
 
-/// Changes, or an observation of what has no revisions. A revision can span several records, but not
+/// An entry of a segment. It holds either changes of keys, or an observation of the leases or of
+/// the users and roles, which have no revisions. A revision can span several records, but not
 /// several segments.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Record {
@@ -264,25 +267,27 @@ impl Header {
     /// Verifies the header at the start of `object`, and returns it with the bytes after it.
     fn parse(object: impl Display, bytes: &[u8]) -> Result<(Self, &[u8]), ArchiveError> {
         let corrupt = |reason| ArchiveError::corrupt(&object, reason);
-        let [first, line, rest] = Vec::from_iter(bytes.splitn(3, |byte| *byte == b'\n'))[..] else {
+        let [first_line, json_line, records] =
+            Vec::from_iter(bytes.splitn(3, |byte| *byte == b'\n'))[..]
+        else {
             return Err(corrupt("its header is incomplete"));
         };
 
-        let first = String::from_utf8_lossy(first);
-        let [MAGIC, format, hash] = Vec::from_iter(first.split(' '))[..] else {
+        let first_line = String::from_utf8_lossy(first_line);
+        let [MAGIC, format, hash] = Vec::from_iter(first_line.split(' '))[..] else {
             return Err(corrupt("it is not a segment"));
         };
         let format = match format.parse() {
-            Ok(format @ 1..=FORMAT) if hash == sha256(line) => format,
+            Ok(format @ 1..=FORMAT) if hash == sha256(json_line) => format,
             Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
             _ => return Err(corrupt("its header does not match its hash")),
         };
 
         let mut header: Self =
-            serde_json::from_slice(line).map_err(|_| corrupt("its header is malformed"))?;
+            serde_json::from_slice(json_line).map_err(|_| corrupt("its header is malformed"))?;
         header.hash = hash.to_owned();
         header.format = format;
-        Ok((header, rest))
+        Ok((header, records))
     }
 }
 

@@ -12,7 +12,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
+/// The object that holds the name of the instance for which an archive is reserved.
 const INSTANCE: &str = "instance";
+/// In the archive of all tenants, the object that holds the [`Idle`] record.
 const IDLE: &str = "idle.json";
 /// In a tenant's archive, the times up to which timelines are complete although they end earlier.
 const IDLE_ENDS: &str = "idle-ends.json";
@@ -26,8 +28,8 @@ pub(crate) struct Idle {
 }
 
 impl Catalog {
-    /// Extends the period that was the latest at `time`, when the archive had all changes. Returns
-    /// whether that period ended earlier.
+    /// Takes the archive to have all changes up to `time`, and extends the period that was then the
+    /// latest to that time. Returns whether that has changed the period.
     fn extend_to(&mut self, time: Time) -> bool {
         let has_begun = |period: &&mut Period| period.start().time <= time;
         let Some(period) = self.periods.iter_mut().rfind(has_begun) else {
@@ -116,8 +118,8 @@ impl Archive {
     /// Returns whether there is any archive of a tenant below this one.
     pub(crate) async fn has_tenants(&self) -> Result<bool, ArchiveError> {
         let folder = FOLDER.into();
-        let first = || async { self.store.list(Some(&folder)).try_next().await };
-        Ok(self.retries.retry(first).await?.is_some())
+        let first_object = || async { self.store.list(Some(&folder)).try_next().await };
+        Ok(self.retries.retry(first_object).await?.is_some())
     }
 
     /// Returns whether this archive belongs to one tenant of its source.

@@ -10,6 +10,7 @@ use std::path::Path;
 use std::str::FromStr;
 use std::time::Duration;
 
+/// The accepted forms of a date and time: with a space or a `T`, and with or without seconds.
 const FORMS: [&str; 4] = ["%F %T%.f", "%F %R", "%FT%T%.f", "%FT%R"];
 
 /// Where chrono looks for the file of a zone.
@@ -60,7 +61,8 @@ impl FromStr for Time {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let time = parse(text, Local::now()).map(Self)?;
 
-        // A text needs no zone if it has an offset, or if it counts back from now.
+        // An unknown zone in `TZ` matters only if the text depends on the zone. It does not if it
+        // has an offset or counts back from now, and then two different zones give the same time.
         let in_zone = |hours| {
             let zone = FixedOffset::east_opt(hours * 3600)?;
             parse(text, time.0.with_timezone(&zone)).ok()
@@ -79,8 +81,9 @@ impl FromStr for Time {
 fn is_known_zone(zone: &str) -> bool {
     let name = zone.strip_prefix(':').unwrap_or(zone);
     // A rule such as `CET-1CEST` has an offset after its first name.
-    let rest = zone.trim_start_matches(|c: char| c.is_ascii_alphabetic());
-    let is_rule = zone.len() >= rest.len() + 3 && rest.starts_with(|c| "+-0123456789".contains(c));
+    let after_name = zone.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+    let is_rule = zone.len() >= after_name.len() + 3
+        && after_name.starts_with(|c| "+-0123456789".contains(c));
     let has_file = |directory: &&str| Path::new(directory).join(name).is_file();
     ["", "UTC", "Etc/UTC", "localtime"].contains(&name)
         || is_rule
@@ -107,7 +110,8 @@ fn parse<Z: TimeZone>(text: &str, now: DateTime<Z>) -> Result<DateTime<Utc>, &'s
         .replace("TODAY", &today.to_string())
         .replace("UTC", "Z")
         .replace(',', ".");
-    // chrono would take `26-12-24` for a date in the year 26.
+    // The text begins with a date only if its year has four digits, because chrono would take
+    // `26-12-24` for a date in the year 26. A date alone means midnight, and a time alone is today.
     let text = match text.find('-') {
         Some(4) if !text.contains(':') => format!("{text} 00:00"),
         Some(4) => text,

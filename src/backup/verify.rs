@@ -70,7 +70,8 @@ pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<V
 }
 
 impl Verified {
-    /// Records a loss of data as a problem, and passes other errors on.
+    /// Returns the value of a success. A loss of data is recorded and gives `Ok(None)`, so that the
+    /// verification goes on. Any other error is passed on.
     fn record<T>(&mut self, result: Result<T, impl Into<BackupError>>) -> Result<Option<T>> {
         let error = match result {
             Ok(value) => return Ok(Some(value)),
@@ -98,32 +99,34 @@ impl Verified {
             .extend(lost.map(|problem| problem.to_string()));
     }
 
+    /// Compares each segment with its hash, and checks that it follows the one before it.
     async fn check_log(&mut self, archive: &Archive, catalog: &Catalog) -> Result<()> {
         let numbers = catalog.first_segment()..=catalog.last_segment;
         let bar = progress::counted("verifying", "segments");
         bar.set_length(numbers.clone().count() as u64);
 
-        let mut previous = catalog.bases().next().map(|base| base.previous.clone());
+        let mut previous_hash = catalog.bases().next().map(|base| base.previous.clone());
         let mut segments = pin!(archive.segments(numbers));
         while let Some(segment) = segments.next().await {
             bar.inc(1);
             let Some(Segment { header, .. }) = self.record(segment)? else {
-                previous = None;
+                previous_hash = None;
                 continue;
             };
 
             // A timeline that was started because of a loss need not continue the chain of hashes.
             let follows_loss = header.timeline.cause == Cause::DataLoss
                 && header.timeline.first_segment == header.number;
-            if !follows_loss && let Some(previous) = &mut previous {
-                self.record(follow_chain(previous, &header))?;
+            if !follows_loss && let Some(previous_hash) = &mut previous_hash {
+                self.record(follow_chain(previous_hash, &header))?;
             }
-            previous = Some(header.hash);
+            previous_hash = Some(header.hash);
             self.segments += 1;
         }
         Ok(())
     }
 
+    /// Compares the bases with their hashes, which is all that can be done without their key.
     fn check_hashes(&mut self, archive: &Archive, period: &Period) -> Result<()> {
         for base in &period.bases {
             if self.record(base::check(archive, base))?.is_some() {
@@ -151,14 +154,14 @@ impl Verified {
             Result::<_>::Ok(SnapshotReader::new(database(&file)?.0)?)
         };
 
-        let mut before: Option<(&Base, SnapshotReader)> = None;
+        let mut previous_base: Option<(&Base, SnapshotReader)> = None;
         for base in &period.bases {
             let Some(snapshot) = self.record(base::open(archive, identities, base))? else {
                 continue;
             };
             self.bases += 1;
 
-            if let Some((older_base, older_snapshot)) = before {
+            if let Some((older_base, older_snapshot)) = previous_base {
                 let mut period = period.clone();
                 period.bases = vec![older_base.clone()];
                 let point = Point::find(archive, &period, Target::Revision(base.revision));
@@ -172,10 +175,10 @@ impl Verified {
                     self.rebuilt_bases += 1;
                 }
             }
-            before = Some((base, snapshot));
+            previous_base = Some((base, snapshot));
         }
 
-        if let Some(last) = before {
+        if let Some(last) = previous_base {
             self.record(build(last, &Point::end_of(period)))?;
         }
         Ok(())
@@ -189,16 +192,17 @@ fn compare(
     rebuilt: &SnapshotReader,
     source_kind: Option<ServerKind>,
 ) -> Result<()> {
-    let all = KeyRange::Span("\0".into(), None);
-    let indexed = |reader| SnapshotReader::index(reader, &all, 0).map(|index| (reader, index));
-    let sides = [indexed(stored)?, indexed(rebuilt)?];
+    let all_keys = KeyRange::Span("\0".into(), None);
+    let indexed = |reader| SnapshotReader::index(reader, &all_keys, 0).map(|index| (reader, index));
+    let snapshots = [indexed(stored)?, indexed(rebuilt)?];
 
+    // Walk through the keys of both snapshots in step, until both have ended.
     for position in 0.. {
-        let [a, b] = sides.each_ref().map(|(reader, index)| {
+        let [stored_kv, rebuilt_kv] = snapshots.each_ref().map(|(reader, index)| {
             let entry = index.entries.get(position);
             entry.map(|entry| reader.read(index, entry)).transpose()
         });
-        let mut pair = [a?, b?];
+        let mut pair = [stored_kv?, rebuilt_kv?];
         // A listing of kine has no versions.
         if source_kind == Some(ServerKind::Kine) {
             for kv in pair.iter_mut().flatten() {

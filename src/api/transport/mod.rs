@@ -148,6 +148,7 @@ impl Transport {
             }
         }
 
+        // Each connection's task holds a receiver, so the channel closes when the last one ends.
         drop(stopping);
         stop.send_replace(true);
         stop.closed().await;
@@ -163,9 +164,9 @@ async fn serve_connection(
     stopping: &mut watch::Receiver<bool>,
 ) -> Result<(), StdError> {
     let origin = Arc::new(connection.origin().clone());
-    let detecting = tokio::time::timeout(OPENING_TIMEOUT, connection.begins_with_http2());
+    let detect_version = tokio::time::timeout(OPENING_TIMEOUT, connection.begins_with_http2());
     let is_http2 = tokio::select! {
-        is_http2 = detecting => is_http2??,
+        is_http2 = detect_version => is_http2??,
         _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
     };
 
@@ -174,19 +175,21 @@ async fn serve_connection(
     if is_http2 {
         let calls = move |request: Request<RequestBody>| match service.try_inline(request, &origin)
         {
-            Either::Left(responding) => Dispatch::Short(responding),
+            Either::Left(response_future) => Dispatch::Short(response_future),
             Either::Right(request) if is_grpc(request.headers()) => {
-                let responding = call_service(&mut service, &origin, &account, request);
-                Dispatch::Long(Either::Left(responding))
+                let response_future = call_service(&mut service, &origin, &account, request);
+                Dispatch::Long(Either::Left(response_future))
             }
             Either::Right(request) => {
+                // Outside gRPC, the part of the body that the service leaves unread is drained
+                // before the response is sent.
                 let (head, body) = request.into_parts();
-                let (body, rest) = drain::lend(body);
+                let (body, unread_body) = drain::lend(body);
                 let request = Request::from_parts(head, body);
-                let responding = call_service(&mut service, &origin, &account, request);
+                let response_future = call_service(&mut service, &origin, &account, request);
                 Dispatch::Long(Either::Right(Box::pin(async move {
-                    let response = responding.await;
-                    rest.drain(drain::HTTP2_BYTES_MAX).await;
+                    let response = response_future.await;
+                    unread_body.drain(drain::HTTP2_BYTES_MAX).await;
                     response
                 })))
             }
@@ -197,8 +200,8 @@ async fn serve_connection(
     }
 
     let (connection, running) = HalfClose::wrap(StallGuard::wrap(connection, memory, origin.peer));
-    let requested = Arc::new(Notify::new());
-    let notifier = requested.clone();
+    let request_arrived = Arc::new(Notify::new());
+    let notifier = request_arrived.clone();
     let calls = service_fn(move |request: Request<Incoming>| {
         notifier.notify_one();
         respond_http1(&service, &origin, &account, &running, request)
@@ -212,16 +215,16 @@ async fn serve_connection(
     let mut serving = pin!(serving.with_upgrades());
 
     // Close a connection whose first request does not arrive in time.
-    let first = tokio::time::timeout(OPENING_TIMEOUT, requested.notified());
-    let silence = async {
-        if first.await.is_ok() {
+    let first_request = tokio::time::timeout(OPENING_TIMEOUT, request_arrived.notified());
+    let first_request_timed_out = async {
+        if first_request.await.is_ok() {
             pending().await
         }
     };
     tokio::select! {
         biased;
         served = serving.as_mut() => return Ok(served?),
-        () = silence => return Ok(()),
+        () = first_request_timed_out => return Ok(()),
         _ = stopping.wait_for(|stopping| *stopping) => serving.as_mut().graceful_shutdown(),
     }
     Ok(serving.await?)
@@ -238,7 +241,7 @@ fn respond_http1<S: ConnectionService>(
 ) -> impl Future<Output = Result<Response<S::Body>, Infallible>> + use<S> {
     let running = half_close::begin(running, budget::is_long(request.uri().path()));
     let (head, body) = request.into_parts();
-    let (body, rest) = drain::lend(body);
+    let (body, unread_body) = drain::lend(body);
     let request = Request::from_parts(head, body);
     let call = protocol::check(&request).map(|deadline| {
         deadline.limit(call_service(&mut service.clone(), origin, account, request))
@@ -246,10 +249,10 @@ fn respond_http1<S: ConnectionService>(
 
     async move {
         let mut response = match call {
-            Ok(responding) => responding.await.unwrap_or_else(Status::into_http),
+            Ok(response_future) => response_future.await.unwrap_or_else(Status::into_http),
             Err(rejection) => rejection.into_http(),
         };
-        if !rest.drain(drain::HTTP1_BYTES_MAX).await {
+        if !unread_body.drain(drain::HTTP1_BYTES_MAX).await {
             let close = HeaderValue::from_static("close");
             response.headers_mut().insert(CONNECTION, close);
         }

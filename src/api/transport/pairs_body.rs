@@ -17,13 +17,15 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-/// The body of such a response.
+/// The body of a response with many key-value pairs. The pairs are encoded one chunk at a time, and
+/// all other fields are encoded in advance.
 #[derive(Clone, Default)]
 pub struct PairsBody {
     sections: VecDeque<Section>,
     /// The encoded fields that follow the last section.
     fields: BytesMut,
     left_bytes: usize,
+    /// Whether the trailers have been sent.
     is_over: bool,
     /// Counts the pairs against the server's memory.
     memory: Option<Arc<dyn Send + Sync>>,
@@ -89,6 +91,7 @@ impl PairsBody {
 
         let mut body = Box::<Self>::default();
         body.left_bytes = PREFIX_BYTES + bytes;
+        // The prefix of a gRPC message is a flag for compression, followed by the message's length.
         body.fields.put_u8(0);
         body.fields.put_u32(bytes as u32);
         response.append_to(&mut body);
@@ -124,8 +127,10 @@ impl PairsBody {
         T::decode(encoded.freeze().slice(PREFIX_BYTES..))
     }
 
-    fn push(&mut self, number: u32, pairs: Vec<KeyValue>, others: &impl Message) {
-        others.encode_raw(&mut self.fields);
+    /// Appends a message whose repeated field `number` holds `pairs`. The caller has taken the
+    /// pairs out of that message, and passes what remains as `other_fields`.
+    fn push(&mut self, number: u32, pairs: Vec<KeyValue>, other_fields: &impl Message) {
+        other_fields.encode_raw(&mut self.fields);
         self.sections.push_back(Section {
             fields: self.fields.split(),
             number,
@@ -133,18 +138,21 @@ impl PairsBody {
         });
     }
 
+    /// Appends the key and the length of the field `number`, but not yet the `message` in it.
     fn begin_field(&mut self, number: u32, message: &impl Message) {
         encode_key(number, WireType::LengthDelimited, &mut self.fields);
         encode_varint(message.encoded_len() as u64, &mut self.fields);
     }
 
+    /// Appends `message` as the field `number` of the enclosing message.
     fn nest(&mut self, number: u32, message: impl HasPairs) {
         self.begin_field(number, &message);
         message.append_to(self);
     }
 
+    /// Encodes the next chunk, which is empty once the whole message has been returned.
     fn next_chunk(&mut self) -> Bytes {
-        // The last pair overshoots the size of a chunk.
+        // The last pair usually overshoots the size of a chunk, so the buffer is a quarter larger.
         let mut chunk = BytesMut::with_capacity(self.left_bytes.min(CHUNK_BYTES / 4 * 5));
         while chunk.len() < CHUNK_BYTES {
             let Some(section) = self.sections.front_mut() else {

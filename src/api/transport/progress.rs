@@ -31,7 +31,7 @@ struct Counters {
 impl Counters {
     /// Returns whether the other side has sent something since `before`, or is working through a
     /// backlog. Acknowledgements alone prove nothing, since the kernel of a frozen process sends
-    /// them too.
+    /// them too. So they count only while data that was already written at `before` still waits.
     fn show_progress_since(&self, before: &Self) -> bool {
         let is_draining =
             before.acknowledged < self.acknowledged && self.acknowledged < before.written;
@@ -85,8 +85,9 @@ impl Meter {
 pub(super) struct StallTimer {
     meter: Meter,
     timeout: Duration,
-    left: Duration,
-    last: Option<Counters>,
+    /// The part of `timeout` that has not been used up since the last progress.
+    remaining: Duration,
+    last_reading: Option<Counters>,
     next_reading: Pin<Box<Sleep>>,
 }
 
@@ -95,8 +96,8 @@ impl StallTimer {
         Self {
             meter,
             timeout,
-            left: timeout,
-            last: None,
+            remaining: timeout,
+            last_reading: None,
             next_reading: Box::pin(sleep(step(timeout))),
         }
     }
@@ -104,13 +105,13 @@ impl StallTimer {
     /// Completes when the connection has made no progress for the whole timeout.
     pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let step = step(self.timeout);
-        while !self.left.is_zero() {
+        while !self.remaining.is_zero() {
             ready!(self.next_reading.as_mut().poll(context));
             let now = self.meter.read();
-            let readings = now.zip(std::mem::replace(&mut self.last, now));
-            self.left = match readings {
+            let readings = now.zip(std::mem::replace(&mut self.last_reading, now));
+            self.remaining = match readings {
                 Some((now, before)) if now.show_progress_since(&before) => self.timeout,
-                _ => self.left.saturating_sub(step),
+                _ => self.remaining.saturating_sub(step),
             };
             self.next_reading.as_mut().reset(Instant::now() + step);
         }
@@ -118,6 +119,7 @@ impl StallTimer {
     }
 }
 
+/// Returns the interval between two readings of the counters.
 fn step(timeout: Duration) -> Duration {
     (timeout / STEPS_MIN).clamp(Duration::from_millis(1), STEP_MAX)
 }

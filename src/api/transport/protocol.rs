@@ -23,8 +23,8 @@ pub(crate) struct Rejection(pub(super) StatusCode, pub(super) Status);
 impl Rejection {
     /// Rejects a call whose content type is not gRPC's.
     pub(crate) fn content_type(headers: &HeaderMap) -> Self {
-        let given = header_text(headers, &CONTENT_TYPE);
-        let message = format!("invalid gRPC request content-type {given:?}");
+        let content_type = header_text(headers, &CONTENT_TYPE);
+        let message = format!("invalid gRPC request content-type {content_type:?}");
         let status = Status::invalid_argument(message);
         Self(StatusCode::UNSUPPORTED_MEDIA_TYPE, status)
     }
@@ -46,7 +46,8 @@ pub(super) fn check<B>(request: &Request<B>) -> Result<Deadline, Rejection> {
         return Ok(Deadline::default());
     }
 
-    // gRPC-Web's content types have the same prefix, but it is a different protocol.
+    // `application/grpc` and `application/grpc+proto` pass. `application/grpc-web` has the same
+    // prefix, but it is a different protocol.
     let content_type = headers.get(CONTENT_TYPE);
     let after_prefix =
         content_type.and_then(|value| value.as_bytes().get("application/grpc".len()));
@@ -54,8 +55,8 @@ pub(super) fn check<B>(request: &Request<B>) -> Result<Deadline, Rejection> {
         return Err(Rejection::content_type(headers));
     }
 
-    let timeout = timeout(headers).map_err(|given| {
-        let status = Status::internal(format!("malformed grpc-timeout: {given:?}"));
+    let timeout = timeout(headers).map_err(|value| {
+        let status = Status::internal(format!("malformed grpc-timeout: {value:?}"));
         Rejection(StatusCode::BAD_REQUEST, status)
     })?;
 
@@ -78,6 +79,7 @@ pub(crate) fn timeout(headers: &HeaderMap) -> Result<Option<Duration>, String> {
     parsed.transpose()
 }
 
+/// Parses a number that is followed by a letter for its unit, such as `250m` for 250 milliseconds.
 fn parse_timeout(text: &str) -> Option<Duration> {
     let (count, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if count.len() > TIMEOUT_DIGITS_MAX || count.starts_with('+') {

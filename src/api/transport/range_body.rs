@@ -20,8 +20,8 @@ use tonic::codegen::http::Response;
 const BUFFER_BYTES: usize = CHUNK_BYTES + 16 * 1024;
 
 /// Converts a range result to the response that the service returns.
-pub fn response(ranged: RangeOutput) -> tonic::Response<RangeResponse> {
-    match ranged {
+pub fn response(output: RangeOutput) -> tonic::Response<RangeResponse> {
+    match output {
         RangeOutput::Whole(response) => tonic::Response::new(response),
         RangeOutput::Listing(range) => {
             let mut response = tonic::Response::new(RangeResponse::default());
@@ -90,6 +90,7 @@ impl http_body::Body for RangeBody {
             return Poll::Ready(Some(Ok(Frame::data(chunk))));
         }
 
+        // The state stays `Over` unless there turns out to be another chunk to send.
         let (mut range, is_first) = match std::mem::replace(&mut *self, Self::Over) {
             Self::Begin(range) => (range, true),
             Self::Rest(range) => (range, false),
@@ -98,6 +99,7 @@ impl http_body::Body for RangeBody {
         let capacity = (PREFIX_BYTES + range.left_bytes()).min(BUFFER_BYTES);
         let mut chunk = BytesMut::with_capacity(capacity);
         if is_first {
+            // The prefix of the gRPC message: it is not compressed, and has this length.
             chunk.put_u8(0);
             chunk.put_u32(range.left_bytes() as u32);
         }

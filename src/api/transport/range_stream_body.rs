@@ -59,7 +59,7 @@ pub(super) fn unfold(mut response: Response<Body>) -> Response<Body> {
 struct RangeStreamBody {
     /// `None` once the trailers have been sent.
     chunks: Option<Chunks>,
-    /// The chunk whose prefix has been sent.
+    /// The chunk whose prefix has been sent. It follows in a frame of its own, to avoid a copy.
     next: Option<Bytes>,
 }
 

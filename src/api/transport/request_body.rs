@@ -106,9 +106,11 @@ fn disconnected(error: h2::Error) -> Status {
 /// Reads the length prefixes of the gRPC messages in a body.
 #[derive(Default)]
 pub(crate) struct MessageSizes {
+    /// A prefix can be split across parts of the body, so its bytes are collected here.
     prefix: [u8; PREFIX_BYTES],
+    /// How many bytes of `prefix` have arrived.
     prefix_bytes: usize,
-    /// The number of bytes until the next prefix.
+    /// The number of bytes of the current message that are still to come before the next prefix.
     rest_bytes: usize,
 }
 

@@ -18,7 +18,7 @@ pub(crate) fn resolve_blocking(host: &str, port: u16) -> io::Result<Vec<SocketAd
     let host = host.replacen("%25", "%", 1);
     let look_up = |host: &str| (host, port).to_socket_addrs().map(Vec::from_iter);
     look_up(&host).or_else(|error| match host.strip_suffix('.') {
-        // Unlike Go, the C library does not find such a name in the hosts file.
+        // Unlike Go, the C library does not find a name with a trailing dot in the hosts file.
         Some(relative) => look_up(relative),
         None => Err(error),
     })

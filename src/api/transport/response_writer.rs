@@ -41,6 +41,7 @@ pub(super) struct ResponseWriter<F, B> {
     responder: Responder,
     /// Counts the call as pending until its response starts.
     underway: Option<Call>,
+    /// Writes the body, once the headers have been sent.
     sending: Option<BodyWriter<B>>,
     /// The timer for the deadline. Calls that never wait do not need one.
     timer: Option<Pin<Box<Sleep>>>,
@@ -61,6 +62,7 @@ where
         }
     }
 
+    /// Like [`advance`](Self::advance), but ends the call when its deadline passes.
     fn advance_until_deadline(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         // Check the deadline first, so that a request that is completed too late is not executed.
         if !self.responder.deadline.has_passed() {
@@ -72,6 +74,7 @@ where
             ready!(self.timer.get_or_insert_with(timer).poll_unpin(context));
         }
 
+        // The deadline has passed. If no response has begun, its headers carry the status.
         Poll::Ready(match &mut self.sending {
             Some(sending) => sending.abort(&Deadline::exceeded(), Reason::CANCEL),
             None => {
@@ -83,12 +86,14 @@ where
         })
     }
 
+    /// Polls the handler until it returns a response, and then sends the headers and the body.
     fn advance(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         let Responder {
             respond, budget, ..
         } = &mut self.responder;
         if let Some(responding) = &mut self.responding {
             let Poll::Ready(response) = responding.as_mut().poll(context) else {
+                // While the handler runs, a reset of the stream by the client ends the call.
                 let reason = ready!(respond.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
@@ -97,10 +102,10 @@ where
 
             let (mut head, body) = response.into_parts();
             decode_printable(&mut head.headers);
-            let is_all = body.is_end_stream();
+            let is_body_empty = body.is_end_stream();
             let is_grpc = is_grpc(&head.headers);
-            let stream = respond.send_response(Response::from_parts(head, ()), is_all)?;
-            if !is_all {
+            let stream = respond.send_response(Response::from_parts(head, ()), is_body_empty)?;
+            if !is_body_empty {
                 self.sending = Some(BodyWriter::new(stream, body, is_grpc));
             }
         }
@@ -137,6 +142,7 @@ struct BodyWriter<B> {
     is_grpc: bool,
     /// The next chunk to send.
     data: Option<Chunk>,
+    /// Whether no chunk has been passed to the stream yet.
     is_first: bool,
     /// The wait for the connection's backlog to shrink.
     pause: Option<BoxFuture<'static, ()>>,
@@ -160,6 +166,8 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
         }
     }
 
+    /// Passes the body to the stream. If much of it is then still unsent, this also waits until it
+    /// has been sent, so that the caller can notice a client that stops reading.
     fn advance(
         &mut self,
         budget: &Arc<CallBudget>,
@@ -186,14 +194,14 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
             }
 
             let start = || (Box::pin(sleep(STALL_TIMEOUT)), progress);
-            let (timer, before) = self.stall.get_or_insert_with(start);
+            let (timer, progress_before) = self.stall.get_or_insert_with(start);
             ready!(timer.poll_unpin(context));
 
             let connection = &budget.connection;
-            if *before == progress && connection.memory().is_contended() {
+            if *progress_before == progress && connection.memory().is_contended() {
                 connection.memory().record_abort(connection.client);
-                // Clients see RESOURCE_EXHAUSTED for a response of known size, and else INTERNAL,
-                // after which etcd's clients resume a watch.
+                // Clients see RESOURCE_EXHAUSTED for a response of known size. For any other they
+                // see INTERNAL, after which etcd's clients resume a watch.
                 self.stream.send_reset(match self.body.size_hint().upper() {
                     Some(_) => Reason::ENHANCE_YOUR_CALM,
                     None => Reason::INTERNAL_ERROR,
@@ -255,6 +263,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 },
                 Ok(data) => self.data = Some(budget.later_chunk(data)),
                 Err(frame) => {
+                    // A frame that is not data holds the trailers.
                     let mut trailers = frame.into_trailers().unwrap_or_default();
                     decode_printable(&mut trailers);
                     return Poll::Ready(self.stream.send_trailers(trailers));
@@ -297,8 +306,9 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
     fn poll_send_capacity(&mut self, context: &mut Context<'_>) -> Poll<Result<(), h2::Error>> {
         self.stream.reserve_capacity(1);
         while self.stream.capacity() == 0 {
-            let more = ready!(self.stream.poll_capacity(context)).transpose()?;
-            more.ok_or(Reason::CANCEL)?;
+            let capacity = ready!(self.stream.poll_capacity(context)).transpose()?;
+            // `None` means that the stream can no longer send.
+            capacity.ok_or(Reason::CANCEL)?;
         }
         Poll::Ready(Ok(()))
     }

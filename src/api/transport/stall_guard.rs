@@ -47,6 +47,7 @@ impl Hooks for StallGuard {
             // A flush that succeeds at once says nothing about a blocked write.
             (Output::Flush, false) | (Output::Shutdown, _) => {}
             (_, true) => {
+                // If the timer expires while no other client needs the memory, it starts again.
                 let start = || Box::pin(sleep(STALL_TIMEOUT));
                 while self
                     .timer

@@ -26,6 +26,7 @@ pub(crate) enum UnaryBody {
 }
 
 impl UnaryBody {
+    /// Returns the number of bytes that remain to be sent.
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::Message(message) => message.len(),
@@ -44,14 +45,14 @@ impl Body for UnaryBody {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
-        let (frame, rest) = match &mut *self {
+        let (frame, next_state) = match &mut *self {
             Self::Message(message) => (Frame::data(std::mem::take(message)), Self::Status),
             Self::Status => (Frame::trailers(ok_trailers()), Self::Over),
             Self::Listed(listed) => return Pin::new(listed).poll_frame(context),
             Self::Pairs(pairs) => return Pin::new(pairs).poll_frame(context),
             Self::Over => return Poll::Ready(None),
         };
-        *self = rest;
+        *self = next_state;
         Poll::Ready(Some(Ok(frame)))
     }
 

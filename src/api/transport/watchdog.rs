@@ -73,13 +73,15 @@ impl Hooks for Watchdog {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let before = buffer.filled().len();
+        let filled_before = buffer.filled().len();
         if stream.poll_read(context, buffer)?.is_pending() {
             self.check(context)?;
             return Poll::Pending;
         }
 
-        self.is_ping_pending &= !self.received.has_ping(&buffer.filled()[before..], ACK);
+        self.is_ping_pending &= !self
+            .received
+            .has_ping(&buffer.filled()[filled_before..], ACK);
         self.timer = None;
         Poll::Ready(Ok(()))
     }
@@ -90,10 +92,11 @@ impl Hooks for Watchdog {
         is_blocked: bool,
         context: &mut Context<'_>,
     ) -> io::Result<()> {
-        if let Output::Write(slices, mut left) = output {
+        if let Output::Write(slices, mut unscanned_bytes) = output {
+            // The write may have been partial. Only the bytes that it took have been sent.
             for slice in slices {
-                let written = &slice[..left.min(slice.len())];
-                left -= written.len();
+                let written = &slice[..unscanned_bytes.min(slice.len())];
+                unscanned_bytes -= written.len();
                 self.is_ping_pending |= self.sent.has_ping(written, 0);
             }
         }
@@ -112,6 +115,7 @@ struct FrameScanner {
 }
 
 impl FrameScanner {
+    /// Creates a scanner for a stream whose first frame follows `skipped` other bytes.
     fn after(skipped: usize) -> Self {
         let header = Vec::with_capacity(HEADER_BYTES);
         Self { skipped, header }
@@ -128,6 +132,8 @@ impl FrameScanner {
             self.header.extend(&bytes[skipped..skipped + wanted]);
             bytes = &bytes[skipped + wanted..];
 
+            // The pattern matches once the header is complete. It has three bytes for the length of
+            // the payload, the frame type, the flags, and four bytes for the stream ID.
             if let [high, middle, low, kind, flags, _, _, _, _] = self.header[..] {
                 is_found |= kind == PING && flags & ACK == ack;
                 self.skipped = u32::from_be_bytes([0, high, middle, low]) as usize;

@@ -42,8 +42,9 @@ pub(crate) struct Driver<T>(Arc<Mutex<State<T>>>);
 
 struct State<T> {
     io: T,
+    /// The buffered bytes.
     waiting: Vec<u8>,
-    /// Number of buffered bytes already written.
+    /// The number of bytes at the start of `waiting` that have already been written to `io`.
     passed: usize,
     /// Whether the inner stream still holds bytes that the socket has not accepted, as TLS can.
     is_flushing: bool,
@@ -54,6 +55,7 @@ struct State<T> {
 }
 
 impl<T: AsyncWrite + Unpin> State<T> {
+    /// Returns the error of the driver's last write, if it has not been reported yet.
     fn check(&mut self) -> io::Result<()> {
         self.failure.take().map_or(Ok(()), Err)
     }
@@ -67,8 +69,8 @@ impl<T: AsyncWrite + Unpin> State<T> {
         self.is_flushing = true;
         loop {
             let buffered = &self.waiting[self.passed..];
-            let all = [&[IoSlice::new(buffered)], slices].concat();
-            match ready!(Pin::new(&mut self.io).poll_write_vectored(context, &all))? {
+            let all_slices = [&[IoSlice::new(buffered)], slices].concat();
+            match ready!(Pin::new(&mut self.io).poll_write_vectored(context, &all_slices))? {
                 0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
                 written if written <= buffered.len() => self.passed += written,
                 written => {
@@ -117,6 +119,7 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
             let polled = serving.as_mut().poll(context);
             let state = &mut *self.0.lock();
             if polled.is_ready() {
+                // The driver ends with this poll, so it writes what it can one last time.
                 state.is_driven = false;
             } else if state.waiting.is_empty() && !state.is_flushing {
                 return polled;
@@ -133,6 +136,7 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
                 |context| state.poll_write_buffer(context)
             )));
             if let Poll::Ready(Err(error)) = writing.poll(context) {
+                // The next poll of `serving` gets the error from its next read or write.
                 state.failure = Some(error);
                 context.waker().wake_by_ref();
             }

@@ -17,8 +17,10 @@ pub(super) fn revision_bytes_max() -> usize {
     memory_limit_bytes() / 4
 }
 
-/// Returns why the source cannot continue the segment `last`, unless the changes that it has
-/// `repeated` are those of that segment's last revision.
+/// Returns why the source cannot continue after the segment `last`, or `None` if it can.
+///
+/// `repeated` yields the changes that the source now reports for that segment's last revision. If
+/// their fingerprint differs from the stored one, the source has another history.
 pub(super) async fn find_break(
     last: &Header,
     repeated: impl Future<Output = Result<Vec<KeyValue>, SourceError>>,
@@ -32,12 +34,12 @@ pub(super) async fn find_break(
         Ok(changes) => changes?,
         Err(_elapsed) => Vec::new(),
     };
-    let found = fingerprint(recipients, &repeated);
-    if found.is_none() {
+    let source_fingerprint = fingerprint(recipients, &repeated);
+    if source_fingerprint.is_none() {
         // An old etcd drops the deletions of the revision at which it compacts.
         return Ok(Some(Cause::Compacted));
     }
-    if found != last.fingerprint {
+    if source_fingerprint != last.fingerprint {
         return Ok(Some(Cause::OtherHistory));
     }
     Ok(None)

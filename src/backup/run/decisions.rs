@@ -21,8 +21,9 @@ pub(super) fn is_fatal(error: &BackupError, has_started: bool, is_stopping: bool
     is_permanent || !has_started || is_stopping
 }
 
-/// Returns how long after the previous segment the next one is due. One more segment follows one
-/// that `had_news`, because the time of the last change may be unknown yet.
+/// Returns how long after the previous segment the next one is due. `had_news` says whether the
+/// previous one had records. Then one more follows even if nothing is pending, because the time of
+/// the last change may not have been known yet.
 pub(super) fn segment_delay(pending: &Pending, had_news: bool, interval: Duration) -> Duration {
     if pending.records.len() >= SEGMENT_BYTES {
         Duration::ZERO
@@ -56,6 +57,7 @@ impl Tidied {
         progress.base.object != self.base
     }
 
+    /// Returns whether there is a new base, or enough new segments to look for merges again.
     pub(super) fn needs_merging(&self, progress: &Progress) -> bool {
         let due = self.segment + merge::SEGMENTS_MAX / 4;
         self.needs_pruning(progress) || progress.last.number >= due

@@ -95,11 +95,11 @@ enum End {
 
 /// Fails if the archive's directory is missing and the source does not serve. The source may be waiting
 /// for that directory's volume, and would start an empty cluster if the backup created the directory.
-pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all: bool) -> Result<()> {
+pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all_tenants: bool) -> Result<()> {
     if !Archive::is_missing(url) {
         return Ok(());
     }
-    if is_all {
+    if is_all_tenants {
         let client = dialer.connect().await.map_err(SourceError::from)?;
         list(&client).await.map_err(SourceError::from)?;
     } else {
@@ -174,13 +174,13 @@ impl Backup {
 
         let identity = identify(&source.client, source.cluster).await?;
         if is_overtaken {
-            let waiting = async {
+            let wait_and_reconnect = async {
                 let revision = async || Ok(logged_in(&mut source, Upstream::revision).await?);
                 self.wait_for_other(&identity, revision).await?;
                 Result::<()>::Ok(source.reconnect().await?)
             };
             tokio::select! {
-                waited = waiting => waited?,
+                waited = wait_and_reconnect => waited?,
                 _ = self.stop.wait() => return Ok(End::Stopped),
             }
         }
@@ -329,6 +329,7 @@ impl Backup {
             result.map(|()| (encoded, records))
         };
 
+        // The records are passed back so that they are freed here, and not on the blocking thread.
         let (encoded, _records) = crate::runtime::task::spawn_blocking(encode).await??;
         let lines = Bytes::from(header.seal(&encoded)?);
         Ok(PutPayload::from_iter([lines, encoded.into()]))

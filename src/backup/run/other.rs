@@ -61,23 +61,25 @@ impl Backup {
 
         self.status.record(&period.end, Some(period.newest_base()));
         let mut last = period.end;
+        // `written_at` is when the other backup last wrote a segment, and `alive_at` is when it
+        // last counted as alive.
         let mut written_at = Instant::now();
-        let mut current_at = Instant::now();
-        while current_at.elapsed() < self.interval + TAKEOVER_DELAY {
+        let mut alive_at = Instant::now();
+        while alive_at.elapsed() < self.interval + TAKEOVER_DELAY {
             match self.archive.single_header(last.number + 1).await {
                 Err(ArchiveError::Missing(_)) => {}
                 header => {
                     last = header?;
                     self.status.record(&last, last.base.as_ref());
                     written_at = Instant::now();
-                    current_at = Instant::now();
+                    alive_at = Instant::now();
                     continue;
                 }
             }
 
             if revision().await? == last.revision && written_at.elapsed() < IDLE_INTERVAL {
                 self.status.confirm(Time::now());
-                current_at = Instant::now();
+                alive_at = Instant::now();
             }
             sleep(WAITING_POLL).await;
         }

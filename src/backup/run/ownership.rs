@@ -66,8 +66,9 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Fails unless the source's generation is the one that has written the archive at `time`, or its
-    /// heir. A restored copy has the cluster's ID, but must not replace the cluster's states.
+    /// Fails unless the source's generation is the one that has written the archive at `time`, or
+    /// may continue that one. A restored copy has the cluster's ID, but must not replace the
+    /// cluster's states. `cluster` and `origin` are those that the archive records.
     pub(super) fn check_generation(
         &self,
         cluster: u64,
@@ -167,7 +168,7 @@ impl Candidate<'_> {
     /// Returns how long the archive must get no segment after `last` before the candidate may start
     /// a timeline. A mistyped command thus cannot take the archive from a backup that still runs.
     pub(super) fn takeover_wait(&self, cause: Cause, last: &Header, now: Time) -> Duration {
-        let is_other = match cause {
+        let has_other_source_or_keys = match cause {
             Cause::OtherCluster | Cause::OtherHistory | Cause::OtherKeys => true,
             Cause::First | Cause::Compacted | Cause::DataLoss | Cause::LargeRevision => false,
         };
@@ -175,7 +176,7 @@ impl Candidate<'_> {
         // After a final segment, the archive's backup has stopped or has lost its source. And a
         // process that has started is the archive's backup itself, or has waited for it.
         let other_may_run = !last.is_final && !self.has_started;
-        if !is_other || !other_may_run {
+        if !has_other_source_or_keys || !other_may_run {
             return Duration::ZERO;
         }
         (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time))

@@ -15,6 +15,7 @@ pub(super) struct Pending {
     pub(super) next: Header,
     /// A new base. Like each of the marks, it waits until the log has its revision.
     pub(super) base: Option<Base>,
+    /// When the source was seen at which revision, in ascending order.
     marks: Vec<Mark>,
 }
 
@@ -47,9 +48,10 @@ impl Pending {
 
     /// Returns the header and the records of the segment after `last`.
     pub(super) fn take(&mut self, last: &Header, is_final: bool) -> (Header, Vec<u8>) {
+        // Marks and a base that are ahead of the received changes stay for a later segment.
         let revision = self.next.revision;
-        let reached = self.marks.partition_point(|mark| mark.revision <= revision);
-        let marks = Vec::from_iter(self.marks.drain(..reached));
+        let reached_marks = self.marks.partition_point(|mark| mark.revision <= revision);
+        let marks = Vec::from_iter(self.marks.drain(..reached_marks));
         let time = marks.last().map_or(last.time, |mark| mark.to);
 
         let is_reached = |base: &mut Base| base.revision <= revision && base.time <= time;

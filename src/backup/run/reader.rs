@@ -51,7 +51,7 @@ impl Reader<'_> {
     async fn read_changes(&self, mut watch: Changes) -> Result<()> {
         let mut source = self.source.clone();
         // Leases are looked up again from time to time, because a client can reuse an ID.
-        let mut leases = HashSet::new();
+        let mut known_leases = HashSet::new();
         let mut cleared_at = Instant::now();
         loop {
             let mut changes = watch.next().await?;
@@ -63,12 +63,12 @@ impl Reader<'_> {
             }
 
             if cleared_at.elapsed() > UNVERSIONED_POLL {
-                leases = HashSet::new();
+                known_leases = HashSet::new();
                 cleared_at = Instant::now();
             }
             let mut new_leases = Vec::new();
             for kv in &changes {
-                if kv.lease != 0 && leases.insert(kv.lease) {
+                if kv.lease != 0 && known_leases.insert(kv.lease) {
                     new_leases.push(kv.lease);
                 }
             }
@@ -85,12 +85,15 @@ impl Reader<'_> {
 
     /// Records when the source had which revision. After a request to stop, it returns once the
     /// revision of that moment has been read.
+    ///
+    /// It also fails if the watch stalls: the source is ahead, but neither the received revision
+    /// nor the watch's count of `responses` changes.
     async fn poll_revision(&self, responses: &Cell<u64>) -> Result<()> {
         let mut source = self.source.clone();
         let progress = &self.link.progress;
-        let mut last_heard = (0, 0);
-        let mut heard_at = Instant::now();
-        let mut stop_at = None;
+        let mut last_watch_position = (0, 0);
+        let mut watch_active_at = Instant::now();
+        let mut stop_revision = None;
         loop {
             let received = progress.borrow().revision;
             let is_stopping = self.backup.stop.initialized();
@@ -103,23 +106,26 @@ impl Reader<'_> {
 
             // The watch is silent only while events are due, the writer can take them, and nothing
             // arrives.
-            let heard = (received, responses.get());
-            if heard != last_heard || revision <= received || progress.borrow().is_full {
-                last_heard = heard;
-                heard_at = Instant::now();
+            let watch_position = (received, responses.get());
+            if watch_position != last_watch_position
+                || revision <= received
+                || progress.borrow().is_full
+            {
+                last_watch_position = watch_position;
+                watch_active_at = Instant::now();
             }
 
             if is_stopping {
-                stop_at.get_or_insert(revision);
+                stop_revision.get_or_insert(revision);
             }
             let is_silent =
-                source.is_known_as(ServerKind::Kine) && heard_at.elapsed() > KINE_SILENCE;
-            let is_done = stop_at.is_some_and(|wanted| received >= wanted || is_silent);
+                source.is_known_as(ServerKind::Kine) && watch_active_at.elapsed() > KINE_SILENCE;
+            let is_done = stop_revision.is_some_and(|wanted| received >= wanted || is_silent);
             if is_silent {
                 // The writer stores a mark only after the events of its revision, and this one has
                 // none.
                 revision = received;
-            } else if heard_at.elapsed() > SILENCE_MAX {
+            } else if watch_active_at.elapsed() > SILENCE_MAX {
                 let text = format!(
                     "the source is at revision {revision}, but sends no events after {received}"
                 );
@@ -176,6 +182,7 @@ impl Reader<'_> {
             if is_last {
                 break;
             }
+            // A request to stop cuts the pause short, so that the last read follows at once.
             let _ = tokio::time::timeout(pause, self.backup.stop.wait()).await;
         }
         Ok(())

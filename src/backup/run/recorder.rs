@@ -66,6 +66,8 @@ pub(super) async fn record(
     };
 
     let mut writing = pin!(writer.run());
+    // If the reader or the upkeep ends first, the writer still stores its final segment. Should
+    // that fail or be overtaken, the writer's outcome takes precedence.
     let step = tokio::select! {
         end = &mut writing => end.map(Step::End),
         step = produce => match writing.await {

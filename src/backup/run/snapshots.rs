@@ -24,6 +24,7 @@ pub(super) async fn store(
     last: &Header,
 ) -> Result<(Base, Option<String>)> {
     let directory = crate::files::input::temp_dir();
+    // If the source offers no snapshot, one is built from a list of its keys.
     let (database, bytes) = match source.download(&directory).await? {
         Some(snapshot) => snapshot,
         None => source.list(&directory, revision).await?,
@@ -58,8 +59,9 @@ pub(super) async fn store(
 /// may have moved on since any request.
 fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<String>)> {
     let reader = SnapshotReader::new(database(file)?.0)?;
+    // Find the highest revision in the file, and collect its changes for the fingerprint.
     let mut revision = reader.compacted.max(1);
-    let mut last = Vec::new();
+    let mut last_changes = Vec::new();
     let mut last_bytes = 0;
     reader.changes::<Error>(|change| {
         let mut change = change?;
@@ -67,15 +69,15 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
         if change.at.main > revision {
             revision = change.at.main;
             last_bytes = 0;
-            last.clear();
+            last_changes.clear();
         }
         if change.at.main == revision {
             last_bytes += held_bytes(&change.kv);
-            last.push(change.kv);
+            last_changes.push(change.kv);
         }
         // The watch could not hold this revision for a comparison, so it gets no fingerprint.
         if last_bytes > revision_bytes_max() {
-            last.clear();
+            last_changes.clear();
         }
         Ok(())
     })?;
@@ -91,5 +93,5 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
     if revision <= reader.compacted {
         return Ok((base, None));
     }
-    Ok((base, fingerprint(recipients, &last)))
+    Ok((base, fingerprint(recipients, &last_changes)))
 }

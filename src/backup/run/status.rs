@@ -44,6 +44,7 @@ pub(crate) struct Newest {
 }
 
 impl Status {
+    /// Creates the status of one tenant's backup, within the backup of all tenants.
     pub(super) fn part_of(whole: &Arc<Self>) -> Self {
         Self {
             state: Mutex::default(),
@@ -51,6 +52,7 @@ impl Status {
         }
     }
 
+    /// Returns whether this is the status of one tenant within the backup of all tenants.
     pub(super) fn is_part(&self) -> bool {
         self.whole.is_some()
     }
@@ -86,6 +88,7 @@ impl Status {
         self.state.lock().newest
     }
 
+    /// Returns whether this process has written to the archive, or has waited for another backup.
     pub(super) fn has_started(&self) -> bool {
         self.newest().timeline > 0
     }
@@ -95,7 +98,7 @@ impl Status {
     }
 
     /// Records the number of lost objects that a listing shows. A loss that only a read has found
-    /// is reported until `keep` has passed.
+    /// counts as one problem until `keep` has passed.
     pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
         let mut state = self.state.lock();
         let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);

@@ -44,14 +44,15 @@ struct Listing {
     is_last: bool,
 }
 
-/// The backup of one instance.
+/// The backup of one instance, which is a part of the backup of all of them.
 #[derive(Default)]
 struct Part {
     status: Arc<Status>,
     /// The generation that owns the whole archive, and so is the only one that may write this part.
     generation: Option<u64>,
-    /// The last listed version, and the one that the archive is known to have.
+    /// The instance's version in the last listing. A new version means that it has changed.
     version: String,
+    /// The version that the archive is known to have.
     archived: Option<String>,
     /// When the version last changed. It is unknown for an instance that was closed at the start.
     changed_at: Option<Instant>,
@@ -61,6 +62,7 @@ struct Part {
 
 type Parts = BTreeMap<String, Part>;
 
+/// The running backup of an instance.
 struct Run {
     backup: Arc<Backup>,
     started_at: Instant,
@@ -71,6 +73,7 @@ struct Run {
 }
 
 impl Part {
+    /// Returns whether the instance needs no backup, because the archive has its listed version.
     fn is_archived(&self) -> bool {
         self.run.is_none() && self.archived.as_ref() == Some(&self.version)
     }
@@ -107,18 +110,20 @@ impl Backup {
     pub(crate) async fn run_all(&self) -> Result<usize> {
         self.archive.check_writable().await?;
         let mut manifest = self.archive.manifest().await?;
-        let mut stored = match self.archive.idle().await {
+        let mut stored_idle = match self.archive.idle().await {
             Err(ArchiveError::Corrupt { .. }) => Idle::default(),
-            stored => stored?,
+            stored_idle => stored_idle?,
         };
         if let Some(old) = &manifest {
             self.wait_for_owner(old).await?;
         }
 
-        let first = self.list(&mut manifest, stored.time, false).await?;
+        // Four loops run side by side. They list the instances, record the idle ones, check the
+        // archives of those, and schedule the backups. Only the last loop ends without an error.
+        let first = self.list(&mut manifest, stored_idle.time, false).await?;
         let (listings, receiver) = watch::channel(first);
         let idle = watch::Sender::new(Idle::default());
-        let listing = async {
+        let keep_listing = async {
             loop {
                 let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
                 let is_last = timeout(pause, self.stop.wait()).await.is_ok();
@@ -129,16 +134,17 @@ impl Backup {
                     Err(error) => self.status.report(error),
                 }
                 if is_last {
+                    // The scheduler ends the backup once it has stored these versions.
                     return std::future::pending().await;
                 }
             }
         };
 
         let mut reports = idle.subscribe();
-        let recording = async {
+        let keep_recording_idle = async {
             while reports.changed().await.is_ok() {
                 let idle = reports.borrow_and_update().clone();
-                if let Err(error) = self.record_idle(&mut stored, idle).await {
+                if let Err(error) = self.record_idle(&mut stored_idle, idle).await {
                     self.status.report(error);
                 }
             }
@@ -147,28 +153,30 @@ impl Backup {
 
         let (lost_sender, lost) = mpsc::channel(1);
         let count = tokio::select! {
-            error = listing => return Err(error),
-            never = recording => match never {},
+            error = keep_listing => return Err(error),
+            never = keep_recording_idle => match never {},
             never = self.check_idle(&idle, lost_sender) => match never {},
             count = self.schedule(receiver, &idle, lost) => count?,
         };
 
         let idle = idle.borrow().clone();
-        self.record_idle(&mut stored, idle).await?;
+        self.record_idle(&mut stored_idle, idle).await?;
         Ok(count)
     }
 
-    /// Replaces the `stored` record of the idle instances. One that is no longer idle may have been
-    /// deleted or replaced, so its own archive first learns how long it was idle.
+    /// Replaces the `stored` record of the idle instances. An instance that is no longer idle may
+    /// have been deleted or replaced, so the end of its idle time is first written to its own
+    /// archive.
     async fn record_idle(&self, stored: &mut Idle, idle: Idle) -> Result<(), ArchiveError> {
-        let ended = stored.tenants.difference(&idle.tenants);
+        let no_longer_idle = stored.tenants.difference(&idle.tenants);
         let time = stored.time;
-        let archives = Vec::from_iter(ended.map(|name| self.archive.of_tenant(Some(name))));
-        let end = |archive: Archive| async move { archive.end_idle(time).await };
-        let ending = stream::iter(Vec::from_iter(archives.into_iter().map(end)));
-        let mut ending = ending.buffer_unordered(STARTS_AT_ONCE);
-        while let Some(ended) = ending.next().await {
-            ended?;
+        let archives =
+            Vec::from_iter(no_longer_idle.map(|name| self.archive.of_tenant(Some(name))));
+        let end_idle = |archive: Archive| async move { archive.end_idle(time).await };
+        let writes = stream::iter(Vec::from_iter(archives.into_iter().map(end_idle)));
+        let mut writes = writes.buffer_unordered(STARTS_AT_ONCE);
+        while let Some(result) = writes.next().await {
+            result?;
         }
 
         self.archive.put_idle(&idle).await?;
@@ -193,6 +201,7 @@ impl Backup {
                 match has_latest_state(&self.archive.of_tenant(Some(&name))).await {
                     Ok(true) => {}
                     Err(error) if !error.is_data_loss() => self.status.report(error),
+                    // An object is lost or corrupt.
                     _ => drop(lost.send(name).await),
                 }
             }
@@ -302,11 +311,14 @@ impl Backup {
         // The instances whose backups have failed after the last listing. They are not retried.
         let mut failed = Vec::new();
         let mut is_last = false;
-        let mut time = Time::default();
-        let report_idle = |parts: &Parts, time| {
+        let mut listed_at = Time::default();
+        let report_idle = |parts: &Parts, listed_at| {
             let archived = parts.iter().filter(|(_, part)| part.is_archived());
             let tenants = archived.map(|(name, _)| name.clone()).collect();
-            idle.send_replace(Idle { time, tenants });
+            idle.send_replace(Idle {
+                time: listed_at,
+                tenants,
+            });
         };
 
         listings.mark_changed();
@@ -315,8 +327,8 @@ impl Backup {
                 let listing = listings.borrow_and_update();
                 self.update(&mut parts, &listing);
                 is_last = listing.is_last;
-                time = listing.time;
-                report_idle(&parts, time);
+                listed_at = listing.time;
+                report_idle(&parts, listed_at);
             }
 
             for name in self.stop_idle_and_choose(&mut parts, is_last) {
@@ -331,7 +343,7 @@ impl Backup {
 
             let has_ended = |(name, part): (_, &Part)| part.is_archived() || failed.contains(name);
             if is_last && parts.iter().all(has_ended) {
-                report_idle(&parts, time);
+                report_idle(&parts, listed_at);
                 if !failed.is_empty() {
                     bail!("the last changes of {} were not stored", some_of(&failed));
                 }
@@ -382,13 +394,15 @@ impl Backup {
                 .instance
                 .as_ref()
                 .is_some_and(|instance| instance.open);
-            let new = || Part {
+            let new_part = || Part {
                 status: Arc::new(Status::part_of(&self.status)),
                 version: tenant.version.clone(),
                 changed_at: is_open.then(Instant::now),
                 ..Part::default()
             };
-            let part = parts.entry(tenant.name().to_owned()).or_insert_with(new);
+            let part = parts
+                .entry(tenant.name().to_owned())
+                .or_insert_with(new_part);
 
             if listing.generation.is_some() && part.generation != listing.generation {
                 part.restart_for(listing.generation);
@@ -409,7 +423,7 @@ impl Backup {
         let has_passed =
             |since: Instant, count| since.elapsed() >= self.interval.saturating_mul(count);
         let mut due = Vec::new();
-        let mut starting = 0;
+        let mut starting_count = 0;
         for (name, part) in parts {
             let is_quiet = |at| has_passed(at, IDLE_INTERVALS);
             let is_idle = is_last || part.changed_at.is_none_or(is_quiet);
@@ -424,7 +438,7 @@ impl Backup {
                     // starting only for a while.
                     let has_just_started = !has_passed(run.started_at, IDLE_INTERVALS);
                     if has_just_started {
-                        starting += 1;
+                        starting_count += 1;
                     }
                 }
                 Some(run) if is_idle => {
@@ -441,7 +455,7 @@ impl Backup {
         // Instances without a failure go first. Among those, the ones that were open or have
         // changed go first.
         due.sort_unstable();
-        due.truncate(STARTS_AT_ONCE.saturating_sub(starting));
+        due.truncate(STARTS_AT_ONCE.saturating_sub(starting_count));
         Vec::from_iter(due.into_iter().map(|(.., name)| name.clone()))
     }
 

@@ -18,14 +18,15 @@ pub(super) fn ttls(leases: &[Lease]) -> BTreeMap<i64, i64> {
         .collect()
 }
 
-/// Returns how the source's leases differ from the `known` ones, and updates those.
+/// Returns how the source's leases differ from the `known` ones, and updates those. `known` maps
+/// IDs to TTLs. It is `None` before the first read, whose record therefore lists all leases.
 pub(super) async fn lease_changes(
     source: &mut Upstream<'_>,
     known: &mut Option<HashMap<i64, i64>>,
 ) -> Result<Option<Record>> {
     let has_all_leases = known.is_none();
-    let none = HashMap::new();
-    let old = known.as_ref().unwrap_or(&none);
+    let no_leases = HashMap::new();
+    let old = known.as_ref().unwrap_or(&no_leases);
     let changes = source.lease_changes(old).await?;
     let Some(LeaseChanges { granted, ended }) = changes else {
         return Ok(None);

@@ -57,13 +57,15 @@ impl Upkeep<'_> {
         self.backup.status.report(error.into().context(context));
     }
 
+    /// Stores a base whenever one is due, and retries until that succeeds.
     async fn store_bases(&self, take_base: impl AsyncFn(&Header) -> Result<Base>) -> ! {
         let delay =
             |progress: &Progress| base_delay(progress, self.backup.base_interval, Time::now());
         loop {
-            let left = delay(&self.link.progress.borrow());
+            // A base becomes due when its interval has passed, or sooner if the log grows too long.
+            let until_due = delay(&self.link.progress.borrow());
             let _ = timeout(
-                left,
+                until_due,
                 self.link.wait_for(|progress| delay(progress).is_zero()),
             )
             .await;
@@ -119,8 +121,11 @@ impl Upkeep<'_> {
         }
     }
 
-    /// Reads `base` if it is not in the `known` stamps, and the log up to the segment `last` too if
-    /// any of those stamps has changed.
+    /// Compares objects with their hashes, but reads only what may have changed. `known` has the
+    /// stamps (size, modification time and ETag) of the previous call.
+    ///
+    /// - If any stamp has changed, it reads `base` and the log up to the segment `last`.
+    /// - Otherwise it reads `base` only if that is new.
     async fn verify_altered(
         &self,
         base: &Base,
@@ -151,7 +156,7 @@ impl Upkeep<'_> {
             return std::future::pending().await;
         };
         let mut tidied = Tidied::default();
-        let mut first = 0;
+        let mut merge_from = 0;
         loop {
             self.link
                 .wait_for(|progress| tidied.needs_merging(progress))
@@ -164,8 +169,8 @@ impl Upkeep<'_> {
             if needs_pruning && let Err(error) = self.prune_and_check(keep).await {
                 self.report("cannot check the archive", error);
             }
-            match self.merge(first).await {
-                Ok(ControlFlow::Continue(next)) => first = next,
+            match self.merge(merge_from).await {
+                Ok(ControlFlow::Continue(next)) => merge_from = next,
                 Ok(ControlFlow::Break(cause)) => return cause,
                 Err(error) => self.report("cannot merge segments", error),
             }
@@ -198,6 +203,7 @@ impl Upkeep<'_> {
         drop(storing);
 
         for merge in merges {
+            // While segments are slow to upload, a merge must not compete with them for bandwidth.
             self.link.wait_for(|progress| !progress.is_late).await;
             match merge.run(&self.backup.archive).await {
                 Err(error) if error.is_data_loss() => {

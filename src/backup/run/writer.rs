@@ -79,14 +79,14 @@ impl<'a> Writer<'a> {
             base,
             ..Progress::default()
         };
-        let (updates, received) = mpsc::channel(1);
-        let (published, progress) = watch::channel(start);
+        let (updates, update_receiver) = mpsc::channel(1);
+        let (progress_sender, progress) = watch::channel(start);
         let writer = Self {
             backup,
-            updates: received,
+            updates: update_receiver,
             is_open: true,
             pending,
-            progress: published,
+            progress: progress_sender,
         };
         (writer, Link { updates, progress })
     }
@@ -134,17 +134,18 @@ impl<'a> Writer<'a> {
     async fn collect(&mut self, started: Instant, had_news: bool) {
         while self.is_open {
             let delay = segment_delay(&self.pending, had_news, self.backup.interval);
-            let left = delay.saturating_sub(started.elapsed());
-            if left.is_zero() {
+            let until_due = delay.saturating_sub(started.elapsed());
+            if until_due.is_zero() {
                 return;
             }
             tokio::select! {
-                () = sleep(left) => return,
+                () = sleep(until_due) => return,
                 () = self.receive() => {}
             }
         }
     }
 
+    /// Waits for one update and adds it to what is pending, or notes that the link has closed.
     async fn receive(&mut self) {
         let next = &mut self.pending.next;
         match self.updates.recv().await {
@@ -171,6 +172,7 @@ impl<'a> Writer<'a> {
         }
     }
 
+    /// Updates the received revision and `is_full` in the progress that the other tasks watch.
     fn publish(&self) {
         self.progress.send_modify(|progress| {
             progress.revision = self.pending.next.revision;
