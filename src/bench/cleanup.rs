@@ -47,10 +47,10 @@ impl Cleanup {
 
     async fn delete(&self, client: &Client) -> Result<()> {
         let keys_within = |bytes: usize, max| (bytes / self.keys.key_bytes()).clamp(1, max);
-        let mut from = self.keys.key(0);
+        let mut page_start = self.keys.key(0);
         loop {
             let request = client.request(RangeRequest {
-                key: from,
+                key: page_start,
                 range_end: self.keys.prefix_end(),
                 limit: keys_within(PAGE_BYTES, PAGE_KEYS) as i64,
                 keys_only: true,
@@ -58,22 +58,22 @@ impl Cleanup {
             });
             let page = client.kv.clone().range(request).await?.into_inner();
 
-            let written = page.kvs.iter().filter(|kv| self.is_written(kv));
-            let deletes: Vec<_> = written.map(delete).collect();
-            let mut sent = Vec::new();
+            let written_keys = page.kvs.iter().filter(|kv| self.is_written(kv));
+            let deletes: Vec<_> = written_keys.map(delete).collect();
+            let mut txns = Vec::new();
             for deletes in deletes.chunks(keys_within(TXN_BYTES, TXN_DELETES)) {
                 let request = client.request(TxnRequest {
                     success: deletes.to_vec(),
                     ..TxnRequest::default()
                 });
                 let mut kv = client.kv.clone();
-                sent.push(async move { kv.txn(request).await.map(drop) });
+                txns.push(async move { kv.txn(request).await.map(drop) });
             }
-            let sent = stream::iter(sent).buffer_unordered(TXNS_IN_FLIGHT);
-            sent.try_collect::<()>().await?;
+            let txns = stream::iter(txns).buffer_unordered(TXNS_IN_FLIGHT);
+            txns.try_collect::<()>().await?;
 
             match page.kvs.last() {
-                Some(last) if page.more => from = successor(&last.key),
+                Some(last) if page.more => page_start = successor(&last.key),
                 _ => return Ok(()),
             }
         }

@@ -21,24 +21,25 @@ pub async fn compact_during<T>(
     work: impl Future<Output = T>,
 ) -> (T, Result<u64, Status>) {
     let mut work = pin!(work);
-    let count = Cell::new(0);
-    let compacting = compact_forever(client, key, interval, interval, &count);
+    let compactions = Cell::new(0);
+    let compacting = compact_forever(client, key, interval, interval, &compactions);
     tokio::select! {
-        output = &mut work => (output, Ok(count.get())),
+        output = &mut work => (output, Ok(compactions.get())),
         Err(status) = compacting, if !interval.is_zero() => (work.await, Err(status)),
     }
 }
 
-/// Compacts after `first` and then at every `interval`, and counts the compactions.
+/// Compacts after `first_delay` and then at every `interval`, and counts the compactions.
 pub async fn compact_forever(
     mut client: Client,
     key: Bytes,
-    first: Duration,
+    first_delay: Duration,
     interval: Duration,
     count: &Cell<u64>,
 ) -> Result<Infallible, Status> {
-    let mut due = Instant::now() + first;
+    let mut due = Instant::now() + first_delay;
     loop {
+        // The revision is read before the wait, so the history since then survives the compaction.
         let request = CompactionRequest {
             revision: header(&mut client, key.clone()).await?.revision,
             physical: false,

@@ -79,69 +79,71 @@ pub struct Ratio {
 /// Completed runs are returned even after a stop or a failure; the second result holds the failure.
 pub async fn run(
     plan: &Arc<Plan>,
-    sides: &BenchServers,
+    servers: &BenchServers,
     overwrites: u64,
     stop: &Arc<Stop>,
 ) -> Result<(Comparison, Result<()>)> {
     let mut prepared = Vec::new();
     let mut runs = Vec::new();
-    let running = prepare_and_run(plan, sides, overwrites, stop, &mut prepared, &mut runs);
+    let running = prepare_and_run(plan, servers, overwrites, stop, &mut prepared, &mut runs);
     let mut outcome = running.await;
-    for server in prepared {
-        let closed = server.close().await;
+    for prepared_server in prepared {
+        let closed = prepared_server.close().await;
         outcome = outcome.and(closed);
     }
 
-    let names = sides.all.iter().map(|side| side.name.as_str());
+    let names = servers.all.iter().map(|server| server.name.as_str());
     match outcome {
         Err(error) if runs.is_empty() => Err(error),
         outcome => Ok((Comparison::of(names, runs), outcome)),
     }
 }
 
+/// Adds to `prepared` and `runs` as it goes, so that the caller can close the servers and report
+/// the completed runs even after a failure.
 async fn prepare_and_run(
     plan: &Arc<Plan>,
-    sides: &BenchServers,
+    servers: &BenchServers,
     overwrites: u64,
     stop: &Arc<Stop>,
     prepared: &mut Vec<Prepared>,
     runs: &mut Vec<Report>,
 ) -> Result<()> {
-    for side in &sides.all {
-        let server = Prepared::new(plan, sides, side, stop).await?;
-        let written = server.write(plan, overwrites, stop).await;
-        prepared.push(server);
+    for server in &servers.all {
+        let prepared_server = Prepared::new(plan, servers, server, stop).await?;
+        let written = prepared_server.write(plan, overwrites, stop).await;
+        prepared.push(prepared_server);
         written?;
     }
-    let servers = sides.all.iter().zip(&*prepared).collect();
-    alternate(plan, servers, sides, stop, runs).await
+    let run_order = servers.all.iter().zip(&*prepared).collect();
+    alternate(plan, run_order, servers, stop, runs).await
 }
 
 /// Runs the rounds on prepared servers. The order is shuffled after the first round. Otherwise
 /// periodic or leftover database work would always hit the same server.
 pub async fn alternate(
     plan: &Arc<Plan>,
-    mut servers: Vec<(&BenchServer, &Prepared)>,
-    sides: &BenchServers,
+    mut run_order: Vec<(&BenchServer, &Prepared)>,
+    servers: &BenchServers,
     stop: &Arc<Stop>,
     runs: &mut Vec<Report>,
 ) -> Result<()> {
     let mut random = SmallRng::seed_from_u64(plan.data.seed);
-    for _ in 0..sides.rounds {
-        for (side, prepared) in &servers {
+    for _ in 0..servers.rounds {
+        for (server, prepared) in &run_order {
             tokio::select! {
-                () = tokio::time::sleep(sides.rest) => {}
+                () = tokio::time::sleep(servers.rest) => {}
                 () = stop.wait() => {}
             }
             if stop.is_set() {
                 break;
             }
 
-            let measured = prepared.run(plan, &side.name, stop).await?;
-            runs.push(Report::new(&side.name, plan, &measured, stop.is_set()));
+            let measured = prepared.run(plan, &server.name, stop).await?;
+            runs.push(Report::new(&server.name, plan, &measured, stop.is_set()));
             measured.usage_result?;
         }
-        servers.shuffle(&mut random);
+        run_order.shuffle(&mut random);
     }
     Ok(())
 }
@@ -252,24 +254,28 @@ impl Comparison {
 impl ServerSummary {
     /// Summarizes the runs of server `name`, or returns `None` if it has none.
     fn of(name: &str, runs: &[Report]) -> Option<Self> {
-        let own: Vec<_> = runs.iter().filter(|run| run.counts_for(name)).collect();
-        let last_process = own.iter().rev().find_map(|run| run.process);
-        let others = own.first().map_or(&[][..], |run| &run.others);
+        let server_runs: Vec<_> = runs.iter().filter(|run| run.counts_for(name)).collect();
+        let last_process = server_runs.iter().rev().find_map(|run| run.process);
+        let others = server_runs.first().map_or(&[][..], |run| &run.others);
         let others = others.iter().enumerate().map(|(index, other)| OtherCost {
             name: other.name.clone(),
-            cpu_ms_per_operation: cpu_ms_per_operation(&own, |run| {
+            cpu_ms_per_operation: cpu_ms_per_operation(&server_runs, |run| {
                 Some(run.others.get(index)?.process.cpu_seconds)
             }),
         });
 
         Some(Self {
             server: name.to_owned(),
-            operations_per_second: Summary::of(own.iter().map(|run| run.operations_per_second))?,
-            p50_us: Summary::of(own.iter().map(|run| run.latency.p50_us))?,
-            p99_us: Summary::of(own.iter().map(|run| run.latency.p99_us))?,
-            error_count: own.iter().map(|run| run.error_count).sum(),
+            operations_per_second: Summary::of(
+                server_runs.iter().map(|run| run.operations_per_second),
+            )?,
+            p50_us: Summary::of(server_runs.iter().map(|run| run.latency.p50_us))?,
+            p99_us: Summary::of(server_runs.iter().map(|run| run.latency.p99_us))?,
+            error_count: server_runs.iter().map(|run| run.error_count).sum(),
             resident_bytes: last_process.map(|process| process.resident_bytes),
-            cpu_ms_per_operation: cpu_ms_per_operation(&own, |run| Some(run.process?.cpu_seconds)),
+            cpu_ms_per_operation: cpu_ms_per_operation(&server_runs, |run| {
+                Some(run.process?.cpu_seconds)
+            }),
             others: others.collect(),
         })
     }
@@ -286,25 +292,27 @@ impl ServerSummary {
 
     /// Returns this server's operations per second in each round.
     fn rates(&self, runs: &[Report]) -> impl Iterator<Item = f64> {
-        let own = runs.iter().filter(|run| run.counts_for(&self.server));
-        own.map(|run| run.operations_per_second)
+        let server_runs = runs.iter().filter(|run| run.counts_for(&self.server));
+        server_runs.map(|run| run.operations_per_second)
     }
 
+    /// Divides this server's results by those of `other`.
     fn against(&self, other: &Self, runs: &[Report]) -> Ratio {
-        let of_medians = |mine: &Summary, theirs: &Summary| {
-            ratio(mine.median, theirs.median).map(|ratio| round(ratio, 3))
+        let of_medians = |dividend: &Summary, divisor: &Summary| {
+            ratio(dividend.median, divisor.median).map(|ratio| round(ratio, 3))
         };
         // A run without operations reports a latency of 0, which is meaningless.
-        let of_latency = |mine: &Summary, theirs: &Summary| {
-            if mine.min > 0.0 && theirs.min > 0.0 {
-                of_medians(mine, theirs)
+        let of_latency = |dividend: &Summary, divisor: &Summary| {
+            if dividend.min > 0.0 && divisor.min > 0.0 {
+                of_medians(dividend, divisor)
             } else {
                 None
             }
         };
 
         let rounds = self.rates(runs).zip(other.rates(runs));
-        let by_round = rounds.filter_map(|(mine, theirs)| Some(round(ratio(mine, theirs)?, 3)));
+        let by_round =
+            rounds.filter_map(|(dividend, divisor)| Some(round(ratio(dividend, divisor)?, 3)));
         Ratio {
             server: self.server.clone(),
             against: other.server.clone(),

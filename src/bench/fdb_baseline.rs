@@ -27,8 +27,8 @@ use tonic::Status;
 const FIRST_IN_BATCH: u32 = 710;
 /// The size of a versionstamp: the commit version and the order within its batch.
 const STAMP_BYTES: usize = 10;
-/// The size of the suffix of `h` and `k` keys: the versionstamp and the position in the
-/// transaction.
+/// The size of the suffix of keys in the history (`h`) and the index (`k`): the versionstamp and
+/// the position in the transaction.
 const REVISION_BYTES: usize = STAMP_BYTES + 2;
 /// Puts per transaction during prefill.
 const FILL_PUTS: u64 = 100;
@@ -53,8 +53,8 @@ impl Cluster {
         let path = [format!("kvtool-bench-{:016x}", rand::random::<u64>())];
         let prefix = in_directory(&connection, async |transaction| {
             let layer = DirectoryLayer::default();
-            let made = layer.create(transaction, &path, None, None).await?;
-            Ok(made.bytes()?.to_vec())
+            let directory = layer.create(transaction, &path, None, None).await?;
+            Ok(directory.bytes()?.to_vec())
         });
         Ok(Self {
             layout: Layout::new(prefix.await?.into()),
@@ -134,6 +134,7 @@ impl Cluster {
         loop {
             let prepared = self.prepare(&transaction, key, value, expected).await;
             match prepared {
+                // The put is in the transaction, which can now be committed.
                 Ok(None) => {}
                 Ok(Some(conflict)) => return Ok(conflict),
                 Err(error) => {
@@ -181,7 +182,9 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Writes the three records of a put at `position` within the transaction.
+    /// Writes the three records of a put at `position` within the transaction: the key's current
+    /// value, an entry of the history, and an entry of the index. `replaced` is the key's previous
+    /// current record, if it has one.
     fn write(
         &self,
         transaction: &Transaction,
@@ -190,7 +193,8 @@ impl Cluster {
         value: &Bytes,
         replaced: Option<&[u8]>,
     ) {
-        let at = Revision {
+        // This revision is a placeholder. FoundationDB overwrites its start with the versionstamp.
+        let revision = Revision {
             main: 0,
             sub: position,
         };
@@ -207,8 +211,12 @@ impl Cluster {
         let replaced = replaced.and_then(|record| record.get(..STAMP_BYTES));
         let change = [replaced.unwrap_or_default(), key, value].concat();
         let stamped = MutationType::SetVersionstampedKey;
-        transaction.atomic_op(&stamped_key(&self.layout.history(at)), &change, stamped);
-        let index = stamped_key(&self.layout.index(key, at));
+        transaction.atomic_op(
+            &stamped_key(&self.layout.history(revision)),
+            &change,
+            stamped,
+        );
+        let index = stamped_key(&self.layout.index(key, revision));
         transaction.atomic_op(&index, b"1", MutationType::SetVersionstampedKey);
     }
 }
@@ -234,10 +242,10 @@ fn stamped_key(key: &[u8]) -> Vec<u8> {
 /// Derives a revision from a versionstamp by dropping its first two bytes, which stay constant for
 /// years.
 fn revision_of(record: &[u8]) -> i64 {
-    let low = record
+    let low_bytes = record
         .get(2..STAMP_BYTES)
-        .and_then(|low| low.try_into().ok());
-    low.map_or(0, i64::from_be_bytes)
+        .and_then(|low_bytes| low_bytes.try_into().ok());
+    low_bytes.map_or(0, i64::from_be_bytes)
 }
 
 fn status(error: FdbError) -> Status {

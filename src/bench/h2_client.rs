@@ -129,6 +129,7 @@ impl Login {
     }
 }
 
+/// Returns the headers with the token and the tenant, or `None` if requests need neither.
 async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderMap>> {
     let mut token = dialer.token(endpoint).await?;
     let (metadata, ..) = token.call(tonic::Request::new(()))?.into_parts();
@@ -143,6 +144,7 @@ async fn log_in(dialer: &Dialer, endpoint: &Endpoint) -> Result<Option<HeaderMap
 #[derive(Clone)]
 pub struct H2Channel {
     requests: SendRequest<Bytes>,
+    /// Counts the calls whose responses have not started.
     awaiting_headers: PendingCalls,
     /// Counts all unfinished calls, including those whose response has started.
     unfinished: PendingCalls,
@@ -228,6 +230,7 @@ impl H2Channel {
         self.requests.send_request(head, false)
     }
 
+    /// Wraps the response future of a call that has been sent, and counts the call as pending.
     fn waiting(&self, response: ResponseFuture) -> PendingResponse {
         PendingResponse {
             response,
@@ -268,6 +271,7 @@ async fn keep_alive(
         sleep(interval).await;
         if unfinished.count() > 0 {
             let pong = timeout(ping_timeout, pings.ping(Ping::opaque())).await;
+            // The outer error is the timeout, and the inner one is a failed connection.
             if !matches!(pong, Ok(Ok(_))) {
                 driving.abort();
                 return;
@@ -278,24 +282,24 @@ async fn keep_alive(
 
 /// Sends a request body. The last chunk carries END_STREAM if the end is already known.
 async fn upload(mut body: Body, mut stream: SendStream<Bytes>) -> Result<(), Status> {
-    let mut chunk = next(&mut body).await?;
+    let mut chunk = next_chunk(&mut body).await?;
     while let Some(data) = chunk {
-        let ahead = next(&mut body).now_or_never();
-        let is_last = matches!(ahead, Some(Ok(None)));
+        let next_if_ready = next_chunk(&mut body).now_or_never();
+        let is_last = matches!(next_if_ready, Some(Ok(None)));
         stream.send_data(data, is_last)?;
         if is_last {
             return Ok(());
         }
 
-        chunk = match ahead {
-            Some(ahead) => ahead?,
-            None => next(&mut body).await?,
+        chunk = match next_if_ready {
+            Some(result) => result?,
+            None => next_chunk(&mut body).await?,
         };
     }
     Ok(stream.send_data(Bytes::new(), true)?)
 }
 
-async fn next(body: &mut Body) -> Result<Option<Bytes>, Status> {
+async fn next_chunk(body: &mut Body) -> Result<Option<Bytes>, Status> {
     let frame = future::poll_fn(|cx| Pin::new(&mut *body).poll_frame(cx)).await;
     Ok(frame.transpose()?.and_then(|frame| frame.into_data().ok()))
 }

@@ -14,12 +14,13 @@ const POOL_BYTES_MIN: usize = 1 << 20;
 const POOL_BYTES_MAX: usize = 16 << 20;
 const POOL_VALUES: usize = 4096;
 
-/// Fixed-length keys, each a prefix followed by a zero-padded index.
+/// Fixed-length keys, each a prefix followed by a zero-padded index, such as `bench/000042`.
 ///
 /// All keys share one buffer, so taking one does not allocate.
 #[derive(Debug)]
 pub struct Keys {
     prefix: Bytes,
+    /// All keys, one after another.
     block: Bytes,
     key_bytes: usize,
     count: u64,
@@ -83,7 +84,8 @@ impl Keys {
         self.block.slice(start..start + self.key_bytes)
     }
 
-    /// Returns a key outside the set, for creates. `index` must be at least [`Keys::count`].
+    /// Builds the key with any `index`, without looking it up. For an index of at least
+    /// [`Keys::count`], that is a new key outside the set, which a request can create.
     pub fn fresh(&self, index: u64) -> Bytes {
         let mut key = String::with_capacity(self.key_bytes);
         key.push_str(&String::from_utf8_lossy(&self.prefix));

@@ -48,10 +48,10 @@ impl Log {
 
     /// Appends a key and value, and waits until they are durable.
     pub async fn write(&self, key: Bytes, value: Bytes) -> Result<()> {
-        let (durable, is_durable) = oneshot::channel();
+        let (durable_sender, durable_receiver) = oneshot::channel();
         // Both fail only after a write error, which the log thread has already reported.
-        self.0.send((key, value, durable)).await?;
-        Ok(is_durable.await?)
+        self.0.send((key, value, durable_sender)).await?;
+        Ok(durable_receiver.await?)
     }
 }
 
@@ -62,10 +62,10 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
     let mut offset = 0;
     while let Some(first) = records.blocking_recv() {
         let mut next = Some(first);
-        while let Some((key, value, durable)) = next {
+        while let Some((key, value, waiter)) = next {
             bytes.extend_from_slice(&key);
             bytes.extend_from_slice(&value);
-            waiters.push(durable);
+            waiters.push(waiter);
             if bytes.len() >= SYNCED_BYTES_MAX {
                 break;
             }
@@ -82,9 +82,9 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
         }
 
         bytes.clear();
-        for durable in waiters.drain(..) {
+        for waiter in waiters.drain(..) {
             // The writer may have stopped waiting.
-            let _ = durable.send(());
+            let _ = waiter.send(());
         }
     }
 }

@@ -354,8 +354,8 @@ async fn run_guarded(choice: BenchCommand, guard: &QuotaGuard) -> Result<()> {
     };
 
     let plan = Arc::new(Plan::new(workload, &common.load, &common.data)?);
-    let mut sides = BenchServers::new(&common.sides, &common.client)?;
-    sides.check(&plan.workload)?;
+    let mut servers = BenchServers::new(&common.sides, &common.client)?;
+    servers.check(&plan.workload)?;
     let has_several_endpoints = common.client.endpoints.len() > 1;
     if matches!(plan.workload, Workload::Watch { apart: true, .. }) && !has_several_endpoints {
         return Err(UsageError::new(
@@ -365,15 +365,15 @@ async fn run_guarded(choice: BenchCommand, guard: &QuotaGuard) -> Result<()> {
         .into());
     }
 
-    target::ask_password(&mut sides.all)?;
+    target::ask_password(&mut servers.all)?;
     let stop = stop_on_signals()?;
     if let Some(bytes) = plan.least_written_bytes() {
         guard
-            .protect(&sides.all, &common.data.prefix, bytes, &stop)
+            .protect(&servers.all, &common.data.prefix, bytes, &stop)
             .await?;
     }
 
-    let measured = measure(&common, &plan, &sides, &stop).await;
+    let measured = measure(&common, &plan, &servers, &stop).await;
     fdb::shut_down();
     measured?;
     check_interrupted(&stop)
@@ -395,16 +395,16 @@ fn check_interrupted(stop: &Stop) -> Result<()> {
 async fn measure(
     common: &CommonArgs,
     plan: &Arc<Plan>,
-    sides: &BenchServers,
+    servers: &BenchServers,
     stop: &Arc<Stop>,
 ) -> Result<()> {
     let mut plots = Plots::new(common.html.as_deref())?;
-    if let [side] = sides.all.as_slice() {
-        let prepared = Prepared::new(plan, sides, side, stop).await?;
-        let measured = prepared.run(plan, &side.name, stop).await;
+    if let [server] = servers.all.as_slice() {
+        let prepared = Prepared::new(plan, servers, server, stop).await?;
+        let measured = prepared.run(plan, &server.name, stop).await;
         let closed = prepared.close().await;
         let measured = measured?;
-        let report = Report::new(&side.name, plan, &measured, stop.is_set());
+        let report = Report::new(&server.name, plan, &measured, stop.is_set());
 
         common.output.print(&report, Report::text)?;
         plots.add(plan.workload.name(), std::slice::from_ref(&report));
@@ -412,10 +412,11 @@ async fn measure(
 
         measured.usage_result?;
         closed?;
-        return report.check(sides.max_error_rate);
+        return report.check(servers.max_error_rate);
     }
 
-    let (comparison, outcome) = compare::run(plan, sides, 0, stop).await?;
+    // Only the suite overwrites the keys before it measures.
+    let (comparison, outcome) = compare::run(plan, servers, 0, stop).await?;
     common
         .output
         .print(&comparison, compare::Comparison::text)?;
@@ -424,9 +425,9 @@ async fn measure(
     plots.write()?;
 
     outcome?;
-    comparison.check(sides.max_error_rate)?;
+    comparison.check(servers.max_error_rate)?;
 
-    match sides.fail_below {
+    match servers.fail_below {
         Some(least) if !stop.is_set() => check_throughput(&comparison, least),
         _ => Ok(()),
     }

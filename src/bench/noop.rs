@@ -49,6 +49,7 @@ use tonic::{Request, Response, Result as GrpcResult, Status, Streaming};
 
 /// The number of events queued per watch stream before puts block.
 const STREAM_QUEUE: usize = 1024;
+/// The TTL that every keep-alive response reports.
 const FULL_TTL_SECONDS: i64 = 60;
 /// The request size limit, equal to tonic's default.
 const REQUEST_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -110,6 +111,7 @@ struct State {
     kvs: Vec<KeyValue>,
     value: Bytes,
     revision: AtomicI64,
+    /// The ID of the next lease.
     leases: AtomicI64,
     watchers: Mutex<Vec<Watcher>>,
     /// The number of watchers, which puts read without taking the lock.
@@ -189,19 +191,20 @@ impl Noop {
             return response;
         }
 
-        let from = self.0.kvs.partition_point(|kv| kv.key < request.key);
-        let found = &self.0.kvs[from..];
-        response.count = found.len() as i64;
+        // The end of the range is ignored, because the benchmark always lists up to the last key.
+        let first_index = self.0.kvs.partition_point(|kv| kv.key < request.key);
+        let in_range = &self.0.kvs[first_index..];
+        response.count = in_range.len() as i64;
         if request.count_only {
             return response;
         }
 
         let limit = match request.limit {
-            0 => found.len(),
-            limit => found.len().min(limit as usize),
+            0 => in_range.len(),
+            limit => in_range.len().min(limit as usize),
         };
-        response.more = limit < found.len();
-        response.kvs = found[..limit].to_vec();
+        response.more = limit < in_range.len();
+        response.kvs = in_range[..limit].to_vec();
         if request.keys_only {
             for kv in &mut response.kvs {
                 kv.value = Bytes::new();
@@ -227,6 +230,7 @@ impl Noop {
         })
     }
 
+    /// Runs the success branch of a transaction, without evaluating its comparisons.
     async fn run(&self, request: TxnRequest) -> GrpcResult<TxnResponse> {
         let mut responses = Vec::new();
         for op in request.success {

@@ -32,7 +32,9 @@ pub struct Gate {
     deadline: Option<Instant>,
     /// The number of measured requests remaining.
     quota: Cell<u64>,
+    /// The index of the next ticket.
     next: Cell<u64>,
+    /// With a rate, the schedule of the requests and the pacer that releases them.
     paced: Option<(Schedule, Pacer)>,
     /// Wakes waiting clients when the last ticket has been issued.
     exhausted: Notify,
@@ -124,6 +126,7 @@ impl Gate {
             let elapsed = end.duration_since(self.start);
             schedule.due_by(elapsed.saturating_sub(Duration::from_nanos(1)))
         };
+        // Requests that were due during the warm-up are not measured, so they count as sent.
         let sent = self.next.get().max(due_before(self.measured_from));
         due_before(deadline).saturating_sub(sent)
     }
@@ -141,6 +144,7 @@ impl Gate {
             || self.deadline.is_some_and(|deadline| now >= deadline)
     }
 
+    /// Waits for the deadline or a stop. It does not notice that the quota is used up.
     async fn over(&self) {
         match self.deadline {
             // The run ends at the deadline or on a stop, whichever comes first.

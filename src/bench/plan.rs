@@ -238,22 +238,23 @@ impl Load {
         bounded("--clients", args.clients, CLIENTS_MAX)?;
 
         // A watch run has one writer, and its streams share the connections.
-        let (clients, sharers) = match workload {
+        let (clients, connection_users) = match workload {
             Workload::Watch { streams, .. } => (1, *streams),
             _ => (args.clients, args.clients),
         };
         let connections = match args.conns {
             Some(count) => {
                 bounded("--conns", count as u64, CONNECTIONS_MAX as u64)?;
-                if count as u64 > sharers {
+                if count as u64 > connection_users {
                     return usage_error(format!(
-                        "--conns {count} exceeds the {sharers} clients or streams that would \
+                        "--conns {count} exceeds the {connection_users} clients or streams that would \
                          share them: lower --conns or raise --clients (for watch, --streams)"
                     ));
                 }
                 count
             }
-            None => (sharers / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX) as usize,
+            None => (connection_users / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX)
+                as usize,
         };
 
         let threads = match args.threads {

@@ -105,6 +105,8 @@ fn rates(run: &Report) -> Vec<(f64, f64)> {
     points
 }
 
+/// Returns the latency at each percentile. The 100th would be infinite on the [`PERCENTILE`] axis,
+/// so it is drawn at one in the number of operations.
 fn latencies(run: &Report) -> Vec<(f64, f64)> {
     let points = run.percentiles.iter().map(|step| {
         let one_in = 100.0 / (100.0 - step.percentile);
@@ -113,9 +115,10 @@ fn latencies(run: &Report) -> Vec<(f64, f64)> {
     points.collect()
 }
 
+/// Returns the cells of a server's row in the table, and the rate that its bar shows.
 fn row(server: &str, runs: &[&Report]) -> (Vec<String>, f64) {
-    let median = |of: fn(&Report) -> f64| {
-        Summary::of(runs.iter().map(|run| of(run))).map_or(0.0, |summary| summary.median)
+    let median = |metric: fn(&Report) -> f64| {
+        Summary::of(runs.iter().map(|run| metric(run))).map_or(0.0, |summary| summary.median)
     };
     let rate = median(|run| run.operations_per_second);
     let errors: u64 = runs.iter().map(|run| run.error_count).sum();

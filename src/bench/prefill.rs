@@ -35,21 +35,21 @@ pub async fn write(client: &Client, data: &Data, puts: u64, stop: &Stop) -> Resu
 
     let txns = (0..puts).step_by(puts_per_txn as usize).map(|from| {
         let to = puts.min(from + puts_per_txn);
-        let put = |number| {
+        let put_at = |number| {
             let key = data.keys.key(number % data.keys.count());
             put(key, data.values.pick(&mut rng))
         };
-        Vec::from_iter((from..to).map(put))
+        Vec::from_iter((from..to).map(put_at))
     });
 
-    let sent = txns.map(|puts| async {
+    let requests = txns.map(|puts| async {
         if stop.is_set() {
             return Err(Interrupted.into());
         }
         let response = put_all(client, puts).await;
         response.context("cannot write the keys").map(drop)
     });
-    stream::iter(sent)
+    stream::iter(requests)
         .buffer_unordered(TXNS_IN_FLIGHT)
         .try_collect::<()>()
         .await
@@ -65,16 +65,16 @@ pub async fn check(client: &Client, data: &Data) -> Result<()> {
         ..RangeRequest::default()
     };
     let response = client.kv.clone().range(client.request(request)).await;
-    let found = response
+    let key_count = response
         .context("cannot count the keys")?
         .into_inner()
         .count;
 
-    if found >= data.keys.count() as i64 {
+    if key_count >= data.keys.count() as i64 {
         return Ok(());
     }
     Err(UsageError::new(format!(
-        "{} holds {found} of the {} keys to read under {:?}: add --prefill to write them first",
+        "{} holds {key_count} of the {} keys to read under {:?}: add --prefill to write them first",
         client.url(),
         data.keys.count(),
         String::from_utf8_lossy(&data.keys.prefix()),
@@ -103,11 +103,13 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
 
     let mut kv = client.kv.clone();
     let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
-    let is_full =
+    let is_at_memory_limit =
         |status: &Status| Error::relayed(status.code(), status.message()) == Error::MemoryLimit;
     let response = loop {
         match kv.txn(txn.clone()).await {
-            Err(status) if is_full(&status) && backoff.may_retry() => backoff.pause().await,
+            Err(status) if is_at_memory_limit(&status) && backoff.may_retry() => {
+                backoff.pause().await
+            }
             response => break response,
         }
     };

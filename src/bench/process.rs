@@ -39,18 +39,20 @@ impl Usage {
     /// Returns the summed usage of `pids`, or `None` if there are none. The peak is the sum of the
     /// individual peaks.
     pub fn of_all(pids: &[u32]) -> Result<Option<Self>> {
-        let each: Vec<_> = pids.iter().copied().map(Self::of).collect::<Result<_>>()?;
+        let usages: Vec<_> = pids.iter().copied().map(Self::of).collect::<Result<_>>()?;
         let add = |a: Option<u64>, b: Option<u64>| Some(a? + b?);
-        Ok(each.into_iter().reduce(|sum, one| Self {
-            resident_bytes: sum.resident_bytes + one.resident_bytes,
-            peak_resident_bytes: sum.peak_resident_bytes + one.peak_resident_bytes,
-            cpu_seconds: sum.cpu_seconds + one.cpu_seconds,
-            anonymous_bytes: add(sum.anonymous_bytes, one.anonymous_bytes),
-            written_bytes: add(sum.written_bytes, one.written_bytes),
+        Ok(usages.into_iter().reduce(|sum, usage| Self {
+            resident_bytes: sum.resident_bytes + usage.resident_bytes,
+            peak_resident_bytes: sum.peak_resident_bytes + usage.peak_resident_bytes,
+            cpu_seconds: sum.cpu_seconds + usage.cpu_seconds,
+            anonymous_bytes: add(sum.anonymous_bytes, usage.anonymous_bytes),
+            written_bytes: add(sum.written_bytes, usage.written_bytes),
         }))
     }
 }
 
+/// Parses the files `status`, `stat` and `io` of a process. The first and the last have lines such
+/// as `VmRSS:  1024 kB` and `write_bytes: 9`.
 fn parse(status: &str, stat: &str, io: &str) -> Option<Usage> {
     let number = |text: &str, name: &str| -> Option<u64> {
         let line = text.lines().find_map(|line| line.strip_prefix(name))?;
@@ -63,6 +65,7 @@ fn parse(status: &str, stat: &str, io: &str) -> Option<Usage> {
 
     // The name is in parentheses and may itself contain parentheses and spaces.
     let (_, fields) = stat.rsplit_once(") ")?;
+    // The system time follows the user time.
     let ticks: f64 = fields
         .split_whitespace()
         .skip(USER_TIME_FIELD)

@@ -39,7 +39,7 @@ impl QuotaGuard {
     /// sets `stop` if such a server comes close to its quota later.
     pub async fn protect(
         &self,
-        sides: impl IntoIterator<Item = &BenchServer>,
+        servers: impl IntoIterator<Item = &BenchServer>,
         prefix: &str,
         planned_bytes: u64,
         stop: &Arc<Stop>,
@@ -48,8 +48,8 @@ impl QuotaGuard {
             return Ok(());
         }
 
-        for side in sides.into_iter().filter(|side| side.target.is_none()) {
-            let dialer = Dialer::new(&side.client)?;
+        for server in servers.into_iter().filter(|server| server.target.is_none()) {
+            let dialer = Dialer::new(&server.client)?;
             let mut client = dialer.connect().await?;
             // The run itself reports a server that does not respond.
             let Some((mut used, quota)) = usage(&client).await else {
@@ -59,7 +59,7 @@ impl QuotaGuard {
                 continue;
             }
 
-            let name = side.name.clone();
+            let name = server.name.clone();
             check(&name, used.saturating_add(planned_bytes), quota)?;
 
             let refusal = self.refusal.clone();
@@ -72,10 +72,12 @@ impl QuotaGuard {
                         continue;
                     };
 
-                    let before = used;
+                    let previously_used = used;
                     used = status.db_size_in_use.max(0) as u64;
                     // The store may grow as much again before the next poll shows it.
-                    if let Err(error) = check(&name, used + used.saturating_sub(before), quota) {
+                    if let Err(error) =
+                        check(&name, used + used.saturating_sub(previously_used), quota)
+                    {
                         refusal.get_or_init(|| error);
                         stop.set();
                     }
@@ -124,12 +126,12 @@ async fn usage(client: &Client) -> Option<(u64, u64)> {
 /// Returns `true` unless the server is known to have only the keys of benchmarks.
 async fn has_other_keys(client: &Client, prefix: &str) -> bool {
     let is_default = prefix.is_empty() || prefix.starts_with(DEFAULT_PREFIX);
-    let own_prefix = if is_default { DEFAULT_PREFIX } else { prefix };
-    let own = KeyRange::prefix(own_prefix.as_bytes());
+    let bench_prefix = if is_default { DEFAULT_PREFIX } else { prefix };
+    let bench_range = KeyRange::prefix(bench_prefix.as_bytes());
 
     for range in [
-        KeyRange::between(&[], &own.start),
-        KeyRange::between(&own.end, &[]),
+        KeyRange::between(&[], &bench_range.start),
+        KeyRange::between(&bench_range.end, &[]),
     ] {
         let request = client.request(RangeRequest {
             key: range.start,

@@ -37,7 +37,9 @@ pub struct Second {
 pub struct Record {
     start: Instant,
     end: Instant,
+    /// The latencies of each kind of operation.
     kinds: Vec<Histogram<u64>>,
+    /// The indexes of the kinds that count toward the totals and the time series.
     headline: &'static [usize],
     errors: BTreeMap<String, u64>,
     series: Vec<Second>,
@@ -106,8 +108,8 @@ impl Record {
         self.unfinished += other.unfinished;
         self.unsent += other.unsent;
 
-        for (mine, theirs) in self.kinds.iter_mut().zip(&other.kinds) {
-            add(mine, theirs);
+        for (sum, part) in self.kinds.iter_mut().zip(&other.kinds) {
+            add(sum, part);
         }
         for (text, count) in other.errors {
             self.count_errors(text, count);
@@ -116,11 +118,11 @@ impl Record {
         if self.series.len() < other.series.len() {
             self.series.resize_with(other.series.len(), Second::default);
         }
-        for (mine, theirs) in self.series.iter_mut().zip(&other.series) {
-            mine.operations += theirs.operations;
-            mine.errors += theirs.errors;
-            mine.latency_sum_ns += theirs.latency_sum_ns;
-            mine.latency_max_ns = mine.latency_max_ns.max(theirs.latency_max_ns);
+        for (sum, part) in self.series.iter_mut().zip(&other.series) {
+            sum.operations += part.operations;
+            sum.errors += part.errors;
+            sum.latency_sum_ns += part.latency_sum_ns;
+            sum.latency_max_ns = sum.latency_max_ns.max(part.latency_max_ns);
         }
     }
 
@@ -170,6 +172,7 @@ impl Record {
         &self.series
     }
 
+    /// Returns the entry of the time series for the second in which `ended` lies.
     fn second(&mut self, ended: Instant) -> &mut Second {
         let elapsed = ended.duration_since(self.start).as_secs() as usize;
         let index = elapsed.min(SERIES_SECONDS_MAX - 1);

@@ -177,7 +177,7 @@ impl Report {
         };
         let seconds = record.elapsed().max(planned).as_secs_f64();
 
-        let all = record.headline();
+        let latencies = record.headline();
         let kind =
             |(index, &name): (usize, &&'static str)| Kind::of(name, record.kind(index), seconds);
         Self {
@@ -186,15 +186,15 @@ impl Report {
             settings: Settings::of(plan),
             interrupted,
             seconds: round(seconds, 3),
-            operations: all.len(),
-            operations_per_second: per_second(all.len(), seconds),
+            operations: latencies.len(),
+            operations_per_second: per_second(latencies.len(), seconds),
             error_count: record.errors().values().sum(),
             unfinished: record.unfinished(),
             unsent: record.unsent(),
-            latency: Latency::of(&all),
+            latency: Latency::of(&latencies),
             kinds: plan.workload.kinds().iter().enumerate().map(kind).collect(),
-            histogram: buckets(&all),
-            percentiles: percentiles(&all),
+            histogram: buckets(&latencies),
+            percentiles: percentiles(&latencies),
             series: record.series().iter().enumerate().map(Second::of).collect(),
             errors: ErrorCount::all(record),
             process: measured
@@ -227,11 +227,11 @@ impl Report {
         }
 
         let failed = self.error_count;
-        let all = self.operations + failed;
-        let rate = 100.0 * failed as f64 / all as f64;
+        let total = self.operations + failed;
+        let rate = 100.0 * failed as f64 / total as f64;
         if rate > max_error_rate {
             bail!(
-                "{failed} of {all} requests failed on {server} ({rate:.1} %), which exceeds \
+                "{failed} of {total} requests failed on {server} ({rate:.1} %), which exceeds \
                  --max-error-rate {max_error_rate}: {cause}"
             );
         }
@@ -301,12 +301,12 @@ impl Report {
     }
 
     fn histogram_text(&self) -> String {
-        let most = self.histogram.iter().map(|bucket| bucket.operations).max();
-        let most = most.unwrap_or(1).max(1);
+        let largest_bucket = self.histogram.iter().map(|bucket| bucket.operations).max();
+        let largest_bucket = largest_bucket.unwrap_or(1).max(1);
 
         let mut table = table(&["UP TO", "OPS", ""], &["UP TO", "OPS"]);
         for bucket in &self.histogram {
-            let bar = (bucket.operations * BAR_CHARS).div_ceil(most);
+            let bar = (bucket.operations * BAR_CHARS).div_ceil(largest_bucket);
             table.add_row([
                 time(bucket.to_us),
                 bucket.operations.to_string(),
@@ -493,15 +493,15 @@ fn us(ns: u64) -> f64 {
 /// slowest.
 fn buckets(latencies: &Histogram<u64>) -> Vec<Bucket> {
     let mut buckets = Vec::new();
-    let mut below = 0;
-    let mut decade = 1_000;
-    while below < latencies.len() {
+    let mut counted = 0;
+    let mut decade_ns = 1_000;
+    while counted < latencies.len() {
         for step in [1, 2, 5] {
-            let to_ns = decade * step;
-            let operations = latencies.count_between(0, to_ns) - below;
-            below += operations;
+            let to_ns = decade_ns * step;
+            let operations = latencies.count_between(0, to_ns) - counted;
+            counted += operations;
             // An empty bucket is shown only between two that have operations.
-            let is_inner = !buckets.is_empty() && below != latencies.len();
+            let is_inner = !buckets.is_empty() && counted != latencies.len();
             if operations > 0 || is_inner {
                 buckets.push(Bucket {
                     to_us: us(to_ns),
@@ -509,7 +509,7 @@ fn buckets(latencies: &Histogram<u64>) -> Vec<Bucket> {
                 });
             }
         }
-        decade *= 10;
+        decade_ns *= 10;
     }
     buckets
 }

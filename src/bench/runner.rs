@@ -61,6 +61,7 @@ enum Kind {
         noop: Option<Box<Noop>>,
         cleanup: Option<Cleanup>,
     },
+    /// FoundationDB directly, without a server.
     Raw(Arc<Cluster>),
     /// The sharded service.
     Shard {
@@ -75,39 +76,39 @@ impl Prepared {
     /// Starts the no-op server if needed, connects, and writes or checks the keys.
     pub async fn new(
         plan: &Plan,
-        sides: &BenchServers,
-        side: &BenchServer,
+        servers: &BenchServers,
+        server: &BenchServer,
         stop: &Stop,
     ) -> Result<Self> {
-        let is_bare = side.target == Some(Target::Bare);
-        let noop = match side.target {
+        let is_bare = server.target == Some(Target::Bare);
+        let noop = match server.target {
             Some(Target::Noop | Target::Bare) => Some(Box::new(Noop::start(plan, is_bare).await?)),
             _ => None,
         };
         let pids = match &noop {
             Some(noop) => Vec::from_iter(noop.pid()),
-            None => side.pids.clone(),
+            None => server.pids.clone(),
         };
 
-        let kind = if side.is_fdb_baseline() {
-            let is_first_in_batch = side.target == Some(Target::FdbFirstInBatch);
-            let cluster = Cluster::open(&sides.fdb, is_first_in_batch).await?;
+        let kind = if server.is_fdb_baseline() {
+            let is_first_in_batch = server.target == Some(Target::FdbFirstInBatch);
+            let cluster = Cluster::open(&servers.fdb, is_first_in_batch).await?;
             Kind::Raw(Arc::new(cluster))
-        } else if side.is_shard() {
-            let client = ShardClient::with_args(side.client.clone(), None)?;
+        } else if server.is_shard() {
+            let client = ShardClient::with_args(server.client.clone(), None)?;
             Kind::Shard {
-                dialer: Arc::new(Dialer::new(&side.client)?),
+                dialer: Arc::new(Dialer::new(&server.client)?),
                 client,
-                is_numbered: side.target == Some(Target::ShardNumbered),
+                is_numbered: server.target == Some(Target::ShardNumbered),
             }
         } else {
             let dialer = match &noop {
-                Some(noop) => Dialer::new(&noop.client(&side.client)),
-                None => Dialer::new(&side.client),
+                Some(noop) => Dialer::new(&noop.client(&server.client)),
+                None => Dialer::new(&server.client),
             };
             let dialer = Arc::new(dialer?);
             let client = Box::new(dialer.connect().await?);
-            let cleanup = if sides.cleanup && noop.is_none() {
+            let cleanup = if servers.cleanup && noop.is_none() {
                 Some(Cleanup::begin(&client, plan.data.keys.clone()).await?)
             } else {
                 None
@@ -123,7 +124,7 @@ impl Prepared {
         let prepared = Self {
             kind,
             pids,
-            others: sides.other_processes(),
+            others: servers.other_processes(),
         };
         if let Err(error) = prepared.fill(plan, stop).await {
             prepared.close().await?;
@@ -209,7 +210,7 @@ impl Prepared {
 
         let workers = plan.load.threads;
         let (events, inbox) = mpsc::channel(2 * workers);
-        let (go, start) = watch::channel(None);
+        let (start_sender, start) = watch::channel(None);
         let progress: Vec<Arc<AtomicU64>> = (0..workers).map(|_| Arc::default()).collect();
         let versions = Arc::new(versions);
         let fanout = Arc::new(Fanout::new(plan));
@@ -235,14 +236,15 @@ impl Prepared {
         drop(events);
 
         let bar = Bar::new(plan, label, progress);
-        self.coordinate(plan, inbox, go, bar).await
+        self.coordinate(plan, inbox, start_sender, bar).await
     }
 
+    /// Starts the workers once all are ready, and merges their records as they finish.
     async fn coordinate(
         &self,
         plan: &Plan,
         mut inbox: mpsc::Receiver<Event>,
-        go: watch::Sender<Option<Instant>>,
+        start_sender: watch::Sender<Option<Instant>>,
         bar: Bar,
     ) -> Result<Measured> {
         let workers = plan.load.threads;
@@ -252,6 +254,7 @@ impl Prepared {
         let mut merged: Option<Record> = None;
         let mut tick = tokio::time::interval(PROGRESS_INTERVAL);
         // Read the initial usage after the warm-up, so that its cost is excluded too.
+        // The timer is set when the workers start.
         let mut warmup_end = pin!(tokio::time::sleep(Duration::MAX));
 
         while finished < workers {
@@ -273,7 +276,7 @@ impl Prepared {
                     if ready == workers {
                         let start = Instant::now() + START_DELAY;
                         warmup_end.as_mut().reset((start + plan.load.warmup).into());
-                        go.send_replace(Some(start));
+                        start_sender.send_replace(Some(start));
                     }
                 }
                 Event::Finished(record) => {

@@ -113,13 +113,13 @@ pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<(
             .collect()
     });
 
-    let sent = batches.map(|pairs: Vec<Pair>| async move {
+    let requests = batches.map(|pairs: Vec<Pair>| async move {
         if stop.is_set() {
             return Err(Interrupted.into());
         }
         write(client, pairs).await.context("cannot write the keys")
     });
-    stream::iter(sent)
+    stream::iter(requests)
         .buffer_unordered(BATCHES_IN_FLIGHT)
         .try_collect::<()>()
         .await?;

@@ -58,8 +58,11 @@ impl Interval {
         values.sort_by(f64::total_cmp);
         let count = values.len();
 
-        // The binomial probabilities that exactly, and at most, `below` values lie under the
-        // median.
+        // The interval leaves out the same number of values at both ends: as many as possible
+        // while the true median stays unlikely to lie beyond either end.
+        //
+        // `exactly` and `at_most` are the binomial probabilities that exactly, and at most, `below`
+        // values lie under the true median.
         let mut exactly = 0.5_f64.powi(count as i32);
         let mut at_most = 0.0;
         let mut left_out = None;

@@ -98,14 +98,14 @@ pub struct Storage {
 
 impl StorageArgs {
     /// Returns one meter per server. Fails if `--data-dir` names no server or no directory.
-    pub fn meters<'a>(&self, sides: &'a BenchServers) -> Result<Vec<Meter<'a>>, UsageError> {
+    pub fn meters<'a>(&self, servers: &'a BenchServers) -> Result<Vec<Meter<'a>>, UsageError> {
         let meter = |side| Meter {
             side,
-            others: sides.other_processes(),
+            others: servers.other_processes(),
             directories: Vec::new(),
             settle: self.settle,
         };
-        let mut meters: Vec<_> = sides.all.iter().map(meter).collect();
+        let mut meters: Vec<_> = servers.all.iter().map(meter).collect();
 
         for spec in &self.data_dir {
             let invalid = |why: &str| UsageError::new(format!("--data-dir {spec}: {why}"));
@@ -131,7 +131,7 @@ impl Meter<'_> {
     /// a directory is unreadable.
     pub async fn read(&self, stop: &Stop) -> Result<Reading> {
         let message = format!("waiting for the background writes of {}", self.side.name);
-        let line = progress::status().with_message(message);
+        let status_line = progress::status().with_message(message);
 
         let idle_bytes = (IDLE_BYTES_PER_SECOND * self.settle.as_secs_f64()) as u64;
         let mut reading = self.read_processes()?;
@@ -144,7 +144,7 @@ impl Meter<'_> {
                 break;
             }
         }
-        line.finish_and_clear();
+        status_line.finish_and_clear();
 
         reading.disk_bytes = if self.directories.is_empty() {
             self.database_bytes().await
@@ -219,6 +219,8 @@ impl Reading {
         self.server?.written_bytes
     }
 
+    /// Returns the bytes that the `--watch-pid` processes have written, if there are any. The load
+    /// generator, which comes first in `others`, is left out.
     fn watched_written(&self) -> Option<u64> {
         let watched = self.others.get(1..).filter(|watched| !watched.is_empty())?;
         watched.iter().map(|(_, usage)| usage.written_bytes).sum()

@@ -95,13 +95,13 @@ impl BenchServers {
         }
 
         for (name, pid) in processes("--pid", &args.pid)? {
-            let Some(side) = all.iter_mut().find(|side| side.name == name) else {
+            let Some(server) = all.iter_mut().find(|server| server.name == name) else {
                 return usage_error(format!(
                     "--pid names {name}, but no server in this run has that name"
                 ));
             };
-            if !side.pids.contains(&pid) {
-                side.pids.push(pid);
+            if !server.pids.contains(&pid) {
+                server.pids.push(pid);
             }
         }
 
@@ -119,14 +119,17 @@ impl BenchServers {
 
     /// Returns the name and ID of the load generator, followed by the `--watch-pid` processes.
     pub fn other_processes(&self) -> Vec<(String, u32)> {
-        let this = (GENERATOR.to_owned(), std::process::id());
-        [this].into_iter().chain(self.watched.clone()).collect()
+        let generator = (GENERATOR.to_owned(), std::process::id());
+        [generator]
+            .into_iter()
+            .chain(self.watched.clone())
+            .collect()
     }
 
     /// Rejects a workload that one of the servers does not support.
     pub fn check(&self, workload: &Workload) -> Result<(), UsageError> {
         let is_put_or_get = matches!(workload, Workload::Put | Workload::Get { .. });
-        if let Some(shard) = self.all.iter().find(|side| side.is_shard())
+        if let Some(shard) = self.all.iter().find(|server| server.is_shard())
             && (self.cleanup || !is_put_or_get)
         {
             let name = &shard.name;
@@ -135,7 +138,7 @@ impl BenchServers {
             ));
         }
 
-        if let Some(baseline) = self.all.iter().find(|side| side.is_fdb_baseline())
+        if let Some(baseline) = self.all.iter().find(|server| server.is_fdb_baseline())
             && !matches!(workload, Workload::Put | Workload::TxnPut { .. })
         {
             return usage_error(format!(
@@ -163,16 +166,16 @@ impl BenchServer {
     }
 }
 
-/// Prompts for a missing password, once for all `sides`. Call it before installing signal handlers,
-/// so that Ctrl-C still aborts the prompt.
-pub fn ask_password<'a>(sides: impl IntoIterator<Item = &'a mut BenchServer>) -> Result<()> {
+/// Prompts for a missing password, once for all `servers`. Call it before installing signal
+/// handlers, so that Ctrl-C still aborts the prompt.
+pub fn ask_password<'a>(servers: impl IntoIterator<Item = &'a mut BenchServer>) -> Result<()> {
     let mut credentials = None;
     // Built-in baselines need no authentication.
-    for side in sides.into_iter().filter(|side| side.target.is_none()) {
+    for server in servers.into_iter().filter(|server| server.target.is_none()) {
         if credentials.is_none() {
-            credentials = side.client.credentials()?;
+            credentials = server.client.credentials()?;
         }
-        (side.client.user, side.client.password) = credentials.clone().unzip();
+        (server.client.user, server.client.password) = credentials.clone().unzip();
     }
     Ok(())
 }
@@ -189,6 +192,7 @@ fn name_of(target: Target) -> &'static str {
     }
 }
 
+/// Parses a value of `--compare`, such as `a:2379+b:2379,etcd` or `noop`.
 fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
     let (endpoint, name) = spec.split_once(',').unwrap_or((spec, spec));
     let mut server = BenchServer {
@@ -211,16 +215,17 @@ fn parse_server(spec: &str, client: &ClientArgs) -> BenchServer {
     server
 }
 
-fn duplicate_name(sides: &[BenchServer]) -> Option<&str> {
-    for (index, side) in sides.iter().enumerate() {
-        let earlier = &sides[..index];
-        if earlier.iter().any(|other| other.name == side.name) {
-            return Some(&side.name);
+fn duplicate_name(servers: &[BenchServer]) -> Option<&str> {
+    for (index, server) in servers.iter().enumerate() {
+        let earlier = &servers[..index];
+        if earlier.iter().any(|other| other.name == server.name) {
+            return Some(&server.name);
         }
     }
     None
 }
 
+/// Parses the `NAME=PID` values of `flag`.
 fn processes(flag: &str, specs: &[String]) -> Result<Vec<(String, u32)>, UsageError> {
     let parse = |spec: &String| {
         let (name, pid) = spec.rsplit_once('=')?;

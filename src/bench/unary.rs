@@ -22,6 +22,7 @@ use tonic::{
 
 /// The size of the gRPC message prefix: a compression flag and the length.
 const PREFIX_BYTES: usize = 5;
+/// The value of `grpc-status` for a success.
 const OK: &[u8] = b"0";
 
 /// A KV client. Clones share the connection.
@@ -98,10 +99,10 @@ async fn call<Q: Message, A: Message + Default>(
     head: &Request<()>,
     request: impl Borrow<Q>,
 ) -> Result<A, Status> {
-    let waiting = channel
+    let pending_response = channel
         .send_unary(head.clone(), framed::<Q>(request)?)
         .await?;
-    let (head, ResponseBody(body, _unfinished)) = waiting.await?.into_parts();
+    let (head, ResponseBody(body, _unfinished)) = pending_response.await?.into_parts();
     check(&head.headers)?;
     if !head.status.is_success() {
         let message = format!("the server responded with HTTP status {}", head.status);
@@ -127,32 +128,37 @@ fn framed<M: Message>(message: impl Borrow<M>) -> Result<Bytes, Status> {
 /// Reads the single message of a response and checks the trailers.
 async fn received<A: Message + Default>(mut body: RecvStream) -> Result<A, Status> {
     // Most responses arrive in one chunk, which needs no copy.
-    let mut first = Bytes::new();
-    let mut all = BytesMut::new();
+    let mut first_chunk = Bytes::new();
+    let mut joined_chunks = BytesMut::new();
     while let Some(chunk) = body.data().await {
         let chunk = chunk?;
         body.flow_control().release_capacity(chunk.len())?;
-        if first.is_empty() {
-            first = chunk;
+        if first_chunk.is_empty() {
+            first_chunk = chunk;
             continue;
         }
 
-        if all.is_empty() {
-            all.reserve(announced_bytes(&first));
-            all.extend_from_slice(&first);
+        if joined_chunks.is_empty() {
+            joined_chunks.reserve(announced_bytes(&first_chunk));
+            joined_chunks.extend_from_slice(&first_chunk);
         }
-        all.extend_from_slice(&chunk);
-        if all.len() > PREFIX_BYTES + MESSAGE_LIMIT_BYTES {
+        joined_chunks.extend_from_slice(&chunk);
+        if joined_chunks.len() > PREFIX_BYTES + MESSAGE_LIMIT_BYTES {
             return Err(Status::resource_exhausted("the response is too large"));
         }
     }
 
     check(&body.trailers().await?.unwrap_or_default())?;
-    unframed(if all.is_empty() { first } else { all.freeze() })
+    unframed(if joined_chunks.is_empty() {
+        first_chunk
+    } else {
+        joined_chunks.freeze()
+    })
 }
 
 /// Returns the message size, including the prefix, that the first chunk announces.
 fn announced_bytes(mut chunk: &[u8]) -> usize {
+    // Skip the compression flag.
     let _ = chunk.try_get_u8();
     let length = chunk.try_get_u32().map_or(0, |length| length as usize);
     PREFIX_BYTES + length.min(MESSAGE_LIMIT_BYTES)

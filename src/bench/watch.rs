@@ -49,6 +49,7 @@ const CREATE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to wait for outstanding events after the last put.
 const LAST_EVENT_GRACE: Duration = Duration::from_secs(5);
 
+// The indexes of this workload's kinds of operation, as in `Workload::kinds`.
 const PUT: usize = 0;
 const EACH_WATCHER: usize = 1;
 const LAST_WATCHER: usize = 2;
@@ -62,15 +63,18 @@ pub struct Fanout {
     expected: u64,
     /// One permit per put that may be in flight.
     window: Semaphore,
+    /// The total number of permits in `window`.
     permits: usize,
     /// Delivery counts, indexed by put number modulo the window size.
     slots: Vec<Slot>,
+    /// Set when the run has ended, which tells the workers that only watch.
     over: Stop,
 }
 
 /// The number of watchers that have received one put.
 #[derive(Default)]
 struct Slot {
+    /// The number of the put that uses this slot now.
     number: AtomicU64,
     seen: AtomicU64,
 }
@@ -147,6 +151,7 @@ impl Fanout {
 
     /// Waits for the outstanding events, then ends the run for the watchers.
     async fn finish(&self) {
+        // All permits are free once every put has reached all of its watchers.
         let _ = timeout(
             LAST_EVENT_GRACE,
             self.window.acquire_many(self.permits as u32),
@@ -155,6 +160,7 @@ impl Fanout {
         self.over.set();
     }
 
+    /// Returns `filler` with its start replaced by the stamp of the put `number`.
     fn stamp(&self, number: u64, due: Instant, filler: &Bytes) -> Bytes {
         let mut value = BytesMut::with_capacity(filler.len());
         value.put_u64(self.run);
@@ -272,9 +278,9 @@ pub fn held_open(
     mpsc::UnboundedSender<WatchRequest>,
     impl Stream<Item = WatchRequest>,
 ) {
-    let (sender, later) = mpsc::unbounded_channel();
-    let later = UnboundedReceiverStream::new(later);
-    (sender, stream::iter(creates).chain(later))
+    let (sender, later_requests) = mpsc::unbounded_channel();
+    let later_requests = UnboundedReceiverStream::new(later_requests);
+    (sender, stream::iter(creates).chain(later_requests))
 }
 
 /// Opens a stream and waits until the server has created all its watches.
@@ -287,7 +293,7 @@ where
     let expected = creates.len();
     let (sender, requests) = held_open(creates);
 
-    let opening = async {
+    let create_watches = async {
         let mut responses = client.clone().watch(requests).await?.into_inner();
         let mut created = 0;
         while created < expected {
@@ -309,7 +315,7 @@ where
         })
     };
 
-    match timeout(CREATE_TIMEOUT, opening).await {
+    match timeout(CREATE_TIMEOUT, create_watches).await {
         Ok(stream) => stream.context("cannot watch"),
         Err(_) => {
             anyhow::bail!("the server did not create {expected} watches within {CREATE_TIMEOUT:?}")
@@ -345,6 +351,7 @@ async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
     fanout.window.close();
 }
 
+/// Records the latency of each event in `response` that a put of this run has caused.
 fn arrived(response: &WatchResponse, run: &Run, fanout: &Fanout) {
     let now = Instant::now();
     let values = response.events.iter().filter_map(|event| event.kv.as_ref());

@@ -107,6 +107,7 @@ impl Worker {
         share(total, self.number as u64, self.workers as u64)
     }
 
+    /// Connects and runs the workload. Returns `None` if the run never started.
     async fn work(self) -> Result<Option<Record>> {
         match self.destination.clone() {
             Destination::Server(dialer) => self.work_with_server(&dialer).await,
@@ -219,6 +220,8 @@ impl Worker {
         watch::run(self, writer.pop(), watchers).await
     }
 
+    /// Runs this worker's share of the clients. `open` creates the session of each, and they take
+    /// the `connections` in turn.
     async fn drive<C: Clone, S: Session + 'static>(
         self,
         connections: &[C],
@@ -263,7 +266,7 @@ impl Worker {
                 let share = self.share(total);
                 Limit::Total(share.end - share.start)
             }
-            time => time,
+            time_limit => time_limit,
         };
 
         let rate = if self.number < senders {
@@ -362,6 +365,8 @@ async fn drive_client<S: Session>(mut session: S, run: Rc<Run>) {
     }
 }
 
+/// Divides `0..total` into `parts` nearly equal ranges, and returns the one at index `number`. For
+/// example, 10 in 3 parts gives `0..4`, `4..7` and `7..10`.
 fn share(total: u64, number: u64, parts: u64) -> Range<u64> {
     let start = |number: u64| total / parts * number + number.min(total % parts);
     start(number)..start(number + 1)

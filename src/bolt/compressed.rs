@@ -89,6 +89,7 @@ fn zip_error(error: ZipError) -> io::Error {
 /// Returns whether one of the two meta pages in `head` has bbolt's magic number.
 pub(crate) fn is_database(head: &[u8]) -> bool {
     let has_magic = |at: usize| u32_at(head, at + PAGE_HEADER_BYTES) == Some(MAGIC);
+    // The second meta page begins at the page size, which is a power of two from 1 to 64 KiB.
     // In a tar archive, the first page of a file can lie where a second meta page would.
     let is_foreign = forms::reject_foreign(head).is_err();
     has_magic(0) || (!is_foreign && (10..=16).any(|shift| has_magic(1 << shift)))

@@ -66,6 +66,7 @@ impl Database {
                 .map(|shift| 1usize << shift)
                 .find_map(|at| meta_at(at).filter(|meta| meta.page_bytes == at)),
         };
+        // A valid page is greater than `None`, and of two valid pages the newer one is greater.
         let Some(current) = first.max(second) else {
             return corrupt("neither meta page is valid");
         };
@@ -88,17 +89,18 @@ impl Database {
     ///
     /// Fails on an I/O error or a corrupt file.
     pub fn bucket(&self, name: &str) -> Result<Option<Bucket<'_>>> {
-        let mut found = None;
+        let mut bucket_value = None;
         self.top().walk(|key, value, is_bucket| {
             if is_bucket && key == name.as_bytes() {
-                found = Some(value.to_vec());
+                bucket_value = Some(value.to_vec());
             }
             Ok::<_, BoltError>(())
         })?;
 
-        let Some(value) = found else {
+        let Some(value) = bucket_value else {
             return Ok(None);
         };
+        // The value begins with a header of 16 bytes: the root page and a sequence number.
         let root = match u64_at(&value, 0) {
             Some(root) if value.len() >= 16 => root,
             _ => return corrupt("a bucket header is truncated"),
@@ -128,6 +130,7 @@ impl Database {
         Ok(names)
     }
 
+    /// Returns the root bucket, whose records are the top-level buckets.
     fn top(&self) -> Bucket<'_> {
         Bucket {
             database: self,
@@ -136,6 +139,7 @@ impl Database {
         }
     }
 
+    /// Reads a page with its overflow pages. The IDs 0 and 1 are the meta pages, and are refused.
     pub(super) fn page(&self, id: u64) -> Result<Page> {
         if id < 2 || id >= self.pages {
             return corrupt("a page ID is out of range");
@@ -144,14 +148,15 @@ impl Database {
         let at = id * self.page_bytes as u64;
         let mut bytes = self.read_at(at, self.page_bytes)?;
         let overflow = u32_at(&bytes, 12).unwrap_or_default();
-        let run = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
-        if id + u64::from(overflow) >= self.pages || run > RUN_BYTES_MAX as u64 {
+        let total_bytes = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
+        if id + u64::from(overflow) >= self.pages || total_bytes > RUN_BYTES_MAX as u64 {
             return corrupt("a page's overflow count is too large");
         }
 
-        bytes.resize(run as usize, 0);
-        let rest = &mut bytes[self.page_bytes..];
-        self.file.read_exact_at(rest, at + self.page_bytes as u64)?;
+        bytes.resize(total_bytes as usize, 0);
+        let overflow_bytes = &mut bytes[self.page_bytes..];
+        self.file
+            .read_exact_at(overflow_bytes, at + self.page_bytes as u64)?;
         if u64_at(&bytes, 0) != Some(id) {
             return corrupt("a page's ID does not match its position");
         }
@@ -217,6 +222,7 @@ impl Page {
         })
     }
 
+    /// Returns `length` bytes at `offset` from the element that begins at the position `element`.
     fn slice(&self, element: usize, offset: usize, length: usize) -> Option<&[u8]> {
         let start = element.checked_add(offset)?;
         self.bytes.get(start..start.checked_add(length)?)
@@ -225,10 +231,10 @@ impl Page {
     /// Returns the flags, key and value of a leaf element.
     pub(super) fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
-        let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
-        let offset = number(4)?;
-        let key_bytes = number(8)?;
-        let value_bytes = number(12)?;
+        let u32_field = |field| Some(u32_at(&self.bytes, at + field)? as usize);
+        let offset = u32_field(4)?;
+        let key_bytes = u32_field(8)?;
+        let value_bytes = u32_field(12)?;
         Some((
             u32_at(&self.bytes, at)?,
             self.slice(at, offset, key_bytes)?,
@@ -239,8 +245,8 @@ impl Page {
     /// Returns the key of a branch element.
     pub(super) fn branch_key(&self, index: usize) -> Option<&[u8]> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
-        let number = |field| Some(u32_at(&self.bytes, at + field)? as usize);
-        self.slice(at, number(0)?, number(4)?)
+        let u32_field = |field| Some(u32_at(&self.bytes, at + field)? as usize);
+        self.slice(at, u32_field(0)?, u32_field(4)?)
     }
 
     /// Returns the child page ID of a branch element.
@@ -269,7 +275,7 @@ impl Bucket<'_> {
         &self,
         mut visit: impl FnMut(&[u8], &[u8], bool, Option<u64>) -> std::result::Result<(), E>,
     ) -> std::result::Result<(), E> {
-        let mut last: Option<Vec<u8>> = None;
+        let mut last_key: Option<Vec<u8>> = None;
         // The pages from the root down, each with the index of its next element.
         let mut path = vec![(self.root()?, 0)];
         // More visits than pages means that the page references form a cycle.
@@ -286,12 +292,13 @@ impl Bucket<'_> {
                 let Some((flags, key, value)) = page.record(index) else {
                     return Err(BoltError::Damaged("a record lies outside its page").into());
                 };
-                if last.as_deref().is_some_and(|last| last >= key) {
+                if last_key.as_deref().is_some_and(|last_key| last_key >= key) {
                     return Err(BoltError::Damaged("its keys are not in order").into());
                 }
-                last.get_or_insert_default().clear();
-                last.get_or_insert_default().extend_from_slice(key);
+                last_key.get_or_insert_default().clear();
+                last_key.get_or_insert_default().extend_from_slice(key);
 
+                // `value` is a slice of the page, so the addresses give its offset in the page.
                 let offset = (value.as_ptr().addr() - page.bytes.as_ptr().addr()) as u64;
                 visit(
                     key,
@@ -319,6 +326,7 @@ impl Bucket<'_> {
         })
     }
 
+    /// Returns `page` if it is either a branch or a leaf.
     fn checked(&self, page: Page) -> Result<Page> {
         match page.flags & (BRANCH | LEAF) {
             BRANCH | LEAF => Ok(page),

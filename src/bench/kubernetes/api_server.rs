@@ -27,7 +27,9 @@ const LEASE_REUSE_PART: u32 = 20;
 /// One API server of a cluster.
 pub(crate) struct ApiServer {
     pub(crate) cluster: Rc<Cluster>,
+    /// One client for each resource, indexed by `Resource as usize`.
     clients: Vec<ResourceClient>,
+    /// One cache for each watch. The first ones belong to [`Resource::WATCHED`], in that order.
     caches: Vec<Rc<WatchCache>>,
     lease: Mutex<Option<SharedLease>>,
 }
@@ -57,12 +59,13 @@ impl ApiServer {
     ) -> Result<(Self, Vec<Watcher>)> {
         let version = args.traffic.kubernetes_version;
         let endpoints = cluster.dialer.endpoints();
+        // Each resource has its own connection to every member.
         let numbers = 0..(Resource::COUNT * endpoints.len()) as u64;
         let connections = Connection::open_many(&cluster.dialer, endpoints, numbers).await?;
         let clients = connections.chunks(endpoints.len()).zip(number..);
-        let clients = Vec::from_iter(
-            clients.map(|(connections, first)| ResourceClient::new(version, connections, first)),
-        );
+        let clients = Vec::from_iter(clients.map(|(connections, first_member)| {
+            ResourceClient::new(version, connections, first_member)
+        }));
 
         let mut watchers = Vec::new();
         for index in 0..args.watches as usize {
@@ -119,11 +122,11 @@ impl ApiServer {
 
     /// Returns the lease for the next event, and grants a new one if the current one is used up.
     pub(crate) async fn lease(&self, ttl: i64) -> Result<i64, Status> {
-        let reuse = LEASE_REUSE.min(Duration::from_secs(ttl as u64) / LEASE_REUSE_PART);
+        let reuse_time = LEASE_REUSE.min(Duration::from_secs(ttl as u64) / LEASE_REUSE_PART);
         let mut current = self.lease.lock().await;
         if let Some(lease) = current.as_mut()
             && lease.events < LEASE_EVENTS
-            && lease.granted.elapsed() < reuse
+            && lease.granted.elapsed() < reuse_time
         {
             lease.events += 1;
             return Ok(lease.id);

@@ -14,6 +14,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
 pub(crate) struct WatchCache {
     revision: watch::Sender<i64>,
     stream: mpsc::UnboundedSender<WatchRequest>,
+    /// The earliest time for the next progress request.
     next_request: Cell<Instant>,
 }
 

@@ -29,6 +29,7 @@ pub(crate) struct ResourceClient {
     connections: Vec<Connection>,
     /// The unused clones of each connection. Cloning for each request would cost too much.
     spare: RefCell<Vec<Vec<Kv>>>,
+    /// Counts the requests. Modulo the number of connections, it selects the next member.
     next: Cell<usize>,
 }
 
@@ -49,6 +50,7 @@ impl ResourceClient {
         (member, &self.connections[member])
     }
 
+    /// Runs `send` with a client of the next member, and keeps that client for later requests.
     async fn call<T>(&self, send: impl AsyncFnOnce(&mut Kv) -> T) -> T {
         let (member, connection) = self.next_member();
         let spare = self.spare.borrow_mut()[member].pop();
@@ -94,6 +96,7 @@ impl ResourceClient {
                 key: key.clone(),
                 ..DeleteRangeRequest::default()
             }));
+            // This has the comparison and the failure branch of a put, but deletes on success.
             let txn = TxnRequest {
                 success: vec![RequestOp { request }],
                 ..put_if_with_lease(key.clone(), Bytes::new(), revision, 0)
@@ -105,6 +108,8 @@ impl ResourceClient {
         }
     }
 
+    /// Sends `txn`, which compares `key` with the mod revision `revision`. After a conflict, the
+    /// current revision comes from the failure branch or, without one, from a separate read.
     async fn write(
         &self,
         key: &Bytes,
@@ -139,13 +144,13 @@ impl ResourceClient {
         limit: i64,
     ) -> Result<u64, Status> {
         let mut request = list_request(prefix, revision, limit);
-        let mut keys = 0;
+        let mut key_count = 0;
         loop {
             let page = self.call(async |kv| kv.range(&request).await).await?;
-            keys += page.kvs.len() as u64;
+            key_count += page.kvs.len() as u64;
             match page.kvs.last() {
                 Some(last) if page.more => request.key = successor(&last.key),
-                _ => return Ok(keys),
+                _ => return Ok(key_count),
             }
             if request.revision == 0 {
                 request.revision = page.header.unwrap_or_default().revision;
@@ -169,13 +174,13 @@ impl ResourceClient {
         let mut lists = connection.lists.clone();
         let mut chunks = lists.range_stream(request).await?.into_inner();
 
-        let mut keys = 0;
+        let mut key_count = 0;
         while let Some(chunk) = chunks.message().await? {
-            keys += chunk
+            key_count += chunk
                 .range_response
                 .map_or(0, |range| range.kvs.len() as u64);
         }
-        Ok(keys)
+        Ok(key_count)
     }
 
     /// Grants a lease and returns its ID.

@@ -58,6 +58,7 @@ impl Clusters {
         };
 
         let operator = dialer.connect().await?;
+        // A server without tenants cannot hold several clusters, so each needs its own endpoint.
         if operator.selection().await?.is_none() {
             if client.endpoints.len() as u64 != count {
                 bail!(UsageError::new(format!(
@@ -110,13 +111,13 @@ impl Clusters {
         let nodes = size.nodes.saturating_sub(self.nodes());
         let added = Resource::WATCHED.map(|resource| Size { nodes, ..size }.objects(resource));
         let total = added.iter().sum::<u64>() * size.clusters;
-        let done = Cell::new(0);
+        let objects_done = Cell::new(0);
         let advance = |count| {
-            done.set(done.get() + count);
-            progress::advance(&bar, done.get(), total);
+            objects_done.set(objects_done.get() + count);
+            progress::advance(&bar, objects_done.get(), total);
         };
 
-        let grow = async |cluster: &Rc<Cluster>| {
+        let grow_cluster = async |cluster: &Rc<Cluster>| {
             let client = cluster.dialer.connect().await?;
             if reuse {
                 cluster.objects.reuse(&client, size, advance).await?;
@@ -124,7 +125,7 @@ impl Clusters {
             cluster.objects.grow(&client, size, stop, advance).await
         };
         let clusters = self.0.iter().take_while(|_| !stop.is_set());
-        let growing = stream::iter(clusters).map(&grow);
+        let growing = stream::iter(clusters).map(&grow_cluster);
         growing.buffer_unordered(AT_ONCE).try_collect().await
     }
 

@@ -1,4 +1,5 @@
-//! Schedules the requests, whole lists and compactions of one step.
+//! Schedules the requests, whole lists and compactions of one step. A step is a run at one cluster
+//! size, and a whole list reads all objects of a resource.
 
 use super::KubernetesArgs;
 use super::api_server::{ApiServer, Watcher};
@@ -26,7 +27,8 @@ use tokio::time::sleep;
 
 /// The requests that one API server has in flight at most, as kube-apiserver does by default.
 const IN_FLIGHT: u64 = 600;
-/// The multiples of the golden ratio spread evenly, so that they interleave the kinds.
+/// The fractional parts of this number's multiples spread evenly between 0 and 1. Choosing the kind
+/// of each request by them interleaves the kinds in their right proportions.
 const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
 const POLL: Duration = Duration::from_millis(50);
 
@@ -200,8 +202,11 @@ impl Step {
                 .iter()
                 .flat_map(|cluster| &cluster.api_servers);
             for (number, server) in (1..=count).zip(servers) {
-                let first = interval * number / count;
-                tasks.spawn_local(self.clone().check_caches(server.clone(), first, interval));
+                let first_delay = interval * number / count;
+                tasks.spawn_local(
+                    self.clone()
+                        .check_caches(server.clone(), first_delay, interval),
+                );
             }
         }
 
@@ -218,9 +223,9 @@ impl Step {
         while !stop.is_set() {
             let elapsed = self.gate.measured_from().elapsed();
             let unsent = planned.saturating_sub(self.sent.get());
-            let left = unsent + self.operations.pending.get().max(0) as u64;
-            if elapsed >= duration && (left == 0 || elapsed > duration + RESPONSE_GRACE) {
-                return left;
+            let outstanding = unsent + self.operations.pending.get().max(0) as u64;
+            if elapsed >= duration && (outstanding == 0 || elapsed > duration + RESPONSE_GRACE) {
+                return outstanding;
             }
             progress::advance(&bar, elapsed.min(duration).as_secs(), duration.as_secs());
             sleep(POLL).await;
@@ -236,21 +241,27 @@ impl Step {
         prefix: String,
         interval: Duration,
     ) {
-        let first = interval.mul_f64((number + 1) as f64 / self.size.clusters as f64);
-        let compacting = compact_forever(client, prefix.into(), first, interval, &self.compactions);
+        let first_delay = interval.mul_f64((number + 1) as f64 / self.size.clusters as f64);
+        let compacting = compact_forever(
+            client,
+            prefix.into(),
+            first_delay,
+            interval,
+            &self.compactions,
+        );
         let Err(status) = compacting.await;
         let reason = status_message(&status);
         self.operations.failed(format!("cannot compact: {reason}"));
     }
 
-    /// Lists every watched resource after `first`, and then after each `interval`.
+    /// Lists every watched resource after `first_delay`, and then after each `interval`.
     async fn check_caches(
         self: Rc<Self>,
         server: Rc<ApiServer>,
-        first: Duration,
+        first_delay: Duration,
         interval: Duration,
     ) {
-        sleep(first).await;
+        sleep(first_delay).await;
         loop {
             for resource in Resource::WATCHED {
                 // The benchmark compacts far more often than an API server, so a compaction may
@@ -280,27 +291,31 @@ impl Step {
         Ok(())
     }
 
+    /// Acts as one client, which sends one request at a time until the step ends.
     async fn send_all(self: Rc<Self>) {
         while let Some(ticket) = self.gate.ticket(Instant::now()).await {
             let running = &self.clusters[rand::random_range(0..self.clusters.len())];
-            let number = self.kind_of(ticket);
-            let kind = &MIX[number];
+            let kind_index = self.kind_of(ticket);
+            let kind = &MIX[kind_index];
+
+            // The requests of a kind visit each of its objects in turn, in a scattered order.
             let objects = self.size.objects(kind.resource);
             let count = objects.div_ceil(kind.objects_each());
-            let cursor = &running.cursors[number];
+            let cursor = &running.cursors[kind_index];
             let position = cursor.replace(cursor.get() + 1) % count;
             let index = position * SCATTER % count;
 
             let server = &running.api_servers[ticket.index as usize % running.api_servers.len()];
             self.sent.update(|count| count + 1);
             self.operations
-                .perform(server, number, index, ticket.due)
+                .perform(server, kind_index, index, ticket.due)
                 .await;
         }
     }
 
     /// Returns the index in [`MIX`] of a request's kind.
     fn kind_of(&self, ticket: Ticket) -> usize {
+        // The kinds divide the range from 0 to `total` by their weights. Find the one with `point`.
         let total: f64 = self.weights.iter().sum();
         let mut point = (ticket.index as f64 * GOLDEN_RATIO).fract() * total;
         for (kind, weight) in self.weights.iter().enumerate() {

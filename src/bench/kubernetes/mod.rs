@@ -183,19 +183,24 @@ Fields of a step:
 
 /// Measures each server in turn.
 pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
-    let mut sides = args.check()?;
+    let mut servers = args.check()?;
     // Invalid flags must fail before the guard connects.
-    args.storage.meters(&sides)?;
-    ask_password(&mut sides.all)?;
+    args.storage.meters(&servers)?;
+    ask_password(&mut servers.all)?;
     let stop = stop_on_signals()?;
 
-    let written = Size {
+    let size_to_write = Size {
         nodes: if args.reuse { 0 } else { args.nodes },
         pods_per_node: args.pods_per_node,
         clusters: 1,
     };
     guard
-        .protect(&sides.all, &args.prefix, written.live_bytes(), &stop)
+        .protect(
+            &servers.all,
+            &args.prefix,
+            size_to_write.live_bytes(),
+            &stop,
+        )
         .await?;
 
     // The generator and its connections share one thread, which leaves the most CPU time to a
@@ -203,13 +208,17 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
     let generator = spawn_blocking(move || {
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_all().build()?;
-        LocalSet::new().block_on(&runtime, measure_all(&args, &sides, &stop))
+        LocalSet::new().block_on(&runtime, measure_all(&args, &servers, &stop))
     });
     generator.await?
 }
 
-async fn measure_all(args: &KubernetesArgs, sides: &BenchServers, stop: &Arc<Stop>) -> Result<()> {
-    let meters = args.storage.meters(sides)?;
+async fn measure_all(
+    args: &KubernetesArgs,
+    servers: &BenchServers,
+    stop: &Arc<Stop>,
+) -> Result<()> {
+    let meters = args.storage.meters(servers)?;
     // Connect to every server first, so that a wrong address fails before any measurement.
     for meter in &meters {
         meter.connect().await?;
@@ -257,8 +266,8 @@ async fn measure(
     report: &mut ServerReport,
     stop: &Arc<Stop>,
 ) -> Result<()> {
-    let mut next = Some(args.nodes);
-    while let Some(nodes) = next.take() {
+    let mut next_nodes = Some(args.nodes);
+    while let Some(nodes) = next_nodes.take() {
         let size = Size {
             nodes,
             pods_per_node: args.pods_per_node,
@@ -293,6 +302,7 @@ async fn measure(
 
         let mut checked = Ok(());
         match args.max_p99 {
+            // A step that a signal has cut short is reported, but not checked.
             _ if !is_complete => {}
             None => checked = step.check(args.max_error_rate),
             Some(limit) => {
@@ -304,7 +314,7 @@ async fn measure(
                 ));
                 step.held = Some(held);
                 let max = args.max_nodes.min(NODES_MAX / size.clusters);
-                next = report.search.next(nodes, held, args.precision, max);
+                next_nodes = report.search.next(nodes, held, args.precision, max);
             }
         }
 
@@ -352,18 +362,18 @@ impl KubernetesArgs {
             }
         }
 
-        let servers = &self.servers;
-        let sides = ServerArgs {
-            watch_pid: servers.watch_pid.clone(),
-            ..ServerArgs::single_round(&servers.name, &servers.compare, &servers.pid)
+        let flags = &self.servers;
+        let server_args = ServerArgs {
+            watch_pid: flags.watch_pid.clone(),
+            ..ServerArgs::single_round(&flags.name, &flags.compare, &flags.pid)
         };
-        let sides = BenchServers::new(&sides, &self.client)?;
-        if let Some(side) = sides.all.iter().find(|side| side.target.is_some()) {
+        let servers = BenchServers::new(&server_args, &self.client)?;
+        if let Some(baseline) = servers.all.iter().find(|server| server.target.is_some()) {
             return Err(UsageError::new(format!(
                 "{} is a built-in baseline: bench kubernetes needs the address of a server",
-                side.name
+                baseline.name
             )));
         }
-        Ok(sides)
+        Ok(servers)
     }
 }

@@ -160,11 +160,11 @@ impl Objects {
             }
 
             let indexes = self.count(resource)..size.objects(resource);
-            let found = Vec::from_iter(
+            let revisions = Vec::from_iter(
                 indexes.map_while(|index| stored.remove(&self.key(resource, index))),
             );
-            advance(found.len() as u64);
-            self.revisions.borrow_mut()[resource as usize].extend(found);
+            advance(revisions.len() as u64);
+            self.revisions.borrow_mut()[resource as usize].extend(revisions);
         }
         Ok(())
     }
@@ -179,13 +179,13 @@ impl Objects {
         advance: impl Fn(u64),
     ) -> Result<()> {
         for resource in Resource::WATCHED {
-            let to = size.objects(resource);
-            let txns = (self.count(resource)..to).step_by(prefill::TXN_PUTS as usize);
+            let wanted_count = size.objects(resource);
+            let txns = (self.count(resource)..wanted_count).step_by(prefill::TXN_PUTS as usize);
             let txns = txns.map(|first| async move {
                 let put = |index| {
                     prefill::put(self.key(resource, index), self.value(resource, self.epoch))
                 };
-                let indexes = first..to.min(first + prefill::TXN_PUTS);
+                let indexes = first..wanted_count.min(first + prefill::TXN_PUTS);
                 prefill::put_all(client, indexes.map(put).collect()).await
             });
 

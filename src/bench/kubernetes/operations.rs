@@ -63,21 +63,21 @@ impl Operations {
         self.record.borrow_mut().done(kind, due, Instant::now());
     }
 
-    /// Performs kind `number` of [`MIX`] on object `index` or, in a list, on namespace `index`.
+    /// Performs the kind `MIX[kind_index]` on object `index` or, in a list, on namespace `index`.
     pub(crate) async fn perform(
         &self,
         server: &ApiServer,
-        number: usize,
+        kind_index: usize,
         index: u64,
         due: Instant,
     ) {
-        let Kind { verb, resource, .. } = MIX[number];
+        let Kind { verb, resource, .. } = MIX[kind_index];
         let performing = async {
             match verb {
                 Verb::Get | Verb::List => self.read(server, verb, resource, index).await?,
                 _ => self.write(server, verb, resource, index, due).await?,
             }
-            self.done(number, due);
+            self.done(kind_index, due);
 
             if verb == Verb::Replace {
                 for _ in 0..STARTUP_UPDATES {
@@ -125,6 +125,7 @@ impl Operations {
                 }
             }
             _ => {
+                // Newer versions read from the watch cache, once it has the current revision.
                 let revision = client.revision(&objects.directory(resource)).await?;
                 let cache = server.cache(resource);
                 cache.wait_for(revision, &self.progress_requests).await;
@@ -143,6 +144,8 @@ impl Operations {
     ) -> Result<(), Status> {
         let objects = &server.cluster.objects;
         let client = server.client(resource);
+        // Only events are created with a lease, and nothing watches them. Any other write causes
+        // one watch event on each API server.
         let (lease, watchers) = match verb {
             Verb::Create => (server.lease(self.event_ttl).await?, 0),
             _ => (0, self.api_servers),
@@ -174,14 +177,14 @@ impl Operations {
             }
         };
 
-        let previous = objects.revision(resource, index);
+        let previous_revision = objects.revision(resource, index);
         objects.set_revision(resource, index, revision);
         self.value_bytes.update(|sum| sum + value.len() as u64);
 
         if verb == Verb::Replace
             && let Some(replaced) = objects.replace(index, &key)
         {
-            client.delete(&replaced, previous).await?;
+            client.delete(&replaced, previous_revision).await?;
         }
         Ok(())
     }

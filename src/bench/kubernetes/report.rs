@@ -128,15 +128,15 @@ impl ServerReport {
             steps.add_row(cells.into_iter().chain(p99s.map(or_dash)));
         }
 
-        let nodes =
+        let nodes_text =
             |nodes: Option<u64>| nodes.map_or("none".to_owned(), |count| format!("{count} nodes"));
         let best = self.steps.iter().rfind(|step| step.held == Some(true));
         format!(
             "p99 on {}, with a limit of {}: largest size held: {}, smallest missed: {}\n\n{}\n\n{}",
             self.server,
             time(limit_us),
-            nodes(self.search.largest_held),
-            nodes(self.search.smallest_missed),
+            nodes_text(self.search.largest_held),
+            nodes_text(self.search.smallest_missed),
             steps.draw(),
             best.or(self.steps.last())
                 .map(StepReport::text)
@@ -203,11 +203,11 @@ impl StepReport {
     /// Fails if more than `max_error_rate` percent of the operations failed or never finished.
     pub fn check(&self, max_error_rate: f64) -> Result<()> {
         let failed = self.error_count() + self.unfinished;
-        let all = failed + self.kinds.iter().map(|kind| kind.operations).sum::<u64>();
+        let total = failed + self.kinds.iter().map(|kind| kind.operations).sum::<u64>();
         let error = self.errors.iter().max_by_key(|error| error.count);
         ensure!(
-            100.0 * failed as f64 <= max_error_rate * all as f64,
-            "{failed} of {all} operations failed or did not finish on {}, which exceeds \
+            100.0 * failed as f64 <= max_error_rate * total as f64,
+            "{failed} of {total} operations failed or did not finish on {}, which exceeds \
              --max-error-rate {max_error_rate}: {}",
             self.storage.server,
             error.map_or(

@@ -54,14 +54,15 @@ impl<'a> Fixture<'a> {
     /// Connects and deletes any keys left by an earlier run.
     pub async fn open(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
         let connections = plan.streams.div_ceil(STREAMS_PER_CONNECTION).max(1);
-        let first = dialer.connect().await?;
+        let first_client = dialer.connect().await?;
+        // Only one process is measured, so all connections go to the endpoint that has responded.
         let mut endpoints = dialer.endpoints().to_vec();
-        endpoints.retain(|endpoint| endpoint.url() == first.url());
+        endpoints.retain(|endpoint| endpoint.url() == first_client.url());
         endpoints.truncate(1);
 
         let more = dialer.connect_many(&endpoints, connections as usize - 1);
         let mut clients = more.await?;
-        clients.push(first);
+        clients.push(first_client);
 
         let mut fixture = Self {
             plan,
@@ -82,7 +83,7 @@ impl<'a> Fixture<'a> {
         let value = Bytes::from(vec![0; 16]);
         let puts = self.clients.iter().cycle().take(WARM_UP_PUTS as usize);
         let puts = puts.map(|client| self.put(client, key.clone(), value.clone(), 0));
-        all(puts).await
+        run_all(puts).await
     }
 
     /// Creates the planned number of objects of one kind.
@@ -91,9 +92,9 @@ impl<'a> Fixture<'a> {
         match kind {
             ObjectKind::Connection => self.connect().await,
             ObjectKind::Stream => {
-                let each = (0..plan.streams).map(|number| vec![self.own_key(number)]);
-                let each = each.collect();
-                self.watch(each).await
+                let streams = (0..plan.streams).map(|number| vec![self.own_key(number)]);
+                let streams = streams.collect();
+                self.watch(streams).await
             }
             ObjectKind::OwnWatcher => {
                 let creates = (0..plan.watchers).map(|number| self.own_key(number));
@@ -133,7 +134,7 @@ impl<'a> Fixture<'a> {
 
         let revokes = std::mem::take(&mut self.leases);
         let revokes = revokes.into_iter().zip(self.clients.iter().cycle());
-        all(revokes.map(|(id, client)| self.revoke(client, id))).await?;
+        run_all(revokes.map(|(id, client)| self.revoke(client, id))).await?;
         while self.delete_page().await? {}
         Ok(())
     }
@@ -150,15 +151,15 @@ impl<'a> Fixture<'a> {
             keys_only: true,
             ..RangeRequest::default()
         });
-        let found = client.kv.clone().range(request).await;
-        let found = found.context("cannot list the keys")?.into_inner().kvs;
-        let (Some(first), Some(last)) = (found.first(), found.last()) else {
+        let page = client.kv.clone().range(request).await;
+        let page = page.context("cannot list the keys")?.into_inner().kvs;
+        let (Some(first), Some(last)) = (page.first(), page.last()) else {
             return Ok(false);
         };
 
         let request = client.request(DeleteRangeRequest {
             key: first.key.clone(),
-            range_end: after(&last.key),
+            range_end: successor(&last.key),
             ..DeleteRangeRequest::default()
         });
         let deleted = client.kv.clone().delete_range(request).await;
@@ -170,12 +171,14 @@ impl<'a> Fixture<'a> {
         &self.clients[0]
     }
 
+    /// Returns the request for a watcher of the single key `number`, which is never written.
     fn own_key(&self, number: u64) -> WatchRequest {
         let watched = self.plan.watched.as_ref();
         let key = watched.map_or(Bytes::new(), |data| data.keys.key(number));
         watch::create_request(key, Bytes::new(), false)
     }
 
+    /// Opens the idle connections, and sends one read on each.
     async fn connect(&mut self) -> Result<()> {
         let connections = self.plan.connections;
         let idle = self.dialer.connect_many(&self.endpoints, connections);
@@ -189,7 +192,7 @@ impl<'a> Fixture<'a> {
             let response = client.kv.clone().range(client.request(request())).await;
             response.context("cannot read").map(drop)
         });
-        all(reads).await
+        run_all(reads).await
     }
 
     /// Opens one stream for each list of watches.
@@ -237,7 +240,7 @@ impl<'a> Fixture<'a> {
             let value = data.values.pick(&mut rng);
             self.put(client, data.keys.key(number), value, lease)
         });
-        all(puts).await
+        run_all(puts).await
     }
 
     async fn put(&self, client: &Client, key: Bytes, value: Bytes, lease: i64) -> Result<()> {
@@ -264,10 +267,10 @@ impl<'a> Fixture<'a> {
     /// Reads all keys, page by page.
     async fn list(&self, data: &Data) -> Result<()> {
         let client = self.client();
-        let mut from = data.keys.prefix();
+        let mut page_start = data.keys.prefix();
         loop {
             let request = client.request(RangeRequest {
-                key: from,
+                key: page_start,
                 range_end: data.keys.prefix_end(),
                 limit: PAGE_KEYS,
                 ..RangeRequest::default()
@@ -275,7 +278,7 @@ impl<'a> Fixture<'a> {
             let response = client.kv.clone().range(request).await;
             let page = response.context("cannot list the keys")?.into_inner();
             match page.kvs.last() {
-                Some(last) if page.more => from = after(&last.key),
+                Some(last) if page.more => page_start = successor(&last.key),
                 _ => return Ok(()),
             }
         }
@@ -283,7 +286,7 @@ impl<'a> Fixture<'a> {
 }
 
 /// Returns the smallest key after `key`.
-fn after(key: &[u8]) -> Bytes {
+fn successor(key: &[u8]) -> Bytes {
     [key, b"\0"].concat().into()
 }
 
@@ -294,7 +297,7 @@ fn grouped(creates: Vec<WatchRequest>) -> Vec<Vec<WatchRequest>> {
 }
 
 /// Runs requests with limited concurrency.
-async fn all(requests: impl Iterator<Item = impl Future<Output = Result<()>>>) -> Result<()> {
+async fn run_all(requests: impl Iterator<Item = impl Future<Output = Result<()>>>) -> Result<()> {
     stream::iter(requests)
         .buffer_unordered(IN_FLIGHT)
         .try_collect()

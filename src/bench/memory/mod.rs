@@ -107,6 +107,7 @@ pub struct Plan {
     leases: u64,
     prefix: String,
     steady: Duration,
+    /// Each server with the ID of its process.
     servers: Vec<(BenchServer, u32)>,
 }
 
@@ -180,14 +181,14 @@ impl ObjectKind {
 impl Plan {
     /// Validates the flags and checks that the processes exist.
     fn new(args: &MemoryArgs) -> Result<Self, UsageError> {
-        let up_to = |flag, count, max| match count {
+        let check_count = |flag, count, max| match count {
             0 => Ok(()),
             _ => bounded(flag, count, max),
         };
-        up_to("--watchers", args.watchers, WATCHERS_MAX)?;
-        up_to("--streams", args.streams, STREAMS_MAX)?;
-        up_to("--conns", args.conns as u64, CONNECTIONS_MAX as u64)?;
-        up_to("--leases", args.leases, LEASES_MAX)?;
+        check_count("--watchers", args.watchers, WATCHERS_MAX)?;
+        check_count("--streams", args.streams, STREAMS_MAX)?;
+        check_count("--conns", args.conns as u64, CONNECTIONS_MAX as u64)?;
+        check_count("--leases", args.leases, LEASES_MAX)?;
 
         if args.steady.is_zero() {
             return Err(UsageError::new("--steady must be more than 0"));
@@ -214,9 +215,9 @@ impl Plan {
 }
 
 /// Generates the keys for one kind of object, or returns `None` if `count` is 0.
-fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, UsageError> {
+fn data(args: &MemoryArgs, sub_prefix: &str, count: u64) -> Result<Option<Data>, UsageError> {
     let data_args = DataArgs {
-        prefix: format!("{}{part}", args.prefix),
+        prefix: format!("{}{sub_prefix}", args.prefix),
         key_size: args.key_size,
         value_size: args.value_size,
         pods: false,
@@ -232,25 +233,26 @@ fn data(args: &MemoryArgs, part: &str, count: u64) -> Result<Option<Data>, Usage
     Ok(Some(data))
 }
 
+/// Returns each server with the ID of its process. Fails unless it has exactly one.
 fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
-    let servers = &args.servers;
-    let sides = ServerArgs::single_round(&servers.name, &servers.compare, &servers.pid);
+    let flags = &args.servers;
+    let sides = ServerArgs::single_round(&flags.name, &flags.compare, &flags.pid);
     let sides = BenchServers::new(&sides, &args.client)?.all.into_iter();
-    let with_process = sides.map(|side| {
-        let name = &side.name;
-        if side.target.is_some() {
+    let with_process = sides.map(|server| {
+        let name = &server.name;
+        if server.target.is_some() {
             return Err(UsageError::new(format!(
                 "{name} is a built-in baseline: bench memory needs the address of a server"
             )));
         }
-        let [pid] = side.pids[..] else {
+        let [pid] = server.pids[..] else {
             return Err(UsageError::new(format!(
                 "memory is read from the server's process: give exactly one --pid {name}=PID"
             )));
         };
         Usage::of(pid)
             .map_err(|error| UsageError::new(format!("--pid {name}={pid}: {error:#}")))?;
-        Ok((side, pid))
+        Ok((server, pid))
     });
     with_process.collect()
 }
@@ -258,18 +260,18 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
 /// Measures each server in sequence.
 pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
     let mut plan = Plan::new(args)?;
-    ask_password(plan.servers.iter_mut().map(|(side, _)| side))?;
+    ask_password(plan.servers.iter_mut().map(|(server, _)| server))?;
 
     let stop = stop_on_signals()?;
-    let sides = plan.servers.iter().map(|(side, _)| side);
+    let sides = plan.servers.iter().map(|(server, _)| server);
     let bytes = args.keys.saturating_mul(args.value_size as u64);
     guard.protect(sides, &args.prefix, bytes, &stop).await?;
 
     let mut servers = Vec::new();
     let mut outcome = Ok(());
-    for (side, pid) in &plan.servers {
+    for (server, pid) in &plan.servers {
         let mut report = None;
-        outcome = measure(&plan, side, *pid, &stop, &mut report).await;
+        outcome = measure(&plan, server, *pid, &stop, &mut report).await;
         servers.extend(report);
         if outcome.is_err() || stop.is_set() {
             break;
@@ -294,14 +296,14 @@ pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
 /// Measures one server. `report` keeps the partial results if this fails.
 async fn measure(
     plan: &Plan,
-    side: &BenchServer,
+    server: &BenchServer,
     pid: u32,
     stop: &Stop,
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
-    let dialer = Dialer::new(&side.client)?;
+    let dialer = Dialer::new(&server.client)?;
     let mut fixture = Fixture::open(&dialer, plan).await?;
-    let filled = fill(plan, &mut fixture, &side.name, pid, stop, report).await;
+    let filled = fill(plan, &mut fixture, &server.name, pid, stop, report).await;
     // Prefer the measurement error, since a cleanup error may only be its consequence.
     let cleared = fixture.clear().await;
     filled.and(cleared)?;
@@ -309,9 +311,9 @@ async fn measure(
     if !stop.is_set()
         && let Some(report) = report
     {
-        let left = steady_memory(plan, pid, stop).await?;
-        report.left_bytes = Some(left.bytes);
-        report.is_steady &= left.is_steady;
+        let after_cleanup = steady_memory(plan, pid, stop).await?;
+        report.left_bytes = Some(after_cleanup.bytes);
+        report.is_steady &= after_cleanup.is_steady;
     }
     Ok(())
 }

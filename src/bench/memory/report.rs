@@ -93,9 +93,9 @@ impl MemoryReport {
             table.add_row(cells);
         }
 
-        let mut add_total = |title: &str, of: fn(&ServerReport) -> Option<u64>| {
+        let mut add_total = |title: &str, total_of: fn(&ServerReport) -> Option<u64>| {
             let cell = |server: &ServerReport| {
-                of(server).map_or("-".to_owned(), |bytes| {
+                total_of(server).map_or("-".to_owned(), |bytes| {
                     marked(bytes as i64, server.is_steady)
                 })
             };

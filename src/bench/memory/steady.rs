@@ -22,10 +22,11 @@ pub struct MemoryReading {
     pub is_steady: bool,
 }
 
-/// Returns the resident memory of process `pid` once it has been stable for `still`, or on timeout.
-pub async fn read_when_stable(pid: u32, still: Duration) -> Result<MemoryReading> {
+/// Returns the resident memory of process `pid` once it has been stable for `stable_time`, or on
+/// timeout.
+pub async fn read_when_stable(pid: u32, stable_time: Duration) -> Result<MemoryReading> {
     let mut samples = Samples::default();
-    let mut clock = tokio::time::interval(still / SAMPLES as u32);
+    let mut clock = tokio::time::interval(stable_time / SAMPLES as u32);
     for _ in 0..SAMPLES * TIMEOUT_FACTOR {
         clock.tick().await;
         samples.add(Usage::of(pid)?.resident_bytes);

@@ -62,12 +62,12 @@ impl<'a> LargeRows<'a> {
             return Ok(());
         };
 
-        let all = largest.filling(largest.data.keys.clone());
+        let fill_plan = largest.filling(largest.data.keys.clone());
         for meter in self.meters {
-            servers.push(Prepared::new(&all, self.sides, meter.side, self.stop).await?);
+            servers.push(Prepared::new(&fill_plan, self.sides, meter.side, self.stop).await?);
         }
         for (meter, server) in self.meters.iter().zip(&*servers) {
-            self.fill(meter, server, &all, runs).await?;
+            self.fill(meter, server, &fill_plan, runs).await?;
         }
 
         for ((row, plan), runs) in self.rows.iter().zip(runs) {
@@ -88,11 +88,11 @@ impl<'a> LargeRows<'a> {
         &self,
         meter: &Meter<'_>,
         server: &Prepared,
-        all: &Plan,
+        fill_plan: &Plan,
         runs: &mut [Runs],
     ) -> Result<()> {
-        let keys = &all.data.keys;
-        let order = keys.shuffled(all.data.seed);
+        let keys = &fill_plan.data.keys;
+        let shuffled_keys = keys.shuffled(fill_plan.data.seed);
         let before = meter.read(self.stop).await?;
 
         let mut filled = 0;
@@ -101,7 +101,7 @@ impl<'a> LargeRows<'a> {
             if row.setup != Setup::Fill || self.stop.is_set() {
                 break;
             }
-            let part = Arc::new(plan.filling(Arc::new(order.slice(filled..row.keys))));
+            let part = Arc::new(plan.filling(Arc::new(shuffled_keys.slice(filled..row.keys))));
             let mut measured = server.run(&part, &meter.side.name, self.stop).await?;
             if let Some(earlier) = earlier {
                 measured.record.prepend(earlier);
@@ -116,9 +116,16 @@ impl<'a> LargeRows<'a> {
         }
         // The remaining keys are not measured, so those of an earlier run can be used.
         let client = meter.connect().await?;
-        if prefill::check(&client, &all.data).await.is_err() {
-            let rest = all.filling(Arc::new(order.slice(filled..keys.count())));
-            prefill::write(&client, &rest.data, keys.count() - filled, self.stop).await?;
+        if prefill::check(&client, &fill_plan.data).await.is_err() {
+            let remaining_plan =
+                fill_plan.filling(Arc::new(shuffled_keys.slice(filled..keys.count())));
+            prefill::write(
+                &client,
+                &remaining_plan.data,
+                keys.count() - filled,
+                self.stop,
+            )
+            .await?;
         }
         Ok(())
     }

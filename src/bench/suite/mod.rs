@@ -158,10 +158,10 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
         interrupted: false,
         rows: Vec::new(),
     };
-    let mut slow = None;
+    let mut first_slow_row = None;
     for (row, comparison, storage) in results {
         if let Some(ratio) = sides.fail_below.and_then(|least| comparison.below(least)) {
-            slow.get_or_insert(format!(
+            first_slow_row.get_or_insert(format!(
                 "{}: {} against {}",
                 row.name, ratio.server, ratio.against
             ));
@@ -180,7 +180,7 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
     }
 
     outcome?;
-    match slow {
+    match first_slow_row {
         Some(row) if !stop.is_set() => bail!("{row} is below --fail-below"),
         _ => check_interrupted(&stop),
     }
@@ -214,13 +214,13 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
     bounded("--list-keys", args.list_keys, LARGE_KEYS_MAX)?;
     bounded("--steady-keys", args.steady_keys, LARGE_KEYS_MAX)?;
 
-    let mut all = rows(args.keys);
-    all.extend(large_rows(
+    let mut all_rows = rows(args.keys);
+    all_rows.extend(large_rows(
         args.large_keys,
         args.list_keys,
         args.steady_keys,
     ));
-    let mut rows = chosen(all, &args.only)?;
+    let mut rows = chosen(all_rows, &args.only)?;
     // The large rows exceed etcd's default quota and discard history, so they must be asked for.
     rows.retain(|row| !(row.is_large() && args.only.is_empty()));
 
@@ -250,6 +250,7 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
     rows.into_iter().map(with_plan).collect()
 }
 
+/// Returns the rows that `--only` names, or all of them if it is empty. Fails for an unknown name.
 fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
     let selects = |name: &str, row: &Row| row.name == name || (name == LARGE && row.is_large());
     let is_known = |name: &String| rows.iter().any(|row| selects(name, row));
@@ -308,13 +309,13 @@ impl Row {
         storage: Vec<Storage>,
         sides: &BenchServers,
     ) -> RowReport {
-        let target = |name: &str| {
+        let target_of = |name: &str| {
             let side = sides.all.iter().find(|side| side.name == name);
             side.and_then(|side| side.target)
         };
         let mut verdicts = Vec::new();
         for ratio in &comparison.ratios {
-            let is_noop = match target(&ratio.against) {
+            let is_noop = match target_of(&ratio.against) {
                 None => false,
                 Some(Target::Noop) => true,
                 // No goals are defined against the other baselines.

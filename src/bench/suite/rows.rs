@@ -181,9 +181,9 @@ pub fn rows(keys: u64) -> Vec<Row> {
     ]
 }
 
-/// Returns the rows with large values in execution order. They fill `all` keys, of which they list
-/// `listed` and update `updated`.
-pub fn large_rows(all: u64, listed: u64, updated: u64) -> Vec<Row> {
+/// Returns the rows with large values in execution order. They fill `filled` keys, of which they
+/// list `listed` and update `updated`.
+pub fn large_rows(filled: u64, listed: u64, updated: u64) -> Vec<Row> {
     let put = &Workload::Put;
     vec![
         row(
@@ -202,7 +202,7 @@ pub fn large_rows(all: u64, listed: u64, updated: u64) -> Vec<Row> {
             LARGE_CLIENTS,
             LARGE_RATE,
         )
-        .data(LARGE, all)
+        .data(LARGE, filled)
         .setup(Setup::Fill),
         row(
             "large-get",
@@ -211,7 +211,7 @@ pub fn large_rows(all: u64, listed: u64, updated: u64) -> Vec<Row> {
             LARGE_CLIENTS,
             LARGE_RATE,
         )
-        .data(LARGE, all)
+        .data(LARGE, filled)
         .setup(Setup::Filled),
         row(
             "large-list",
@@ -235,6 +235,7 @@ pub fn large_rows(all: u64, listed: u64, updated: u64) -> Vec<Row> {
     ]
 }
 
+/// Returns a row that measures throughput on the default keys, which are written beforehand.
 fn row(
     name: &'static str,
     title: &'static str,
@@ -275,6 +276,7 @@ impl Row {
         self.data == LARGE
     }
 
+    /// Makes the goals apply to the median latency instead of the throughput.
     fn latency(self) -> Self {
         Self {
             metric: Metric::P50,
@@ -304,15 +306,23 @@ impl Metric {
 impl Goal {
     /// Checks `ratio` against this goal.
     pub fn verdict(&self, metric: Metric, ratio: &Ratio) -> Verdict {
-        let found = metric.of(ratio);
+        let measured = metric.of(ratio);
         let (sign, bound, met) = match self.bound {
-            Bound::AtLeast(least) => (">=", least, found.is_some_and(|found| found >= least)),
-            Bound::AtMost(most) => ("<=", most, found.is_some_and(|found| found <= most)),
+            Bound::AtLeast(least) => (
+                ">=",
+                least,
+                measured.is_some_and(|measured| measured >= least),
+            ),
+            Bound::AtMost(most) => (
+                "<=",
+                most,
+                measured.is_some_and(|measured| measured <= most),
+            ),
         };
         Verdict {
             against: ratio.against.clone(),
             goal: format!("{sign} {bound}x"),
-            ratio: found,
+            ratio: measured,
             met,
         }
     }

@@ -29,6 +29,7 @@ impl CatchUpSession {
         }
     }
 
+    /// Returns the server's current revision.
     async fn newest(&mut self) -> Result<i64, Status> {
         let request = RangeRequest {
             key: ZERO.into(),
@@ -60,7 +61,8 @@ impl Session for CatchUpSession {
         let request = WatchRequest {
             request_union: Some(RequestUnion::CreateRequest(create)),
         };
-        let (_open, requests) = held_open(vec![request]);
+        // The request stream stays open for as long as its sender exists.
+        let (_sender, requests) = held_open(vec![request]);
         let mut responses = self.watch.watch(requests).await?.into_inner();
 
         while let Some(response) = responses.message().await? {

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Status, Streaming};
 
+// The indexes of this workload's kinds of operation, as in `Workload::kinds`.
 const GRANT: usize = 0;
 const KEEP_ALIVE: usize = 1;
 const REVOKE: usize = 2;
@@ -63,14 +64,22 @@ impl LeaseSession {
         let mut stream = match self.keep_alives.take() {
             Some(stream) => {
                 let request = LeaseKeepAliveRequest { id };
-                stream.requests.send(request).await.map_err(|_| ended())?;
+                stream
+                    .requests
+                    .send(request)
+                    .await
+                    .map_err(|_| stream_closed())?;
                 stream
             }
             // The server may send response headers only after the first request.
             None => self.open(LeaseKeepAliveRequest { id }).await?,
         };
 
-        let response = stream.responses.message().await?.ok_or_else(ended)?;
+        let response = stream
+            .responses
+            .message()
+            .await?
+            .ok_or_else(stream_closed)?;
         self.keep_alives = Some(stream);
         if response.ttl <= 0 {
             return Err(Status::not_found("the lease expired before its keep-alive"));
@@ -80,7 +89,7 @@ impl LeaseSession {
 
     async fn open(&mut self, first: LeaseKeepAliveRequest) -> Result<KeepAlives, Status> {
         let (requests, queue) = mpsc::channel(KEEP_ALIVE_QUEUE);
-        requests.send(first).await.map_err(|_| ended())?;
+        requests.send(first).await.map_err(|_| stream_closed())?;
         let stream = self
             .lease
             .lease_keep_alive(ReceiverStream::new(queue))
@@ -113,6 +122,6 @@ impl Session for LeaseSession {
     }
 }
 
-fn ended() -> Status {
+fn stream_closed() -> Status {
     Status::unavailable("the server closed the keep-alive stream")
 }

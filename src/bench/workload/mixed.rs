@@ -5,6 +5,7 @@ use crate::bench::h2_client::Connection;
 use rand::{RngExt, SeedableRng, rngs::SmallRng};
 use tonic::Status;
 
+// The indexes of this workload's kinds of operation, as in `Workload::kinds`.
 const GET: usize = 0;
 const PUT: usize = 1;
 
@@ -28,7 +29,7 @@ impl MixedSession {
         } = slot;
         let rng = SmallRng::from_rng(picker.rng());
 
-        let slot = |picker| ClientSlot {
+        let slot_with = |picker| ClientSlot {
             number,
             clients,
             client: client.clone(),
@@ -36,8 +37,8 @@ impl MixedSession {
             values: values.clone(),
         };
         Self {
-            get: GetSession::new(slot(picker.fork()), serializable),
-            put: PutSession::new(slot(picker)),
+            get: GetSession::new(slot_with(picker.fork()), serializable),
+            put: PutSession::new(slot_with(picker)),
             read_share: read_share(reads_per_write),
             rng,
         }

@@ -24,7 +24,10 @@ use tonic::Status;
 
 /// One client of a workload.
 pub trait Session {
-    /// Sends the next request and returns its operation kind. `index` counts the thread's requests.
+    /// Sends the next request. `index` counts the thread's requests.
+    ///
+    /// Returns the index of the operation's kind in `Workload::kinds`, which is 0 for a workload
+    /// with only one kind.
     async fn send(&mut self, index: u64) -> Result<usize, Status>;
 }
 

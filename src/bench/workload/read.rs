@@ -122,6 +122,7 @@ impl PageSession {
         }
     }
 
+    /// Sets the next request to the page after `response`, or to the first page after the last.
     fn advance(&mut self, response: &RangeResponse) {
         match response.kvs.last() {
             Some(last) if response.more => {

@@ -21,6 +21,7 @@ use tonic::Status;
 /// The page size for loading revisions.
 const LOAD_PAGE_KEYS: i64 = 10_000;
 
+// The indexes of this workload's kinds of operation, as in `Workload::kinds`.
 const UPDATE: usize = 0;
 const CREATE: usize = 1;
 const CONFLICT: usize = 2;
@@ -51,6 +52,7 @@ impl Versions {
         match self.revisions.get_mut(index as usize) {
             Some(known) => *known = revision,
             None => {
+                // An earlier run has created this key, so new keys must come after it.
                 self.next_fresh.fetch_max(index + 1, Ordering::Relaxed);
             }
         }
@@ -59,10 +61,10 @@ impl Versions {
     /// Reads the revision of every key in `keys`.
     pub async fn load(client: &Client, keys: &Keys) -> Result<Self> {
         let mut versions = Self::none(keys);
-        let mut from = keys.prefix();
+        let mut page_start = keys.prefix();
         loop {
             let request = RangeRequest {
-                key: from,
+                key: page_start,
                 range_end: keys.prefix_end(),
                 limit: LOAD_PAGE_KEYS,
                 keys_only: true,
@@ -75,7 +77,7 @@ impl Versions {
             }
 
             match page.kvs.last() {
-                Some(last) if page.more => from = successor(&last.key),
+                Some(last) if page.more => page_start = successor(&last.key),
                 _ => return Ok(versions),
             }
         }
@@ -90,6 +92,7 @@ pub struct TxnPutSession<W> {
     /// The index of this client's first key. The others follow at intervals of `stride`.
     first: u64,
     stride: u64,
+    /// The last known mod revision of each of this client's keys.
     revisions: Vec<i64>,
     versions: Arc<Versions>,
     create_percent: u8,
@@ -98,11 +101,11 @@ pub struct TxnPutSession<W> {
 impl<W: Writer> TxnPutSession<W> {
     /// Creates a client that owns every `clients`-th key, starting at its own index.
     pub fn new(client_slot: ClientSlot<W>, versions: &Arc<Versions>, create_percent: u8) -> Self {
-        let own = versions.revisions.iter().copied();
+        let all_revisions = versions.revisions.iter().copied();
         Self {
             first: client_slot.number,
             stride: client_slot.clients,
-            revisions: own
+            revisions: all_revisions
                 .skip(client_slot.number as usize)
                 .step_by(client_slot.clients as usize)
                 .collect(),
@@ -129,11 +132,11 @@ impl<W: Writer> Session for TxnPutSession<W> {
             return Ok(if response.succeeded { CREATE } else { CONFLICT });
         }
 
-        let slot = self.picker.index(index, self.revisions.len() as u64);
-        let key = self.picker.keys().key(self.first + slot * self.stride);
-        let known = &self.revisions[slot as usize];
+        let position = self.picker.index(index, self.revisions.len() as u64);
+        let key = self.picker.keys().key(self.first + position * self.stride);
+        let known = &self.revisions[position as usize];
         let response = self.put_if(key, *known).await?;
-        self.revisions[slot as usize] = response.revision;
+        self.revisions[position as usize] = response.revision;
         Ok(if response.succeeded { UPDATE } else { CONFLICT })
     }
 }

@@ -26,9 +26,11 @@ unsafe extern "C" {
 
 pub(crate) struct Allocator;
 
+/// Counts an allocation, and takes this thread's freed buffers back when that is due.
 #[inline]
 fn count(bytes: usize) {
     if bytes >= LARGE_BYTES {
+        // Taking the count resets it to 0, where it stays if the buffers are collected now.
         let allocated = ALLOCATED_BYTES.take() + bytes;
         if allocated < COLLECT_BYTES {
             ALLOCATED_BYTES.set(allocated);

@@ -28,14 +28,14 @@ pub fn main() -> ExitCode {
 
 /// Returns the `kvtool` next to this binary, or else the first one on the `PATH`.
 fn find_kvtool() -> Option<PathBuf> {
-    let this = env::current_exe().unwrap_or_default();
+    let this_binary = env::current_exe().unwrap_or_default();
     let path = env::var_os("PATH").unwrap_or_default();
-    let beside = this.parent().map(Path::to_owned);
-    beside
+    let own_directory = this_binary.parent().map(Path::to_owned);
+    own_directory
         .into_iter()
         .chain(env::split_paths(&path))
         .filter(|directory| directory.is_absolute())
         .filter_map(|directory| directory.join("kvtool").canonicalize().ok())
         // If this binary is itself installed as `kvtool`, it would otherwise run itself forever.
-        .find(|found| found.is_file() && *found != this)
+        .find(|candidate| candidate.is_file() && *candidate != this_binary)
 }
