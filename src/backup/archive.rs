@@ -259,8 +259,9 @@ impl Archive {
 
     pub(super) async fn has(&self, path: &Path) -> Result<bool> {
         match self.size_of(path).await {
+            Ok(_) => Ok(true),
             Err(ArchiveError::Missing(_)) => Ok(false),
-            found => found.map(|_| true),
+            Err(error) => Err(error),
         }
     }
 

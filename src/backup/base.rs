@@ -37,7 +37,8 @@ pub(super) async fn upload(
     mut snapshot: File,
     first_segment: u64,
 ) -> Result<(String, String)> {
-    let suffix = recipients.id.as_ref().map_or("", |_| ".age");
+    let is_encrypted = recipients.id.is_some();
+    let suffix = if is_encrypted { ".age" } else { "" };
     let unique: u64 = rand::random();
     let prefix = path(BASES, first_segment);
     let object = format!("{prefix}-{unique:016x}.db.zst{suffix}");

@@ -275,7 +275,9 @@ pub(super) fn missing(gap: &Numbers) -> ArchiveError {
 
 /// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.
 pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()> {
-    if std::mem::replace(previous, header.hash.clone()) == header.previous {
+    let is_successor = *previous == header.previous;
+    previous.clone_from(&header.hash);
+    if is_successor {
         return Ok(());
     }
     let reason =

@@ -108,9 +108,11 @@ impl StallTimer {
         while !self.remaining.is_zero() {
             ready!(self.next_reading.as_mut().poll(context));
             let now = self.meter.read();
-            let readings = now.zip(std::mem::replace(&mut self.last_reading, now));
-            self.remaining = match readings {
-                Some((now, before)) if now.show_progress_since(&before) => self.timeout,
+            let before = self.last_reading;
+            self.last_reading = now;
+
+            self.remaining = match (now, before) {
+                (Some(now), Some(before)) if now.show_progress_since(&before) => self.timeout,
                 _ => self.remaining.saturating_sub(step),
             };
             self.next_reading.as_mut().reset(Instant::now() + step);

@@ -79,9 +79,10 @@ impl Hooks for Watchdog {
             return Poll::Pending;
         }
 
-        self.is_ping_pending &= !self
-            .received
-            .has_ping(&buffer.filled()[filled_before..], ACK);
+        let new_bytes = &buffer.filled()[filled_before..];
+        if self.received.has_ping(new_bytes, ACK) {
+            self.is_ping_pending = false;
+        }
         self.timer = None;
         Poll::Ready(Ok(()))
     }
@@ -97,7 +98,9 @@ impl Hooks for Watchdog {
             for slice in slices {
                 let written = &slice[..unscanned_bytes.min(slice.len())];
                 unscanned_bytes -= written.len();
-                self.is_ping_pending |= self.sent.has_ping(written, 0);
+                if self.sent.has_ping(written, 0) {
+                    self.is_ping_pending = true;
+                }
             }
         }
 
@@ -135,7 +138,9 @@ impl FrameScanner {
             // The pattern matches once the header is complete. It has three bytes for the length of
             // the payload, the frame type, the flags, and four bytes for the stream ID.
             if let [high, middle, low, kind, flags, _, _, _, _] = self.header[..] {
-                is_found |= kind == PING && flags & ACK == ack;
+                if kind == PING && flags & ACK == ack {
+                    is_found = true;
+                }
                 self.skipped = u32::from_be_bytes([0, high, middle, low]) as usize;
                 self.header.clear();
             }

@@ -57,7 +57,10 @@ struct State<T> {
 impl<T: AsyncWrite + Unpin> State<T> {
     /// Returns the error of the driver's last write, if it has not been reported yet.
     fn check(&mut self) -> io::Result<()> {
-        self.failure.take().map_or(Ok(()), Err)
+        match self.failure.take() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
     }
 
     /// Writes the buffer and at least one byte of `slices`. Returns the bytes taken from `slices`.

@@ -176,7 +176,8 @@ impl Candidate<'_> {
         // After a final segment, the archive's backup has stopped or has lost its source. And a
         // process that has started is the archive's backup itself, or has waited for it.
         let other_may_run = !last.is_final && !self.has_started;
-        if !has_other_source_or_keys || !other_may_run {
+        let must_wait = has_other_source_or_keys && other_may_run;
+        if !must_wait {
             return Duration::ZERO;
         }
         (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time))

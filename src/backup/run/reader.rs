@@ -107,10 +107,9 @@ impl Reader<'_> {
             // The watch is silent only while events are due, the writer can take them, and nothing
             // arrives.
             let watch_position = (received, responses.get());
-            if watch_position != last_watch_position
-                || revision <= received
-                || progress.borrow().is_full
-            {
+            let has_advanced = watch_position != last_watch_position;
+            let is_caught_up = revision <= received;
+            if has_advanced || is_caught_up || progress.borrow().is_full {
                 last_watch_position = watch_position;
                 watch_active_at = Instant::now();
             }

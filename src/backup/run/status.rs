@@ -102,7 +102,8 @@ impl Status {
     pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
         let mut state = self.state.lock();
         let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);
-        state.problems = Some(listed.max(is_damaged.into()));
+        let found_by_reads = usize::from(is_damaged);
+        state.problems = Some(listed.max(found_by_reads));
     }
 
     /// Notes the archive's last segment, and its newest base if that has changed.

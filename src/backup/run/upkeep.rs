@@ -64,11 +64,8 @@ impl Upkeep<'_> {
         loop {
             // A base becomes due when its interval has passed, or sooner if the log grows too long.
             let until_due = delay(&self.link.progress.borrow());
-            let _ = timeout(
-                until_due,
-                self.link.wait_for(|progress| delay(progress).is_zero()),
-            )
-            .await;
+            let due_early = self.link.wait_for(|progress| delay(progress).is_zero());
+            let _ = timeout(until_due, due_early).await;
 
             while let Err(error) = self.store_base(&take_base).await {
                 self.report("cannot store a base", error);
