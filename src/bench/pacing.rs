@@ -108,7 +108,8 @@ impl Gate {
             }
         }
 
-        let index = self.next.replace(self.next.get() + 1);
+        let index = self.next.get();
+        self.next.set(index + 1);
         Some(Ticket { index, due })
     }
 

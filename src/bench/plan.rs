@@ -227,7 +227,11 @@ impl Plan {
             Limit::Time(time) => time.as_secs_f64() * self.load.rate.unwrap_or_default(),
         };
 
-        let prefilled = u64::from(self.data.prefill) * self.data.keys.count();
+        let prefilled = if self.data.prefill {
+            self.data.keys.count()
+        } else {
+            0
+        };
         let put_bytes = self.data.keys.key_bytes() + self.data.values.value_bytes();
         Some(((requests * put_share + prefilled as f64) * put_bytes as f64) as u64)
     }

@@ -140,7 +140,8 @@ async fn has_other_keys(client: &Client, prefix: &str) -> bool {
             ..RangeRequest::default()
         });
         let response = client.kv.clone().range(request).await;
-        if !response.is_ok_and(|response| response.get_ref().count == 0) {
+        let is_known_empty = response.is_ok_and(|response| response.get_ref().count == 0);
+        if !is_known_empty {
             return true;
         }
     }

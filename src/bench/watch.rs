@@ -152,11 +152,8 @@ impl Fanout {
     /// Waits for the outstanding events, then ends the run for the watchers.
     async fn finish(&self) {
         // All permits are free once every put has reached all of its watchers.
-        let _ = timeout(
-            LAST_EVENT_GRACE,
-            self.window.acquire_many(self.permits as u32),
-        )
-        .await;
+        let all_permits = self.window.acquire_many(self.permits as u32);
+        let _ = timeout(LAST_EVENT_GRACE, all_permits).await;
         self.over.set();
     }
 
@@ -306,7 +303,9 @@ where
                 "the server canceled the watch: {}",
                 response.cancel_reason
             );
-            created += usize::from(response.created);
+            if response.created {
+                created += 1;
+            }
         }
 
         Ok(WatchStream {

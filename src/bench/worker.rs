@@ -256,7 +256,8 @@ impl Worker {
     /// failed.
     pub async fn ready(mut self) -> Option<Rc<Run>> {
         self.events.send(Event::Ready).await.ok()?;
-        let start = (*self.start.wait_for(|start| start.is_some()).await.ok()?)?;
+        let announced_start = *self.start.wait_for(|start| start.is_some()).await.ok()?;
+        let start = announced_start?;
 
         let load = &self.plan.load;
         let senders = self.plan.workload.senders(self.workers);

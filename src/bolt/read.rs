@@ -295,8 +295,9 @@ impl Bucket<'_> {
                 if last_key.as_deref().is_some_and(|last_key| last_key >= key) {
                     return Err(BoltError::Damaged("its keys are not in order").into());
                 }
-                last_key.get_or_insert_default().clear();
-                last_key.get_or_insert_default().extend_from_slice(key);
+                let key_buffer = last_key.get_or_insert_default();
+                key_buffer.clear();
+                key_buffer.extend_from_slice(key);
 
                 // `value` is a slice of the page, so the addresses give its offset in the page.
                 let offset = (value.as_ptr().addr() - page.bytes.as_ptr().addr()) as u64;

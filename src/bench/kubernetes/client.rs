@@ -46,7 +46,10 @@ impl ResourceClient {
 
     /// Returns the number of the next member, and the connection to it.
     pub(crate) fn next_member(&self) -> (usize, &Connection) {
-        let member = self.next.replace(self.next.get() + 1) % self.connections.len();
+        let request_number = self.next.get();
+        self.next.set(request_number + 1);
+
+        let member = request_number % self.connections.len();
         (member, &self.connections[member])
     }
 

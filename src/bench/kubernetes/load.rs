@@ -302,7 +302,8 @@ impl Step {
             let objects = self.size.objects(kind.resource);
             let count = objects.div_ceil(kind.objects_each());
             let cursor = &running.cursors[kind_index];
-            let position = cursor.replace(cursor.get() + 1) % count;
+            let position = cursor.get() % count;
+            cursor.set(cursor.get() + 1);
             let index = position * SCATTER % count;
 
             let server = &running.api_servers[ticket.index as usize % running.api_servers.len()];

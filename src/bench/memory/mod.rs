@@ -313,7 +313,9 @@ async fn measure(
     {
         let after_cleanup = steady_memory(plan, pid, stop).await?;
         report.left_bytes = Some(after_cleanup.bytes);
-        report.is_steady &= after_cleanup.is_steady;
+        if !after_cleanup.is_steady {
+            report.is_steady = false;
+        }
     }
     Ok(())
 }

@@ -222,7 +222,9 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
     ));
     let mut rows = chosen(all_rows, &args.only)?;
     // The large rows exceed etcd's default quota and discard history, so they must be asked for.
-    rows.retain(|row| !(row.is_large() && args.only.is_empty()));
+    if args.only.is_empty() {
+        rows.retain(|row| !row.is_large());
+    }
 
     // The built-in baselines have no storage to measure.
     let is_baseline = sides.all[0].target.is_some();
