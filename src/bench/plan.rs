@@ -242,23 +242,24 @@ impl Load {
         bounded("--clients", args.clients, CLIENTS_MAX)?;
 
         // A watch run has one writer, and its streams share the connections.
-        let (clients, connection_users) = match workload {
+        let (clients, conn_users) = match workload {
             Workload::Watch { streams, .. } => (1, *streams),
             _ => (args.clients, args.clients),
         };
         let connections = match args.conns {
             Some(count) => {
                 bounded("--conns", count as u64, CONNECTIONS_MAX as u64)?;
-                if count as u64 > connection_users {
+                if count as u64 > conn_users {
                     return usage_error(format!(
-                        "--conns {count} exceeds the {connection_users} clients or streams that would \
+                        "--conns {count} exceeds the {conn_users} clients or streams that would \
                          share them: lower --conns or raise --clients (for watch, --streams)"
                     ));
                 }
                 count
             }
-            None => (connection_users / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX)
-                as usize,
+            None => {
+                (conn_users / CLIENTS_PER_CONNECTION).clamp(1, DEFAULT_CONNECTIONS_MAX) as usize
+            }
         };
 
         let threads = match args.threads {
