@@ -39,8 +39,8 @@ impl Database {
         }
 
         let mut pages = Pages::new(self);
-        let checked = pages.tree(self.root, &[], None, 0);
-        match checked.and_then(|()| pages.free_list()) {
+        let checked = pages.verify_tree(self.root, &[], None, 0);
+        match checked.and_then(|()| pages.verify_free_list()) {
             Ok(()) => {}
             Err(Failure::Corrupt(problem)) => problems.push(problem),
             Err(Failure::Io(error)) => return Err(error.into()),
@@ -51,7 +51,8 @@ impl Database {
     /// Returns the size of all pages and of those in use, or `None` if a tree cannot be read.
     pub(crate) fn usage(&self) -> Option<(u64, u64)> {
         let mut pages = Pages::new(self);
-        pages.tree(self.root, &[], None, 0).ok()?;
+        pages.verify_tree(self.root, &[], None, 0).ok()?;
+        // The two meta pages belong to no tree, but are always in use.
         let used = 2 + pages.is_used.iter().filter(|is_used| **is_used).count();
         Some((
             self.pages * self.page_bytes as u64,
@@ -95,13 +96,13 @@ impl<'a> Pages<'a> {
     }
 
     /// Verifies a subtree, whose keys must be at least `low` and less than `high`.
-    fn tree(&mut self, id: u64, low: &[u8], high: Option<&[u8]>, depth: usize) -> Checked {
+    fn verify_tree(&mut self, id: u64, low: &[u8], high: Option<&[u8]>, depth: usize) -> Checked {
         let page = self.claim(id)?;
-        self.node(&page, id, low, high, depth)
+        self.verify_node(&page, id, low, high, depth)
     }
 
     /// Verifies the page `id` of a tree, or the page of an inline bucket within it.
-    fn node(
+    fn verify_node(
         &mut self,
         page: &Page,
         id: u64,
@@ -134,28 +135,33 @@ impl<'a> Pages<'a> {
         for (index, key) in keys.iter().enumerate() {
             if is_branch {
                 let child = page.child(index).unwrap_or_default();
-                self.tree(child, key, keys.get(index + 1).copied().or(high), depth + 1)?;
+                self.verify_tree(child, key, keys.get(index + 1).copied().or(high), depth + 1)?;
             } else if let Some((flags, _, value)) = page.record(index)
                 && flags & IS_BUCKET != 0
             {
-                self.bucket(value, id, depth + 1)?;
+                self.verify_bucket(value, id, depth + 1)?;
             }
         }
         Ok(())
     }
 
     /// Verifies a bucket whose header is stored in page `id`.
-    fn bucket(&mut self, header: &[u8], id: u64, depth: usize) -> Checked {
+    ///
+    /// The header has 16 bytes, and starts with the ID of the bucket's root page. A small bucket is
+    /// stored inline instead: that ID is 0, and its only leaf follows the header.
+    fn verify_bucket(&mut self, header: &[u8], id: u64, depth: usize) -> Checked {
         let inline = |bytes: &[u8]| Page::new(bytes.to_vec(), None).ok();
         match (u64_at(header, 0), header.get(16..).map(inline)) {
-            (Some(root @ 1..), Some(_)) => self.tree(root, &[], None, depth),
-            (_, Some(Some(page))) if page.flags == LEAF => self.node(&page, id, &[], None, depth),
+            (Some(root @ 1..), Some(_)) => self.verify_tree(root, &[], None, depth),
+            (_, Some(Some(page))) if page.flags == LEAF => {
+                self.verify_node(&page, id, &[], None, depth)
+            }
             _ => ensure(false, id, "has an invalid bucket"),
         }
     }
 
     /// Verifies that a stored free list has exactly the pages that the trees do not use.
-    fn free_list(&mut self) -> Checked {
+    fn verify_free_list(&mut self) -> Checked {
         let id = self.database.free_list;
         if id == NO_FREE_LIST {
             return Ok(());

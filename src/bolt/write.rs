@@ -45,36 +45,38 @@ impl Page {
 
     fn fits(&self, key: &[u8], value: &[u8]) -> bool {
         let needed = ELEMENT_BYTES + key.len() + value.len();
-        let taken_anyway = match self.flags {
+        let elements_min = match self.flags {
             BRANCH => BRANCH_ELEMENTS_MIN,
             _ => 1,
         };
-        self.elements.len() < taken_anyway || self.bytes + needed <= PAGE_BYTES
+        self.elements.len() < elements_min || self.bytes + needed <= PAGE_BYTES
     }
 
-    fn add(&mut self, number: u64, key: Vec<u8>, value: Vec<u8>) {
+    fn add(&mut self, flags_or_child: u64, key: Vec<u8>, value: Vec<u8>) {
         self.bytes += ELEMENT_BYTES + key.len() + value.len();
-        self.elements.push((number, key, value));
+        self.elements.push((flags_or_child, key, value));
     }
 
     fn encode(&self, id: u64) -> Vec<u8> {
         let pages = self.bytes.div_ceil(PAGE_BYTES);
         let mut page = header(id, self.flags, self.elements.len(), pages - 1);
 
-        let mut at = PAGE_HEADER_BYTES + ELEMENT_BYTES * self.elements.len();
-        for (index, (number, key, value)) in self.elements.iter().enumerate() {
-            let offset = (at - PAGE_HEADER_BYTES - ELEMENT_BYTES * index) as u32;
+        // The elements have a fixed size, and all keys and values follow them. Each element points
+        // to its key with an offset that counts from the element itself.
+        let mut key_position = PAGE_HEADER_BYTES + ELEMENT_BYTES * self.elements.len();
+        for (index, (flags_or_child, key, value)) in self.elements.iter().enumerate() {
+            let offset = (key_position - PAGE_HEADER_BYTES - ELEMENT_BYTES * index) as u32;
             if self.flags == LEAF {
-                page.extend((*number as u32).to_le_bytes());
+                page.extend((*flags_or_child as u32).to_le_bytes());
                 page.extend(offset.to_le_bytes());
                 page.extend((key.len() as u32).to_le_bytes());
                 page.extend((value.len() as u32).to_le_bytes());
             } else {
                 page.extend(offset.to_le_bytes());
                 page.extend((key.len() as u32).to_le_bytes());
-                page.extend(number.to_le_bytes());
+                page.extend(flags_or_child.to_le_bytes());
             }
-            at += key.len() + value.len();
+            key_position += key.len() + value.len();
         }
 
         for (_, key, value) in &self.elements {
@@ -141,9 +143,9 @@ impl<F: Write + Seek> Writer<F> {
                 "a record was added before the first bucket",
             ));
         };
-        let put = self.add(&mut tree, 0, LEAF, 0, key, value);
+        let result = self.add(&mut tree, 0, LEAF, 0, key, value);
         self.open = Some((name, tree));
-        put
+        result
     }
 
     /// Writes the remaining pages and the meta pages, and returns the file.
@@ -154,6 +156,8 @@ impl<F: Write + Seek> Writer<F> {
     pub fn finish(mut self) -> io::Result<F> {
         self.close_bucket()?;
 
+        // The root of the file is a tree that maps the name of each bucket to its header, which
+        // consists of the bucket's root page and a sequence number.
         let mut buckets = Tree::default();
         for (name, root) in std::mem::take(&mut self.buckets) {
             let mut bucket = root.to_le_bytes().to_vec();
@@ -196,7 +200,7 @@ impl<F: Write + Seek> Writer<F> {
         tree: &mut Tree,
         level: usize,
         flags: u16,
-        number: u64,
+        flags_or_child: u64,
         key: Vec<u8>,
         value: Vec<u8>,
     ) -> io::Result<()> {
@@ -208,15 +212,15 @@ impl<F: Write + Seek> Writer<F> {
             let mut full = std::mem::replace(&mut tree.levels[level], Page::new(flags));
             // The next branch takes over one element, so that it does not end up with only one.
             if flags == BRANCH
-                && let Some((number, key, value)) = full.elements.pop()
+                && let Some((flags_or_child, key, value)) = full.elements.pop()
             {
                 full.bytes -= ELEMENT_BYTES + key.len() + value.len();
-                tree.levels[level].add(number, key, value);
+                tree.levels[level].add(flags_or_child, key, value);
             }
-            let (id, first) = self.write(full)?;
-            self.add(tree, level + 1, BRANCH, id, first, Vec::new())?;
+            let (id, first_key) = self.write(full)?;
+            self.add(tree, level + 1, BRANCH, id, first_key, Vec::new())?;
         }
-        tree.levels[level].add(number, key, value);
+        tree.levels[level].add(flags_or_child, key, value);
         Ok(())
     }
 
@@ -229,12 +233,12 @@ impl<F: Write + Seek> Writer<F> {
         loop {
             let flags = tree.levels[level].flags;
             let last = std::mem::replace(&mut tree.levels[level], Page::new(flags));
-            let (id, first) = self.write(last)?;
+            let (id, first_key) = self.write(last)?;
             level += 1;
             if level == tree.levels.len() {
                 return Ok(id);
             }
-            self.add(&mut tree, level, BRANCH, id, first, Vec::new())?;
+            self.add(&mut tree, level, BRANCH, id, first_key, Vec::new())?;
         }
     }
 

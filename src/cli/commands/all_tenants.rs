@@ -53,7 +53,8 @@ pub(super) async fn list(client: &ClientArgs) -> Result<Manifest> {
     Ok(Manifest::of(&tenants::list(&client).await?))
 }
 
-/// Selects each instance in turn, calls `run`, and prints all reports at the end.
+/// Selects each instance in turn, calls `run`, and prints all reports at the end. A failure does
+/// not stop the loop unless the user has interrupted the command. The first error is returned.
 pub(super) async fn each<R: Serialize>(
     manifest: &Manifest,
     output: &OutputArgs,
@@ -91,7 +92,7 @@ pub(super) async fn each<R: Serialize>(
     }
 
     output.print(&Reports { tenants }, |Reports { tenants }| {
-        let part = |tenant: &Named<R>| {
+        let draw_tenant = |tenant: &Named<R>| {
             let report = tenant.report.iter().map(&draw);
             let lines = report.chain(tenant.error.iter().map(|error| format!("failed: {error}")));
             let text = Vec::from_iter(lines)
@@ -100,7 +101,7 @@ pub(super) async fn each<R: Serialize>(
                 .replace('\n', "\n  ");
             format!("{}:\n  {text}\n", some_of(&[&tenant.name]))
         };
-        tenants.iter().map(part).collect()
+        tenants.iter().map(draw_tenant).collect()
     })?;
 
     match first_error {

@@ -12,9 +12,9 @@ pub(super) fn confirm(action: &str, name: &str, expected: &str) -> Result<()> {
         UsageError::new(format!("this would {action}: confirm with --yes"))
     );
 
-    let mut errors = io::stderr().lock();
-    write!(errors, "This will {action}. Type {name} to confirm: ")?;
-    errors.flush()?;
+    let mut stderr = io::stderr().lock();
+    write!(stderr, "This will {action}. Type {name} to confirm: ")?;
+    stderr.flush()?;
 
     let mut typed = String::new();
     io::stdin().read_line(&mut typed)?;

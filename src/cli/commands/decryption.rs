@@ -67,7 +67,10 @@ impl Decryption {
         self.keys.as_ref()
     }
 
-    /// Returns a value without its encryption, which may have been made for `old_key`.
+    /// Returns a value without its encryption, or `None` if it cannot be decrypted.
+    ///
+    /// Some providers bind the ciphertext to the key under which it is stored. If the value has
+    /// been moved, `old_key` is its former key, which is tried as well.
     pub(super) fn plaintext(&self, kv: &KeyValue, old_key: Option<&[u8]>) -> Option<Bytes> {
         if !is_encrypted(&kv.value) {
             return Some(kv.value.clone());

@@ -153,10 +153,10 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         encrypted: period.end.timeline.recipients.is_some(),
         cluster_id: format!("{:x}", period.end.timeline.cluster),
     };
-    let gap = |pair: &[Period]| Gap {
-        from: pair[0].end.time,
-        to: pair[1].start().time,
-        reason: pair[1].end.timeline.cause.to_string(),
+    let gap = |neighbors: &[Period]| Gap {
+        from: neighbors[0].end.time,
+        to: neighbors[1].start().time,
+        reason: neighbors[1].end.timeline.cause.to_string(),
     };
 
     let listing = Listing {

@@ -115,12 +115,12 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     let restored = restoring.await.map_err(anyhow::Error::from);
     let restored = restored.context("nothing was restored")?;
 
-    let failed = || format!("cannot write {shown}");
+    let write_context = || format!("cannot write {shown}");
     tokio::fs::File::from_std(file.reopen()?)
         .sync_all()
         .await
-        .with_context(failed)?;
-    let file = file.persist(path).with_context(failed)?;
+        .with_context(write_context)?;
+    let file = file.persist(path).with_context(write_context)?;
 
     let report = Report {
         file: shown.to_string(),

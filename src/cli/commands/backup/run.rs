@@ -73,10 +73,10 @@ pub(super) struct RunArgs {
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
-    let is_all = args.all.is_set()?;
+    let all_tenants = args.all.is_set()?;
     let recipients = args.recipients.load()?;
     let dialer = Dialer::new(&args.client)?;
-    Box::pin(check_creation(&args.archive.url, &dialer, is_all)).await?;
+    Box::pin(check_creation(&args.archive.url, &dialer, all_tenants)).await?;
     let archive = Archive::create(&args.archive.url, args.archive.credentials)?;
     if recipients.id.is_none() {
         progress::warn("the backup is not encrypted: --recipient turns encryption on");
@@ -107,8 +107,8 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         let _ = backup.stop.set(());
         tokio::time::timeout(STOP_TIMEOUT, signals.next()).await
     };
-    let running = async {
-        if is_all {
+    let run_and_report = async {
+        if all_tenants {
             let count = Box::pin(backup.run_all()).await?;
             let report = serde_json::json!({"instances": count});
             let draw = |_: &_| format!("the archives of {count} instances are up to date");
@@ -125,10 +125,10 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     };
 
     tokio::select! {
-        result = running => result,
+        result = run_and_report => result,
         second_signal = stop => match second_signal {
             Ok(()) => bail!(Interrupted),
-            Err(_) => bail!(ConnectError::new("the last changes could not be stored in time")),
+            Err(_timed_out) => bail!(ConnectError::new("the last changes could not be stored in time")),
         },
     }
 }

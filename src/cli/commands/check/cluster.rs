@@ -33,6 +33,7 @@ fn revision_of(member: &Reached) -> i64 {
     member.status.header.unwrap_or_default().revision
 }
 
+/// Asks a member for the hash of its keys at `revision`, and verifies which member has responded.
 pub(crate) async fn hash(member: &Reached, revision: i64) -> Result<HashKvResponse, Status> {
     // There is no timeout, because the member reads all of its data.
     let mut maintenance = member.client.maintenance.clone();
@@ -53,14 +54,14 @@ pub(crate) async fn hash(member: &Reached, revision: i64) -> Result<HashKvRespon
 fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
     let mut voters = Vec::new();
     for member in &survey.members {
-        if let Ok(found) = &member.reached
-            && let Some(error) = found
+        if let Ok(server) = &member.reached
+            && let Some(error) = server
                 .status
                 .errors
                 .iter()
                 .find(|text| text.ends_with(IS_CORRUPT))
         {
-            findings.add(Kind::Checksum, format!("member {}: {error}", name(found)));
+            findings.add(Kind::Checksum, format!("member {}: {error}", name(server)));
         }
 
         let id = member.id.member;
@@ -69,7 +70,7 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
                 let note = format!("member {id:x} is a learner, which serves no hash");
                 findings.notes.push(note);
             }
-            Ok(found) => voters.push(found),
+            Ok(server) => voters.push(server),
             Err(cause) => {
                 findings.add(Kind::Member, format!("cannot check member {id:x}: {cause}"))
             }
@@ -96,8 +97,8 @@ pub(super) async fn compare_members(
 
     let survey = Survey::take(&server.dialer, survey::list(&client).await?, Duration::MAX).await;
     let members = voters(&survey, findings);
-    let common = members.iter().copied().map(revision_of).min();
-    let revision = revision.or(common).unwrap_or_default();
+    let lowest_revision = members.iter().copied().map(revision_of).min();
+    let revision = revision.or(lowest_revision).unwrap_or_default();
 
     let mut responses = Vec::new();
     for _ in 0..HASH_ATTEMPTS {
@@ -191,14 +192,15 @@ async fn compare_leases(
 async fn check_lease(
     mut client: Client,
     id: i64,
-    keys: BTreeSet<Box<[u8]>>,
+    keys_with_lease: BTreeSet<Box<[u8]>>,
 ) -> Result<Vec<String>> {
     let listed = attached(&client, id).await?.unwrap_or_default();
 
-    // Clients may have written since the keys were read. A suspect counts only if it stays the same
+    // A key is suspect if it has the lease but is not listed by it, or the reverse. But clients may
+    // have written since the keys were read. So a suspect counts only if the key stays the same
     // while the lease is read again.
     let mut suspects = Vec::new();
-    for key in keys.symmetric_difference(&listed) {
+    for key in keys_with_lease.symmetric_difference(&listed) {
         suspects.push((key, lease_of(&mut client, key).await?));
     }
     let mut problems = Vec::new();
@@ -208,6 +210,7 @@ async fn check_lease(
 
     let listed_now = attached(&client, id).await?;
     for (key, before) in suspects {
+        // This is `None` if the lease does not exist.
         let is_listed = listed_now.as_ref().map(|keys| keys.contains(key));
         let (lease_before, _) = before;
         let problem = match (lease_before == id, is_listed) {

@@ -35,8 +35,9 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     // The bar covers the hash and the changes, each of which reads the file.
     bar.set_length(2 * snapshot.file.metadata()?.len());
 
-    let matches = matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))?;
-    if matches == Some(false) {
+    // This is `None` if the file has no hash at its end.
+    let hash_matches = matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))?;
+    if hash_matches == Some(false) {
         let message = "the snapshot does not match the SHA-256 at its end";
         findings.add(Kind::Checksum, message.to_owned());
     }
@@ -51,8 +52,10 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     bar.finish_and_clear();
     report.revision = Some(newest);
 
-    if matches.is_none() {
-        // A member's database is a bare snapshot just after the leader has sent it.
+    if hash_matches.is_none() {
+        // Such a file is either a copy of a live database, which never had a hash, or a snapshot
+        // that has lost it. A member's own database is exempt, because it looks like the latter
+        // just after the leader has sent it.
         let is_copy = !snapshot.path.ends_with(ETCD_DATABASE);
         if needs_hash && is_copy && database.is_bare_snapshot().map_err(Error::from)? {
             let message = "the snapshot was cut off before its hash, so a restore refuses it: save \
@@ -96,6 +99,7 @@ fn can_be_parsed(bucket: &str, key: &[u8], value: &[u8]) -> bool {
         ("cluster", b"downgrade") | ("meta", b"confState") => is_json(),
         ("cluster", b"clusterVersion") | ("meta", b"storageVersion") => {
             let text = String::from_utf8_lossy(value);
+            // A version consists of exactly three numbers, such as 3.6.0.
             let numbers = text.split('.').map(|number| number.parse::<u32>().is_ok());
             numbers.eq([true; 3])
         }

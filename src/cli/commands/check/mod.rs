@@ -115,6 +115,8 @@ async fn run_one(location: &Location, args: &CheckArgs) -> Result<Reported<Repor
     Ok((report, outcome))
 }
 
+/// Turns a report into the command's result. Corrupt data takes precedence over members that could
+/// not be checked, which has another exit code.
 fn verdict(report: &Report) -> Result<()> {
     let Findings {
         problem_count,
@@ -136,6 +138,8 @@ fn verdict(report: &Report) -> Result<()> {
     Ok(())
 }
 
+/// Returns whether an error shows corrupt data. Data in a newer format has the same exit code, but
+/// may be intact.
 fn is_damage(error: &anyhow::Error) -> bool {
     #[cfg(feature = "backup")]
     if let Some(crate::backup::ArchiveError::NewerFormat(_)) = error.downcast_ref() {
@@ -157,9 +161,14 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
         Source::Snapshot(snapshot) => {
             // The blocking task owns the report while it runs, and returns it even after an error.
             let snapshot = snapshot.clone();
-            let mut taken = std::mem::take(report);
-            let checking = move || (etcd::check(&snapshot, needs_hash, &mut taken), taken);
-            let (checked, returned) = crate::runtime::task::spawn_blocking(checking).await?;
+            let mut task_report = std::mem::take(report);
+            let task = move || {
+                (
+                    etcd::check(&snapshot, needs_hash, &mut task_report),
+                    task_report,
+                )
+            };
+            let (checked, returned) = crate::runtime::task::spawn_blocking(task).await?;
             *report = returned;
             checked?;
         }
@@ -214,7 +223,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
     }
 
     let bar = progress::sized("checking");
-    // The size is an estimate, and that of compressed data.
+    // The total is only an estimate, and counts compressed bytes. So it grows if it is exceeded.
     let advance = |bytes: u64| {
         let done = bar.position() + bytes;
         progress::advance(&bar, done, stored.bytes.max(done));
@@ -222,6 +231,7 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
     let checked = check::instance::check(&stored.reader, findings, &advance).await;
     bar.finish_and_clear();
 
+    // The check has read a copy of the directory, but the messages must name the original.
     if let Some((copy, original)) = &stored.paths {
         for problem in &mut findings.problems {
             problem.message = problem.message.replace(copy, original);
@@ -239,7 +249,8 @@ fn draw(report: &Report) -> String {
     let notes = findings.notes.iter().map(|note| ("note", note));
     let mut text = String::new();
     for (kind, message) in problems.chain(notes) {
-        // Keys are escaped already.
+        // The keys in a message are escaped already, so their backslashes must not be escaped
+        // again.
         let parts = message
             .split('\\')
             .map(|part| printable(part.as_bytes(), MESSAGE_CHARS_MAX));

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The keys of each lease.
 pub(super) type Leased = BTreeMap<i64, BTreeSet<Box<[u8]>>>;
 
-/// Returns the revision of a version and a checksum of the rest.
+/// Returns the `mod_revision` of a key, and a checksum of its value and its other metadata.
 fn fingerprint(kv: &KeyValue) -> (i64, u32) {
     let numbers = [kv.create_revision, kv.version.max(1), kv.lease].map(i64::to_be_bytes);
     let checksum = crc32c_append(crc32c(&kv.value), numbers.as_flattened());
@@ -30,14 +30,15 @@ pub(super) async fn check(
     let revision = history.head.revision;
     let compacted = history.head.compacted;
 
+    // Replay the history to find the keys that should exist. A change with version 0 is a deletion.
     let bar = progress::counted("reading the history", "revisions");
-    let mut live: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
+    let mut expected: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
     let mut changes = 0;
     while let Some(batch) = history.next().await? {
         for kv in &batch {
             match kv.version {
-                0 => live.remove(&kv.key[..]),
-                _ => live.insert(Box::from(&kv.key[..]), fingerprint(kv)),
+                0 => expected.remove(&kv.key[..]),
+                _ => expected.insert(Box::from(&kv.key[..]), fingerprint(kv)),
             };
         }
         changes += batch.len() as u64;
@@ -50,9 +51,10 @@ pub(super) async fn check(
     }
     bar.finish_and_clear();
 
+    // Each actual key is removed from the expected ones, so those that remain are missing.
     let mut current = source.keys(query(Some(revision))).await?;
     let bar = progress::counted("checking", "keys");
-    bar.set_length(live.len() as u64);
+    bar.set_length(expected.len() as u64);
     let mut leased = Leased::new();
     let mut keys = 0;
     while let Some(batch) = current.next().await? {
@@ -64,7 +66,7 @@ pub(super) async fn check(
                     .insert(Box::from(&kv.key[..]));
             }
 
-            let problem = match live.remove(&kv.key[..]) {
+            let problem = match expected.remove(&kv.key[..]) {
                 Some(last) if last == fingerprint(kv) => continue,
                 Some((last, _)) => format!("differs from its last change, of revision {last}"),
                 None => "is missing from the history".to_owned(),
@@ -81,7 +83,7 @@ pub(super) async fn check(
     }
     bar.finish_and_clear();
 
-    for (key, (last, _)) in live {
+    for (key, (last, _)) in expected {
         let key = quoted(&key);
         let message =
             format!("key {key} was put at revision {last} and not deleted, but is missing");

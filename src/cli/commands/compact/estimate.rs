@@ -59,11 +59,11 @@ pub async fn estimate(
     } else if let Some(snapshot) = snapshot(&client, in_use).await? {
         freed_share(&snapshot, target)?
     } else {
-        let until_target = written_bytes(&client, oldest + 1..=target).await?;
-        let since_target = written_bytes(&client, target + 1..=revision).await?;
-        let replaced = live_bytes(dialer, oldest).await? + until_target;
+        let written_until_target = written_bytes(&client, oldest + 1..=target).await?;
+        let written_since_target = written_bytes(&client, target + 1..=revision).await?;
+        let replaced = live_bytes(dialer, oldest).await? + written_until_target;
         let freed = replaced - live_bytes(dialer, target).await?;
-        (freed / (replaced + since_target).max(1.0)).max(0.0)
+        (freed / (replaced + written_since_target).max(1.0)).max(0.0)
     };
 
     let freed_bytes = (in_use as f64 * share) as u64;
@@ -75,6 +75,7 @@ pub async fn estimate(
 }
 
 /// Downloads a snapshot of a large etcd, which would load its whole history for each sample.
+/// Returns `None` if the history is to be sampled instead.
 async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
     if in_use <= SAMPLED_BYTES_MAX || !client.lacks_kvtool_services().await {
         return Ok(None);
@@ -94,22 +95,23 @@ async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
 
 /// Returns the share of a snapshot's versions that a compaction to `target` removes.
 fn freed_share(Snapshot { reader, .. }: &Snapshot, target: i64) -> Result<f64> {
-    let mut all = 0.0;
+    let mut total = 0.0;
     let mut freed = 0.0;
     reader.changes::<Error>(|change| {
         let change = change?;
-        all += size(&change.kv);
+        total += size(&change.kv);
         if change.at.main <= target {
             freed += size(&change.kv);
         }
         Ok(())
     })?;
 
+    // The compaction keeps the version of each key that was current at the target.
     let keys = keyspace::KeyRange::Span(Default::default(), None);
     for kept in reader.index(&keys, target)?.entries {
         freed -= (kept.key.len() + kept.value_bytes as usize + VERSION_BYTES) as f64;
     }
-    Ok(freed / f64::max(all, 1.0))
+    Ok(freed / f64::max(total, 1.0))
 }
 
 /// Finds the oldest readable revision by bisection. Returns `target` if none below it is readable.
@@ -165,11 +167,11 @@ async fn live_bytes(dialer: &Dialer, revision: i64) -> Result<f64> {
 /// Estimates the size of the changes in `revisions`. A short history is read completely.
 async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Result<f64> {
     let (first, last) = revisions.into_inner();
-    let length = ((last - first) / SAMPLES + 1).max(SAMPLE_REVISIONS);
-    let starts = (first..=last).step_by(length as usize);
+    let span_revisions = ((last - first) / SAMPLES + 1).max(SAMPLE_REVISIONS);
+    let starts = (first..=last).step_by(span_revisions as usize);
 
     // The samples run concurrently, because etcd then reads its history once for all of them.
-    let samples = starts.map(|start| sample(client, start, length.min(last - start + 1)));
+    let samples = starts.map(|start| sample(client, start, span_revisions.min(last - start + 1)));
     let all = timeout(SAMPLE_TIMEOUT, try_join_all(samples));
     let sampled = progress::waiting("sampling the history".to_owned(), client, all).await;
     Ok(sampled

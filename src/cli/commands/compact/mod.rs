@@ -188,23 +188,23 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
     warn_of_others(&dialer, &client, false).await?;
-    let now = server_state(&mut client).await?;
+    let initial = server_state(&mut client).await?;
 
-    // Only kine reports no revision, so no other server gets a further request.
-    if now.revision == 0 && Kine::detect(&mut client).await?.is_some() {
+    // Only kine reports revision 0, so other servers are spared the request that detects it.
+    if initial.revision == 0 && Kine::detect(&mut client).await?.is_some() {
         bail!(kine::refusal(
             "the server is kine, which may ignore a compaction: leave that to kube-apiserver, or \
              start kine with --compact-interval"
         ));
     }
 
-    let target = args.target(&dialer, &mut client, &now).await?;
+    let target = args.target(&dialer, &mut client, &initial).await?;
     let started = Instant::now();
     let outcome = match target {
         None => Outcome::NothingToDo,
         // The call above has raised the revision, which compacts all history.
         Some(_) if args.bump_revision.is_some() => Outcome::Compacted,
-        Some(revision) if args.dry_run && revision > now.revision => {
+        Some(revision) if args.dry_run && revision > initial.revision => {
             return Err(Status::from(Error::FutureRevision))
                 .context(format!("cannot compact to revision {revision}"));
         }
@@ -214,7 +214,7 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let seconds = round(started.elapsed().as_secs_f64(), 3);
 
     let estimated = match target {
-        Some(revision) if args.dry_run => try_estimate(&dialer, revision, &now).await,
+        Some(revision) if args.dry_run => try_estimate(&dialer, revision, &initial).await,
         _ => None,
     };
 
@@ -226,18 +226,18 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         defrag_result = defragment_all(&dialer, &mut defragmented, &mut size_result).await;
         note_other_members(&dialer, &client, defragmented.len()).await;
     }
-    if now.has_errors {
+    if initial.has_errors {
         warn_of_nospace(&dialer, &client).await;
     }
 
     let report = Report {
         endpoint: client.url().to_owned(),
         outcome,
-        revision: now.revision,
+        revision: initial.revision,
         compact_revision: target,
         waited: outcome == Outcome::Compacted && !args.no_wait && args.bump_revision.is_none(),
         seconds,
-        before: now.size,
+        before: initial.size,
         after: size_after(&dialer, &client, &mut size_result).await,
         defragmented,
         estimate: estimated,
@@ -247,8 +247,15 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
 
 /// Estimates the space that a compaction to `target` frees. A failure causes only a note, because
 /// the user may be allowed to compact but not to read every key.
-async fn try_estimate(dialer: &Dialer, target: i64, now: &ServerState) -> Option<Estimate> {
-    match estimate(dialer, target, now.revision, now.size.db_size_in_use_bytes).await {
+async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Option<Estimate> {
+    match estimate(
+        dialer,
+        target,
+        initial.revision,
+        initial.size.db_size_in_use_bytes,
+    )
+    .await
+    {
         Ok(estimate) => Some(estimate),
         Err(error) => {
             progress::note(format_args!(
@@ -268,15 +275,15 @@ async fn defragment_all(
     size_result: &mut Result<()>,
 ) -> Result<()> {
     let endpoints = leader_last(dialer).await;
-    let all = endpoints.len();
+    let total = endpoints.len();
 
     let mut previous = None;
     for endpoint in endpoints {
         match defragment(dialer, endpoint, previous, size_result).await {
             Ok(done) => defragmented.push(done),
             Err(error) => {
-                let left = all - defragmented.len();
-                let message = format!("{left} of {all} endpoints were not defragmented");
+                let remaining = total - defragmented.len();
+                let message = format!("{remaining} of {total} endpoints were not defragmented");
                 return Err(error.context(message));
             }
         }
@@ -294,10 +301,10 @@ async fn note_other_members(dialer: &Dialer, client: &Client, defragmented: usiz
 
     let members = alarm::members(&client).await.unwrap_or_default();
     let voters = members.iter().filter(|member| !member.is_learner).count();
-    let left = voters.saturating_sub(defragmented);
-    if left > 0 {
+    let remaining = voters.saturating_sub(defragmented);
+    if remaining > 0 {
         progress::note(format_args!(
-            "{left} of {voters} members were not defragmented: `kvtool defrag <connection \
+            "{remaining} of {voters} members were not defragmented: `kvtool defrag <connection \
              flags>` covers them all"
         ));
     }
@@ -325,7 +332,7 @@ impl CompactArgs {
         &self,
         dialer: &Dialer,
         client: &mut Client,
-        now: &ServerState,
+        initial: &ServerState,
     ) -> Result<Option<i64>> {
         if let Some(revisions) = self.bump_revision {
             let revision = bump(client, revisions).await?;
@@ -337,8 +344,11 @@ impl CompactArgs {
 
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
-            (_, Some(keep), _) => Some(now.revision - keep),
-            (_, _, Some(age)) => self.revision_older_than(dialer, client, now, age).await?,
+            (_, Some(keep), _) => Some(initial.revision - keep),
+            (_, _, Some(age)) => {
+                self.revision_older_than(dialer, client, initial, age)
+                    .await?
+            }
             _ => None,
         };
         Ok(target.filter(|revision| *revision > 0))
@@ -353,7 +363,7 @@ impl CompactArgs {
         &self,
         dialer: &Dialer,
         client: &mut Client,
-        now: &ServerState,
+        initial: &ServerState,
         age: Duration,
     ) -> Result<Option<i64>> {
         let file = match &self.state {
@@ -361,7 +371,7 @@ impl CompactArgs {
             None => {
                 let cert = self.client.cert.as_deref();
                 // The instances of a Raft cluster share its ID, so the name includes the tenant.
-                let mut keyspace = now.cluster_id.clone();
+                let mut keyspace = initial.cluster_id.clone();
                 if let Some(tenant) = &dialer.tenant {
                     keyspace += &format!("-{:x}", crc32c::crc32c(tenant.as_bytes()));
                 }
@@ -369,8 +379,8 @@ impl CompactArgs {
             }
         };
 
-        let seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
-        let mut samples = Samples::load(&file, &now.cluster_id)?;
+        let now_seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
+        let mut samples = Samples::load(&file, &initial.cluster_id)?;
         let last_marker = samples.mark;
         let has_last_marker = has_marker(client, last_marker).await?;
         if !has_last_marker {
@@ -378,8 +388,8 @@ impl CompactArgs {
             samples.forget_below(i64::MAX);
         }
 
-        samples.record(seconds, now.revision);
-        let target = samples.older_than(seconds, age);
+        samples.record(now_seconds, initial.revision);
+        let target = samples.older_than(now_seconds, age);
 
         if self.dry_run {
             return Ok(target);
@@ -470,7 +480,7 @@ async fn size_after(
         server_state(&mut client).await
     };
     match queries.await {
-        Ok(now) => Some(now.size),
+        Ok(state) => Some(state.size),
         Err(error) => {
             *size_result = Err(error.context("cannot read the size afterwards"));
             None
@@ -511,6 +521,7 @@ async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
         // A learner also rejects logins.
         Err(error) => !error.downcast_ref::<Status>().is_some_and(is_learner),
     });
+    // `None` (unreachable) sorts before `Some(false)` (follower) and `Some(true)` (leader).
     endpoints.sort_by_key(|(role, _)| role.as_ref().ok().map(|(leads, _)| *leads));
     endpoints
         .into_iter()

@@ -48,6 +48,7 @@ impl Samples {
             // A device such as /dev/null also reads as empty, but `save` must not replace it. So
             // only a regular file counts as empty, and anything else fails to parse below.
             Ok(text) if !text.is_empty() || !file.is_file() => text,
+            // The file is missing, or is an empty regular file.
             _ => {
                 return Ok(Self {
                     cluster_id: cluster_id.to_owned(),
@@ -109,24 +110,24 @@ impl Samples {
 
     /// Writes the file atomically.
     pub fn save(&self, file: &Path) -> Result<()> {
-        let what = || format!("cannot write {}", file.display());
+        let write_context = || format!("cannot write {}", file.display());
         if let Some(directory) = file.parent() {
-            fs::create_dir_all(directory).with_context(what)?;
+            fs::create_dir_all(directory).with_context(write_context)?;
         }
 
         let mut name = file.as_os_str().to_owned();
         name.push(".new");
-        let new = PathBuf::from(name);
+        let temporary_path = PathBuf::from(name);
         let text = serde_json::to_vec(self)?;
 
         let write = || {
-            let mut written = File::create(&new)?;
-            written.write_all(&text)?;
+            let mut temporary = File::create(&temporary_path)?;
+            temporary.write_all(&text)?;
             // Without the sync, the file could be empty after a power loss.
-            written.sync_all()?;
-            fs::rename(&new, file)
+            temporary.sync_all()?;
+            fs::rename(&temporary_path, file)
         };
-        write().with_context(what)
+        write().with_context(write_context)
     }
 }
 

@@ -89,16 +89,17 @@ impl Row {
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     let dialer = Dialer::new(&args.common.client)?;
     let (mut cluster, mut clients) = survey(&dialer).await?;
-    let next = |cluster: &Cluster, done: &[u64]| {
+    let next_step = |cluster: &Cluster, done: &[u64]| {
         let step = cluster.next(done, args.min_gain, args.force);
         step.map_err(|obstacle| refusal(&obstacle.to_string()))
     };
-    let mut step = next(&cluster, &[])?;
+    let mut step = next_step(&cluster, &[])?;
     if !args.dry_run && cluster.alarms.is_empty() {
+        // The first survey has shown that it is safe to begin, but its sizes may be out of date.
         // A server that rejects writes can still be defragmented.
         let _ = survey::refresh_sizes(&dialer).await;
         (cluster, clients) = survey(&dialer).await?;
-        step = next(&cluster, &[])?;
+        step = next_step(&cluster, &[])?;
     }
 
     let mut report = Report {
@@ -115,7 +116,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
                 row.after_bytes = Some(member.in_use);
                 report.members.push(row);
                 report.leader_moved_to = successor.map(|successor| successor.name);
-                step = next(&cluster, &done)?;
+                step = next_step(&cluster, &done)?;
                 continue;
             }
 
@@ -123,7 +124,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
             outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
             let check = async || {
                 (cluster, clients) = survey(&dialer).await?;
-                next(&cluster, &done)
+                next_step(&cluster, &done)
             };
             step = steps::until_recovered(check).await?;
         }
@@ -131,6 +132,8 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     };
     let mut outcome = steps.await;
 
+    // `cluster` now has the latest survey. Its sizes complete the rows of the defragmented members,
+    // and every other member gets a row that says why it was skipped.
     for member in &cluster.members {
         let row = Row::new(member, reason_to_skip(member, outcome.is_ok()));
         match report.members.iter_mut().find(|listed| listed.id == row.id) {

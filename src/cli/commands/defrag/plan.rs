@@ -56,11 +56,11 @@ pub(super) enum Obstacle {
 impl Cluster {
     /// Returns the smallest size among the members that have raised an alarm.
     pub(super) fn full_size(&self) -> Option<u64> {
-        let raisers = self
+        let alarmed = self
             .members
             .iter()
             .filter(|member| self.alarms.iter().any(|alarm| alarm.member_id == member.id));
-        raisers.map(|member| member.size).min()
+        alarmed.map(|member| member.size).min()
     }
 
     /// Returns the step that follows the defragmentation of the members in `done`.
@@ -94,13 +94,15 @@ impl Cluster {
         }
 
         let is_due = |member: &&Member| {
-            let least = GAIN_BYTES_MIN.max(member.size / 100 * min_percent);
-            let gains = min_percent == 0 || member.size.saturating_sub(member.in_use) >= least;
+            let gain_min = GAIN_BYTES_MIN.max(member.size / 100 * min_percent);
+            let gains_enough =
+                min_percent == 0 || member.size.saturating_sub(member.in_use) >= gain_min;
             // etcd updates the size in use only with later writes, which NOSPACE rejects. So the
             // gain is unknown during an alarm, and every member is due.
-            !done.contains(&member.id) && (gains || !self.alarms.is_empty())
+            !done.contains(&member.id) && (gains_enough || !self.alarms.is_empty())
         };
 
+        // The leader comes last, so that the leadership moves only once.
         healthy.sort_by_key(|member| member.is_leader);
         let due = healthy.into_iter().find(is_due);
         Ok(due.map(|member| (member.clone(), self.successor(member.id))))
@@ -110,8 +112,8 @@ impl Cluster {
     pub(super) fn successor(&self, id: u64) -> Option<Member> {
         let is_fit = |member: &&Member| !member.is_learner && member.problem.is_none();
         let mut healthy = self.members.iter().filter(is_fit);
-        let own = healthy.clone().find(|member| member.id == id)?;
-        if !own.is_leader {
+        let current = healthy.clone().find(|member| member.id == id)?;
+        if !current.is_leader {
             return None;
         }
         healthy.find(|other| !other.is_leader).cloned()
@@ -119,13 +121,14 @@ impl Cluster {
 
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.
     pub(super) fn reason_to_keep_alarms(&self) -> Option<String> {
-        let unsure = "if every member has space, run `kvtool alarm disarm <connection flags>`";
+        let manual_advice =
+            "if every member has space, run `kvtool alarm disarm <connection flags>`";
         let is_member = |id| self.members.iter().any(|member| member.id == id);
         // `kvtool promote` begins to fence a cluster with an alarm that names no member. Clearing
         // that alarm would let this cluster accept writes again.
         if !self.alarms.iter().all(|alarm| is_member(alarm.member_id)) {
             return Some(format!(
-                "no current member has raised it: unless a standby is being promoted, and {unsure}"
+                "no current member has raised it: unless a standby is being promoted, and {manual_advice}"
             ));
         }
 
@@ -133,7 +136,7 @@ impl Cluster {
         let name = &full.name;
         let size = bytes(full.size);
         Some(match full.quota.map(bytes) {
-            None => format!("the free space of member {name} is unknown: {unsure}"),
+            None => format!("the free space of member {name} is unknown: {manual_advice}"),
             Some(_) if full.is_learner => format!("the learner {name} is full: replace it"),
             Some(quota) => format!(
                 "member {name} still takes {size} of its quota of {quota}: `kvtool doctor \

@@ -43,14 +43,14 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     }
 
     let (list, alarms) = tokio::try_join!(survey::list(&client), alarm::list(&client))?;
-    let found = Survey::take(dialer, list, Duration::MAX).await.members;
-    let probes = join_all(found.iter().map(|member| probe(dialer, member))).await;
+    let surveyed = Survey::take(dialer, list, Duration::MAX).await.members;
+    let probes = join_all(surveyed.iter().map(|member| probe(dialer, member))).await;
 
     let mut members = Vec::new();
     let mut clients = HashMap::new();
-    for (found, probed) in found.into_iter().zip(probes) {
-        let entry = found.listed;
-        clients.extend(found.reached.map(|server| (entry.id, server)));
+    for (surveyed, probed) in surveyed.into_iter().zip(probes) {
+        let entry = surveyed.listed;
+        clients.extend(surveyed.reached.map(|server| (entry.id, server)));
         let mut member = probed.unwrap_or_else(|error| Member {
             problem: Some(error_message(&error)),
             ..Member::default()

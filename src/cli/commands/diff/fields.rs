@@ -69,6 +69,7 @@ fn parse(kv: &KeyValue, objects: ObjectArgs) -> Option<(Value, Value)> {
     (real.is_object() || real.is_array()).then_some((real, shown))
 }
 
+/// Adds the differences at or below `path`, such as `.spec.containers[0]`, to `fields`.
 fn walk(path: &str, a: Part<'_>, b: Part<'_>, fields: &mut Vec<Field>) {
     // jq needs a dot before a leading bracket.
     let parent = if path.is_empty() { "." } else { path };

@@ -18,30 +18,34 @@ pub(super) fn changed(a: &str, b: &str) -> Vec<String> {
     }
 
     let [a, b] = [a, b].map(|text| Vec::from_iter(text.split('\n')));
-    let mut i = 0;
-    let mut j = 0;
-    while (i < a.len() || j < b.len()) && shown.len() <= LINES_MAX {
-        let old = &a[i.min(a.len())..];
-        let new = &b[j.min(b.len())..];
+    let mut old_position = 0;
+    let mut new_position = 0;
+    while (old_position < a.len() || new_position < b.len()) && shown.len() <= LINES_MAX {
+        let old = &a[old_position.min(a.len())..];
+        let new = &b[new_position.min(b.len())..];
 
         // Find the fewest lines to skip until the texts agree again, or both have ended.
         let mut skips =
             (0..=LINES_MAX).flat_map(|sum| (0..=sum).map(move |removed| (removed, sum - removed)));
         let skip = skips.find(|(removed, added)| old.get(*removed) == new.get(*added));
+        // Without a common line nearby, take enough lines of both texts to fill the output.
         let (removed, added) = skip.unwrap_or((LINES_MAX / 2 + 1, LINES_MAX + 1));
         let old = &old[..removed.min(old.len())];
         let new = &new[..added.min(new.len())];
 
-        for (sign, first, lines, others) in [('-', i, old, new), ('+', j, new, old)] {
+        for (sign, first, lines, others) in
+            [('-', old_position, old, new), ('+', new_position, new, old)]
+        {
             for (at, line) in lines.iter().enumerate() {
                 let text = excerpt(line, others.get(at).unwrap_or(&""));
                 shown.push(format!("{sign}{}: {text}", first + at + 1));
             }
         }
 
+        // The line on which the texts agree is skipped too.
         let common = usize::from(skip.is_some());
-        i += old.len() + common;
-        j += new.len() + common;
+        old_position += old.len() + common;
+        new_position += new.len() + common;
     }
 
     if shown.len() > LINES_MAX {

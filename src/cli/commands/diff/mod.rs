@@ -109,7 +109,10 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
 
 impl DiffArgs {
     /// Returns the name of an operand's source, that source, and the revision to read in it.
-    fn side<'a>(&self, operand: &'a str) -> Result<(&'a str, Location, Option<i64>), UsageError> {
+    fn parse_operand<'a>(
+        &self,
+        operand: &'a str,
+    ) -> Result<(&'a str, Location, Option<i64>), UsageError> {
         // The name of an existing file may contain an @.
         let parts = match operand.rsplit_once('@') {
             Some(parts) if !Path::new(operand).exists() => Some(parts),
@@ -118,6 +121,7 @@ impl DiffArgs {
         let name = parts.map_or(operand, |(name, _)| name);
         let location = self.source.named(name)?;
 
+        // What follows the @ is a revision if it is a positive number, and otherwise a time.
         let revision = match parts.map(|(_, point)| (point, point.parse())) {
             Some((_, Ok(revision @ 1..))) => Some(revision),
             Some((time, _)) => return Ok((name, location.at_time(time)?, None)),
@@ -128,8 +132,9 @@ impl DiffArgs {
 }
 
 async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
-    let (name_a, location_a, revision_a) = args.side(&args.a)?;
-    let (name_b, location_b, revision_b) = args.side(args.b.as_deref().unwrap_or_default())?;
+    let (name_a, location_a, revision_a) = args.parse_operand(&args.a)?;
+    let (name_b, location_b, revision_b) =
+        args.parse_operand(args.b.as_deref().unwrap_or_default())?;
     if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
         bail!(UsageError::new("only one side can be standard input"));
     }
@@ -157,18 +162,19 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
             ..Query::new(range, revision, Values::Whole)
         }
     };
-    let (a, b) = tokio::try_join!(
+    let (records_a, records_b) = tokio::try_join!(
         source_a.keys(query(revision_a)),
         source_b.keys(query(revision_b))
     )?;
-    if let Some(count) = b.head.count {
+    if let Some(count) = records_b.head.count {
         bar.set_length(count);
     }
 
-    let origins = [(&source_a, &a), (source_b, &b)].map(|(source, records)| Origin {
-        source: source.name(),
-        revision: records.head.revision,
-    });
+    let origins =
+        [(&source_a, &records_a), (source_b, &records_b)].map(|(source, records)| Origin {
+            source: source.name(),
+            revision: records.head.revision,
+        });
     let objects = (!args.keys_only).then_some(args.objects);
     let mut comparison = Comparison {
         report: Report::begin(args.output.format, objects, &origins)?,
@@ -180,11 +186,12 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         is_different,
     };
 
-    let mut a = Side::new(a);
-    let mut b = Side::new(b);
-    while let Some(order) = next_order(&mut a, &mut b).await? {
-        let old = if order.is_le() { a.pop()? } else { None };
-        let new = if order.is_ge() { b.pop()? } else { None };
+    // Both sides are sorted by key. Take the smaller key, or both if they are equal.
+    let mut old_side = Side::new(records_a);
+    let mut new_side = Side::new(records_b);
+    while let Some(order) = next_order(&mut old_side, &mut new_side).await? {
+        let old = if order.is_le() { old_side.pop()? } else { None };
+        let new = if order.is_ge() { new_side.pop()? } else { None };
         bar.inc(u64::from(new.is_some()));
         comparison.add(old, new)?;
     }
@@ -263,6 +270,7 @@ async fn next_order(a: &mut Side, b: &mut Side) -> Result<Option<Ordering>> {
 struct Side {
     records: Records,
     batch: VecDeque<KeyValue>,
+    /// The last key that was taken, which the next one must not precede.
     previous: Bytes,
 }
 

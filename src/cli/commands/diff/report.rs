@@ -66,6 +66,7 @@ pub(super) struct Report {
     /// How values are shown, or `None` if they are not.
     objects: Option<ObjectArgs>,
     totals: Totals,
+    /// Whether no difference has been printed so far.
     is_empty: bool,
 }
 
@@ -105,9 +106,9 @@ impl Report {
         self.totals.unchanged += 1;
     }
 
-    /// Prints a key that differs.
-    pub(super) fn add(&mut self, a: Option<&KeyValue>, b: Option<&KeyValue>) -> Result<()> {
-        let (sign, change, total, kv) = match (a, b) {
+    /// Prints a key that differs. `old` is `None` if it was added, and `new` if it was removed.
+    pub(super) fn add(&mut self, old: Option<&KeyValue>, new: Option<&KeyValue>) -> Result<()> {
+        let (sign, change, total, kv) = match (old, new) {
             (None, None) => return Ok(()),
             (None, Some(kv)) => ('+', "added", &mut self.totals.added, kv),
             (Some(kv), None) => ('-', "removed", &mut self.totals.removed, kv),
@@ -119,24 +120,24 @@ impl Report {
             lines: Vec::new(),
             change,
             key: Name::new("key", kv.key.to_vec()),
-            a: a.map(|kv| self.version(kv)),
-            b: b.map(|kv| self.version(kv)),
-            fields: match (a, b, self.objects) {
-                (Some(a), Some(b), Some(objects)) => fields::compare(a, b, objects),
+            a: old.map(|kv| self.version(kv)),
+            b: new.map(|kv| self.version(kv)),
+            fields: match (old, new, self.objects) {
+                (Some(old), Some(new), Some(objects)) => fields::compare(old, new, objects),
                 _ => Vec::new(),
             },
         };
         if difference.fields.is_empty()
-            && let Some((a, b)) = a.zip(b)
-            && let (Some(a), Some(b)) = (self.text(a), self.text(b))
+            && let Some((old, new)) = old.zip(new)
+            && let (Some(old_text), Some(new_text)) = (self.text(old), self.text(new))
         {
-            difference.lines = lines::changed(a, b);
+            difference.lines = lines::changed(old_text, new_text);
         }
 
         let is_first = std::mem::take(&mut self.is_empty);
         let text = match self.format {
             Format::Table => {
-                let is_same_value = a.map(|kv| &kv.value) == b.map(|kv| &kv.value);
+                let is_same_value = old.map(|kv| &kv.value) == new.map(|kv| &kv.value);
                 let key = printable(&kv.key, KEY_CHARS_MAX);
                 format!("{sign} {key}\n{}", details(&difference, is_same_value))
             }
@@ -181,7 +182,11 @@ impl Report {
                 "{} added, {} removed, {} changed, {} unchanged",
                 totals.added, totals.removed, totals.changed, totals.unchanged
             )?,
-            Format::Json => writeln!(self.out, "\n],{}", one_line(totals).trim_start_matches('{'))?,
+            Format::Json => {
+                // The totals are further fields of the object that `begin` has opened, so they lose
+                // their own opening brace. Their closing brace ends the document.
+                writeln!(self.out, "\n],{}", one_line(totals).trim_start_matches('{'))?;
+            }
             Format::Yaml => {
                 let list = if self.is_empty { " []" } else { "" };
                 write!(self.out, "{list}\n{}", yaml(totals)?)?;

@@ -22,6 +22,8 @@ pub async fn compare(
     hash_time: Option<Duration>,
     report: &mut Report,
 ) {
+    // Read from every member in turn, twice, so that each one is read after all the others. In a
+    // healthy cluster, a linearizable read never returns a lower revision than an earlier one.
     let mut reads = Vec::<(String, i64)>::new();
     for (name, server) in servers.iter().chain(servers) {
         let read = timeout(STEP_TIMEOUT, header(&mut server.client.clone(), HEALTH_KEY)).await;
@@ -29,8 +31,7 @@ pub async fn compare(
             reads.push((name.clone(), header.revision));
         }
     }
-    let goes_back =
-        |pair: &&[(String, i64)]| matches!(pair, [(_, earlier), (_, later)] if later < earlier);
+    let goes_back = |neighbors: &&[(String, i64)]| matches!(neighbors, [(_, earlier), (_, later)] if later < earlier);
     if let Some([earlier, later]) = reads.windows(2).find(goes_back) {
         report.difference = Some(Difference::Revisions([earlier.clone(), later.clone()]));
         return;
@@ -48,17 +49,18 @@ pub async fn compare(
     let mut first_basis = None;
     // The members take turns, because each reads all of its data.
     for (name, server) in servers {
-        let Ok(Ok(found)) = timeout(limit, hash(server, revision)).await else {
+        let Ok(Ok(response)) = timeout(limit, hash(server, revision)).await else {
             return report.not_checked.push(unchecked);
         };
-        let basis = (found.compact_revision, &server.status.version);
+        // Hashes are comparable only if the members have the same compacted revision and version.
+        let basis = (response.compact_revision, &server.status.version);
         // If the revision is compacted, the member may have hashed its latest one instead.
-        let has_moved = found.compact_revision >= revision
-            && found.header.unwrap_or_default().revision != revision;
+        let has_moved = response.compact_revision >= revision
+            && response.header.unwrap_or_default().revision != revision;
         if has_moved || *first_basis.get_or_insert(basis) != basis {
             return report.not_checked.push(unchecked);
         }
-        hashes.push((name.clone(), found.hash));
+        hashes.push((name.clone(), response.hash));
     }
 
     if hashes.iter().any(|(_, hash)| *hash != hashes[0].1) {

@@ -120,7 +120,7 @@ pub fn finding(kind: Kind, evidence: String, (advice, command): Remedy<'_>) -> F
 }
 
 pub fn judge(report: &Report) -> Vec<Finding> {
-    let mut found = health::judge(report);
+    let mut findings = health::judge(report);
     // While the members' data is in doubt, no space may be freed. A compaction could reach the
     // wrong side of a split cluster, and `alarm disarm` would clear the CORRUPT alarm too.
     let doubts = [
@@ -129,19 +129,21 @@ pub fn judge(report: &Report) -> Vec<Finding> {
         Kind::Diverged,
         Kind::Corrupt,
     ];
-    let is_in_doubt = found.iter().any(|found| doubts.contains(&found.kind));
+    let is_in_doubt = findings
+        .iter()
+        .any(|finding| doubts.contains(&finding.kind));
     if let Some(mut finding) = space(report) {
         if is_in_doubt {
             let (advice, command) = REPAIR_FIRST;
             finding.advice = advice;
             finding.command = command.to_owned();
         }
-        found.push(finding);
+        findings.push(finding);
     }
 
-    found.extend(report.certificates.iter().filter_map(expiry));
-    found.sort_by_key(|found| found.kind);
-    found
+    findings.extend(report.certificates.iter().filter_map(expiry));
+    findings.sort_by_key(|finding| finding.kind);
+    findings
 }
 
 /// Returns a finding if a certificate has expired or will soon.

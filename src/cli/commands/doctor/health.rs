@@ -84,15 +84,15 @@ const WAIT: Remedy<'_> = (
 /// - Without a quorum, absences, symptoms and elections are left out.
 pub fn judge(report: &Report) -> Vec<Finding> {
     let members = &report.members;
-    let mut found = Vec::from_iter(quorum(members));
-    let has_quorum = found.is_empty();
-    found.extend(two_leaders(members).or_else(|| report.difference.as_ref().map(divergence)));
+    let mut findings = Vec::from_iter(quorum(members));
+    let has_quorum = findings.is_empty();
+    findings.extend(two_leaders(members).or_else(|| report.difference.as_ref().map(divergence)));
 
     let is_corrupt = report.alarms.contains("CORRUPT");
     if is_corrupt {
         let evidence =
             "The CORRUPT alarm is active. A switch to a standby also sets it on purpose.";
-        found.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
+        findings.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
     }
 
     let is_steady = members.iter().all(has_steady_pings);
@@ -105,16 +105,16 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     for (member, causes) in members.iter().zip(causes) {
         if has_quorum && causes.is_empty() {
             let symptom = symptom(member).filter(|symptom| !is_explained(symptom));
-            found.extend(absence(member).or(symptom));
+            findings.extend(absence(member).or(symptom));
         }
-        found.extend(causes);
-        found.extend(reports(member));
+        findings.extend(causes);
+        findings.extend(reports(member));
     }
 
     if has_quorum {
-        found.extend(elections(members));
+        findings.extend(elections(members));
     }
-    found
+    findings
 }
 
 /// Returns whether a member has responded to all pings in about the same time. A member that lacks
@@ -224,31 +224,31 @@ fn absence(member: &Member) -> Option<Finding> {
 /// Passes on what a member says about itself, which may include the steps of a recovery.
 fn reports(member: &Member) -> Vec<Finding> {
     let name = &member.name;
-    let mut found = Vec::new();
+    let mut findings = Vec::new();
     for error in &member.errors {
         if matches!(member.state, State::Up(_)) && *error != Error::NoLeader.to_string() {
             let evidence = format!("{name} reports: {error}.");
-            found.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));
+            findings.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));
         }
     }
 
     for warning in &member.probes.warnings {
         let evidence = format!("{name} warns: {warning}.");
-        found.push(finding(Kind::MemberWarning, evidence, FOLLOW_ADVICE));
+        findings.push(finding(Kind::MemberWarning, evidence, FOLLOW_ADVICE));
     }
-    found
+    findings
 }
 
 /// Returns the causes of slowness or failures for which a member shows evidence. `is_steady` says
 /// whether all members have [steady pings](has_steady_pings).
 fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
-    let mut found = Vec::from_iter(foundationdb_problem(member));
-    found.extend(disk_problem(member));
+    let mut findings = Vec::from_iter(foundationdb_problem(member));
+    findings.extend(disk_problem(member));
     if is_steady {
-        found.extend(slow_network(member));
+        findings.extend(slow_network(member));
     }
-    found.extend(expensive_lists(member));
-    found
+    findings.extend(expensive_lists(member));
+    findings
 }
 
 fn foundationdb_problem(member: &Member) -> Option<Finding> {
@@ -454,14 +454,14 @@ fn elections(members: &[Member]) -> Option<Finding> {
     members.iter().find_map(|Member { name, measures, .. }| {
         let changes = measures.leader_changes?;
         let minutes = measures.uptime_seconds?.div_ceil(60);
-        let new = measures.recent.new_leaders;
+        let recent_changes = measures.recent.new_leaders;
         let is_frequent = changes > LEADER_CHANGES_MAX.max(minutes / 60);
-        if !is_frequent && new <= 1 {
+        if !is_frequent && recent_changes <= 1 {
             return None;
         }
 
         let evidence = format!(
-            "{name} has seen {changes} leader changes in {minutes} min, {new} of them just now."
+            "{name} has seen {changes} leader changes in {minutes} min, {recent_changes} of them just now."
         );
         Some(finding(Kind::Elections, evidence, FIND_CAUSE))
     })

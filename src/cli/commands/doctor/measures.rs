@@ -64,10 +64,11 @@ pub struct Latency {
 }
 
 impl Measures {
-    /// Takes the metrics from the start and the end of the interval.
+    /// Takes the metrics from the start (`before`) and the end (`all`) of the interval. Throughout
+    /// this file, `all` counts since the member's start, and `growth` only during the interval.
     pub fn new(before: &Metrics, all: &Metrics, elapsed: Duration) -> Self {
         let growth = &all.since(before);
-        let trip = |to| {
+        let round_trip_to = |to| {
             let name = "etcd_network_peer_round_trip_time_seconds";
             latency(name, Some(to), all, growth)
         };
@@ -95,7 +96,7 @@ impl Measures {
         Self {
             sync: latency("etcd_disk_wal_fsync_duration_seconds", None, all, growth),
             round_trip: active_peers(all)
-                .filter_map(trip)
+                .filter_map(round_trip_to)
                 .min_by(|a, b| a.p50_ms.total_cmp(&b.p50_ms)),
             leader_changes,
             uptime_seconds: all
@@ -146,7 +147,7 @@ fn sum(page: &Metrics, name: &str, label: &str, values: &[&str]) -> f64 {
 /// misses entries responds to them.
 fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
     const SYNCS: &str = "etcd_disk_wal_fsync_duration_seconds_count";
-    let peer_bytes = |way| growth.sum(&format!("etcd_network_peer_{way}_bytes_total"));
+    let peer_bytes = |direction| growth.sum(&format!("etcd_network_peer_{direction}_bytes_total"));
     let has_work = match peer_bytes("received").zip(peer_bytes("sent")) {
         Some((received, sent)) => received > 4.0 * sent.max(50.0),
         // A single member has given up on a proposal.
@@ -160,6 +161,9 @@ fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
     has_work && syncs_as_etcd && growth.sum(SYNCS) == Some(0.0)
 }
 
+/// Estimates the bytes that a member has sent in response to ranges, for which there is no metric.
+/// This is all that it has sent to clients, less the estimated size of the watch events. If it has
+/// also sent a snapshot, the share of the ranges is unknown, and the result is 0.
 fn range_bytes(growth: &Metrics) -> f64 {
     let snapshot_messages = sum(
         growth,
@@ -180,13 +184,15 @@ fn range_bytes(growth: &Metrics) -> f64 {
         - event_bytes * total("etcd_debugging_mvcc_events_total")
 }
 
-/// Summarizes the series of a histogram for the peer `to`, or the one that is for no peer.
+/// Summarizes the series of a histogram for the peer `to`, or the one that is for no peer. The
+/// median is that of the interval if it has enough observations or shows a stall, and otherwise
+/// that since the start.
 fn latency(name: &str, to: Option<&String>, all: &Metrics, recent: &Metrics) -> Option<Latency> {
     let counter = format!("{name}_count");
-    let quantile = |metrics: &Metrics, quantile, least| {
+    let quantile = |metrics: &Metrics, quantile, count_min| {
         metrics
             .series(&counter)
-            .find(|(labels, count)| labels.get("To") == to && *count >= least)?;
+            .find(|(labels, count)| labels.get("To") == to && *count >= count_min)?;
         metrics
             .quantile(name, quantile, |labels| labels.get("To") == to)
             .map(milliseconds)

@@ -197,7 +197,9 @@ fn add_members(
     dialer: &Dialer,
     report: &mut Report,
 ) -> Readers {
-    let first_revisions = observations.iter().filter_map(|seen| seen.first.revision());
+    let first_revisions = observations
+        .iter()
+        .filter_map(|observation| observation.first.revision());
     let highest_revision = first_revisions.max().unwrap_or_default();
 
     let mut uncovered = Vec::from_iter(survey.members.iter().map(|member| &member.listed));
@@ -217,23 +219,23 @@ fn add_members(
             Some(position) => uncovered.remove(position).name.as_str(),
             None => url,
         };
-        let seen = &mut observations[index];
+        let observation = &mut observations[index];
         let mut member = Member {
             id,
             name: name.to_owned(),
             endpoint: url.to_owned(),
-            state: seen.state,
-            lag_revisions: seen
+            state: observation.state,
+            lag_revisions: observation
                 .last
                 .revision()
-                .map(|own| (highest_revision - own).max(0)),
-            probes: std::mem::take(&mut seen.probes),
+                .map(|revision| (highest_revision - revision).max(0)),
+            probes: std::mem::take(&mut observation.probes),
             ..Member::default()
         };
-        add_certificate(url.to_owned(), seen.certificate_expiry, report);
-        member.fill(&seen.first, &seen.last, report);
+        add_certificate(url.to_owned(), observation.certificate_expiry, report);
+        member.fill(&observation.first, &observation.last, report);
 
-        if let Ok(server) = &seen.last.server {
+        if let Ok(server) = &observation.last.server {
             readers.add(&member, server);
         }
         report.members.push(member);
@@ -281,12 +283,14 @@ async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State,
     }
 
     // This connection ends after its handshake, so the unverified server gets no secret.
-    let mut trusting = args.clone();
-    trusting.insecure_skip_tls_verify = true;
-    if let Ok(endpoint) = trusting.endpoint(endpoint.url())
-        && let Some(end) = expiry(&endpoint).await.filter(|end| *end < now())
+    let mut unverified_args = args.clone();
+    unverified_args.insecure_skip_tls_verify = true;
+    if let Ok(endpoint) = unverified_args.endpoint(endpoint.url())
+        && let Some(expires_at) = expiry(&endpoint)
+            .await
+            .filter(|expires_at| *expires_at < now())
     {
-        return (State::Expired, Some(end));
+        return (State::Expired, Some(expires_at));
     }
     (State::Unreachable, None)
 }
@@ -418,8 +422,9 @@ impl Report {
         if used > 0 {
             database.free_bytes = database.size_bytes.saturating_sub(used);
         }
-        let known = self.database.into_iter().chain([database]);
-        self.database = known.max_by_key(|known| (known.quota_percent(), known.size_bytes));
+        let candidates = self.database.into_iter().chain([database]);
+        self.database =
+            candidates.max_by_key(|database| (database.quota_percent(), database.size_bytes));
     }
 }
 

@@ -141,7 +141,8 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         }
     }
 
-    // etcd updates its size in use only when it writes, so a full one misses a compaction.
+    // etcd updates its size in use only when it writes, so a full one does not show what a
+    // compaction has freed. The pages of its snapshot do.
     if let Some((size_bytes, used)) = report.space.as_ref().and_then(|space| space.page_bytes) {
         let database = report.database.get_or_insert_default();
         database.size_bytes = database.size_bytes.max(size_bytes);
@@ -172,7 +173,12 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         ensure_any_responds(&report.members)?;
     }
 
-    let mut kinds = Vec::from_iter(report.findings.iter().map(|found| found.kind.to_string()));
+    let mut kinds = Vec::from_iter(
+        report
+            .findings
+            .iter()
+            .map(|finding| finding.kind.to_string()),
+    );
     kinds.dedup();
     ensure!(kinds.is_empty(), "found: {}", kinds.join(", "));
     printed

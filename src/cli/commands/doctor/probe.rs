@@ -24,8 +24,9 @@ const METRICS_TIMEOUT: Duration = Duration::from_secs(5);
 /// What a member reports at the start or the end of the interval.
 pub struct Sample {
     pub server: Result<Reached>,
-    /// An etcd whose disk has stalled may report no status, but still serves these.
+    /// The metrics, which an etcd whose disk has stalled may serve although it reports no status.
     pub metrics: Option<Metrics>,
+    /// When the request for the metrics ended.
     pub at: Instant,
 }
 
@@ -56,7 +57,7 @@ impl Sample {
     }
 }
 
-/// kine serves without electing a leader.
+/// Returns the role of a server. kine serves without electing a leader, so it counts as one.
 pub fn role(server: &Reached) -> Role {
     if ServerKind::from_cluster_id(server.id.cluster) == Some(ServerKind::Kine) {
         Role::Leader
@@ -74,33 +75,38 @@ pub struct Requests {
 }
 
 impl Requests {
-    /// Sends rounds of `burst` requests for `interval`.
+    /// Sends rounds of `burst` requests for `interval`, and records their times and failures. A
+    /// request that is [denied](is_denial) counts as a response.
     async fn repeat<T>(
         interval: Duration,
         burst: usize,
         send: impl AsyncFn() -> Result<T, Status>,
     ) -> Self {
-        let mut all = Self::default();
-        let end = Instant::now() + interval;
-        while Instant::now() < end || (all.failures.is_empty() && all.ms.len() < ROUNDS_MIN * burst)
+        let mut outcomes = Self::default();
+        let deadline = Instant::now() + interval;
+        while Instant::now() < deadline
+            || (outcomes.failures.is_empty() && outcomes.ms.len() < ROUNDS_MIN * burst)
         {
             for _ in 0..burst {
-                let sent = Instant::now();
+                let sent_at = Instant::now();
                 match timeout(STEP_TIMEOUT, send()).await {
                     Ok(Err(status)) if !is_denial(&status) => {
-                        all.failures.push(status_message(&status))
+                        outcomes.failures.push(status_message(&status))
                     }
-                    Ok(_) => all.ms.push(milliseconds(sent.elapsed().as_secs_f64())),
-                    Err(_) => all.failures.push(Late.to_string()),
+                    Ok(_) => outcomes
+                        .ms
+                        .push(milliseconds(sent_at.elapsed().as_secs_f64())),
+                    Err(_timed_out) => outcomes.failures.push(Late.to_string()),
                 }
             }
             sleep(interval / ROUNDS).await;
         }
 
-        all.ms.sort_by(f64::total_cmp);
-        all
+        outcomes.ms.sort_by(f64::total_cmp);
+        outcomes
     }
 
+    /// Returns whether there were requests, and none of them has failed.
     pub fn succeed(&self) -> bool {
         self.failures.is_empty() && !self.ms.is_empty()
     }
@@ -116,13 +122,14 @@ pub fn is_denial(status: &Status) -> bool {
     is_learner(status) || is_rejected
 }
 
+/// What the requests to one member have shown during the interval.
 #[derive(Default)]
 pub struct Probes {
     /// Requests for the status, which involve no peer.
     pub pings: Requests,
-    /// Linearizable reads and, on etcd, requests that pass through the log. Their times exclude the
-    /// round trip from this command.
+    /// Linearizable reads. Their times exclude the round trip from this command.
     pub reads: Requests,
+    /// Requests that pass through the log, which only etcd gets. They exclude that round trip too.
     pub writes: Requests,
     /// The failing checks of `/readyz`.
     pub unready: Option<String>,
@@ -134,10 +141,11 @@ pub struct Probes {
 }
 
 impl Probes {
+    /// Probes a member for `interval`. `first` is its sample from the start of that time.
     pub async fn send(target: &Target, first: &Sample, interval: Duration) -> Self {
-        let mut found = Self::default();
+        let mut probes = Self::default();
         let Some(client) = &target.client else {
-            return found;
+            return probes;
         };
 
         let standby = timeout(STEP_TIMEOUT, client.standby_status()).await;
@@ -150,10 +158,10 @@ impl Probes {
         let server_kind = recognized
             .or_else(|| ServerKind::from_cluster_id(target.id?.cluster))
             .unwrap_or(ServerKind::Etcd);
-        found.server_kind = Some(server_kind);
+        probes.server_kind = Some(server_kind);
 
         if let Ok(Ok(Some(standby))) = standby {
-            found.standby_errors = standby.errors;
+            probes.standby_errors = standby.errors;
         }
 
         let requests = async {
@@ -170,11 +178,11 @@ impl Probes {
             };
             let writes = async {
                 if server_kind == ServerKind::Etcd {
-                    found.writes = Requests::repeat(interval, 1, write).await;
+                    probes.writes = Requests::repeat(interval, 1, write).await;
                 }
             };
             let read = async || header(&mut client.clone(), HEALTH_KEY).await;
-            (found.pings, found.reads, found.unready, ()) = tokio::join!(
+            (probes.pings, probes.reads, probes.unready, ()) = tokio::join!(
                 // A process that runs only now and then delays the first of two pings, whereas a
                 // long link delays both.
                 Requests::repeat(interval, 2, async || client.status().await),
@@ -184,13 +192,15 @@ impl Probes {
             );
         };
         let store = State::ask(client.transport.clone());
-        (found.foundationdb, found.warnings, ()) = tokio::join!(store, warnings(client), requests);
+        (probes.foundationdb, probes.warnings, ()) =
+            tokio::join!(store, warnings(client), requests);
 
-        let round_trip = found.pings.ms.first().copied().unwrap_or_default();
-        for ms in found.reads.ms.iter_mut().chain(&mut found.writes.ms) {
+        // The fastest ping shows how much of each time is due to the distance from this command.
+        let round_trip = probes.pings.ms.first().copied().unwrap_or_default();
+        for ms in probes.reads.ms.iter_mut().chain(&mut probes.writes.ms) {
             *ms = (*ms - round_trip).max(0.0);
         }
-        found
+        probes
     }
 }
 
@@ -201,6 +211,8 @@ async fn warnings(client: &Client) -> Vec<String> {
     }
 }
 
+/// Returns the first failing checks of `/readyz`, if the member says that it is not ready. The line
+/// of a check that passes begins with `[+]`.
 async fn unready(target: &Target) -> Option<String> {
     let (code, page) = in_time(metrics::get(&target.metrics_url, "/readyz"))
         .await

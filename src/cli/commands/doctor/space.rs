@@ -88,16 +88,19 @@ impl Row {
         self.live_bytes + self.history_bytes
     }
 
-    /// Counts a version that replaces `replaced` live bytes, and samples it once `stride` bytes are
-    /// unattributed.
+    /// Counts a version that replaces `replaced` live bytes.
+    ///
+    /// Finding the writer means decoding the value, which is slow. So that happens only for the
+    /// first put, and whenever the row has grown by `stride` bytes. All of that growth is then
+    /// attributed to the writer of this version.
     fn add(&mut self, kv: &KeyValue, replaced: u64, stride: u64) {
-        let all = self.bytes() + size(kv);
+        let total = self.bytes() + size(kv);
         let live = live_size(kv);
         self.live_bytes = (self.live_bytes + live).saturating_sub(replaced);
-        self.history_bytes = all - self.live_bytes;
-        if live > 0 && (self.written.is_empty() || all - self.sampled_bytes >= stride) {
-            *self.written.entry(writer(&kv.value)).or_default() += all - self.sampled_bytes;
-            self.sampled_bytes = all;
+        self.history_bytes = total - self.live_bytes;
+        if live > 0 && (self.written.is_empty() || total - self.sampled_bytes >= stride) {
+            *self.written.entry(writer(&kv.value)).or_default() += total - self.sampled_bytes;
+            self.sampled_bytes = total;
         }
     }
 }
@@ -182,6 +185,7 @@ impl Tally<'_> {
 
     /// Reads the file in its own order, which needs no index of the keys. This blocks.
     fn read_snapshot(mut self, Snapshot { reader, file, .. }: &Snapshot) -> Result<Space> {
+        // With --rev, this is the last revision that counts.
         let last = self
             .args
             .rev
@@ -197,6 +201,7 @@ impl Tally<'_> {
             let mut kv = change.kv;
             let main = change.at.main;
             packing.add(&kv);
+            // `add` recognizes a deletion by the version 0.
             kv.version = i64::from(!change.is_deletion);
             if last.is_none_or(|last| main <= last) && !kv.key.is_empty() {
                 revision = revision.max(main);
