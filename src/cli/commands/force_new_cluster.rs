@@ -168,7 +168,7 @@ fn check_access(path: &Path) -> Result<()> {
 fn ask(path: &Path, request: Request) -> Result<Response> {
     let pending = Pending::send(path, request).context("cannot ask the server")?;
     let started = Instant::now();
-    let mut noted = Duration::ZERO;
+    let mut noted_after = Duration::ZERO;
     loop {
         let is_running = is_locked(path);
         if let Some(response) = pending.response()? {
@@ -183,10 +183,10 @@ fn ask(path: &Path, request: Request) -> Result<Response> {
             "the server has shown no progress for {IDLE_TIMEOUT:?}: see its log"
         );
 
-        if started.elapsed() > noted + NOTE_INTERVAL {
-            noted += NOTE_INTERVAL;
+        if started.elapsed() > noted_after + NOTE_INTERVAL {
+            noted_after += NOTE_INTERVAL;
             let work = "waiting for the server, which asks the others and reads any archive";
-            progress::note(format_args!("{work} ({noted:?})"));
+            progress::note(format_args!("{work} ({noted_after:?})"));
         }
         sleep(POLL_INTERVAL);
     }
@@ -233,21 +233,21 @@ fn draw(report: &Report) -> String {
         ("is now", "now has")
     };
     let recovered = &report.recovered;
-    let aside = "Its former data is kept in the directory `replaced`.";
+    let former_data = "Its former data is kept in the directory `replaced`.";
     let verb = if report.dry_run { "would be" } else { "is" };
     let bump = format!("{verb} bumped and marked as compacted, so that clients read again.");
 
     let result = match recovered.kept {
         Keep::Cluster => {
             format!(
-                "{name} {is} joining the running cluster. {aside}\nIf you have not done so yet, \
+                "{name} {is} joining the running cluster. {former_data}\nIf you have not done so yet, \
                  {BUMP_ADVICE}.\nIf the backup has followed this server, the archive still has the \
                  history that you gave up: start the backup with the --take-over that it prints."
             )
         }
         Keep::Archive => format!(
             "{name} {has} the archive's latest state, as the only member of the cluster \
-             {cluster_id}. {aside}\n\
+             {cluster_id}. {former_data}\n\
              Lost: any writes after that state.\n\
              The revision {bump}"
         ),

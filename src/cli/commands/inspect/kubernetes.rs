@@ -207,11 +207,11 @@ fn draw(report: &Report) -> String {
         (&["NAMESPACE"][..], &report.namespaces),
         (&["RESOURCE", "NAMESPACE"][..], &report.groups),
     ] {
-        let mut drawn = table(&[names, &NUMBERS[..]].concat(), &NUMBERS);
+        let mut group_table = table(&[names, &NUMBERS[..]].concat(), &NUMBERS);
         for row in rows {
             let names = row.resource.iter().chain(&row.namespace);
             let share = 100.0 * row.sums.bytes as f64 / total.bytes.max(1) as f64;
-            drawn.add_row(names.map(|name| shown(name.as_bytes())).chain([
+            group_table.add_row(names.map(|name| shown(name.as_bytes())).chain([
                 row.sums.objects.to_string(),
                 bytes(row.sums.bytes),
                 format!("{share:.1}%"),
@@ -220,7 +220,7 @@ fn draw(report: &Report) -> String {
                 bytes(row.sums.history_bytes),
             ]));
         }
-        tables.push(drawn);
+        tables.push(group_table);
     }
 
     let mut largest = table(&["BYTES", "LARGEST OBJECTS"], &["BYTES"]);

@@ -325,8 +325,8 @@ impl Reader<'_> {
         Ok(records.head)
     }
 
-    /// Likewise visits every retained version up to `revision`, and returns the oldest retained
-    /// revision.
+    /// Calls `visit` with every retained version up to `revision`, and returns the oldest retained
+    /// revision. As in `keys`, only the length of a value is meaningful.
     async fn history(&mut self, revision: i64, mut visit: impl FnMut(&KeyValue)) -> Result<i64> {
         let query = Query::new(self.args.range(), Some(revision), Values::Sizes);
         let mut records = self.source.history(query).await?;
@@ -355,10 +355,10 @@ async fn watch(
     length: Duration,
     groups: &mut Groups,
 ) -> Result<()> {
-    let mut follow = RangeWatch::open(client, range, 0, true).await?;
+    let mut range_watch = RangeWatch::open(client, range, 0, true).await?;
     let changes = async {
         loop {
-            match follow.next().await? {
+            match range_watch.next().await? {
                 Step::Events(events) => events.iter().for_each(|event| groups.add_change(event)),
                 Step::StartsAt(_) => bail!("the changes were compacted before they were read"),
                 Step::Reached(_) => {}
@@ -399,17 +399,17 @@ fn draw(report: &Report) -> String {
         columns.extend(["PUTS/S", "DELETES/S", "KEYS/S", "WRITTEN/S", "GROWTH/S"]);
     }
 
-    let mut drawn = table(&columns, &columns[1..]);
+    let mut group_table = table(&columns, &columns[1..]);
     for row in &report.groups {
-        drawn.add_row(cells(name(&row.prefix), &row.sums, report));
+        group_table.add_row(cells(name(&row.prefix), &row.sums, report));
     }
     if report.other_groups > 0 {
         let name = format!("({} others)", report.other_groups);
-        drawn.add_row(cells(name, &report.other, report));
+        group_table.add_row(cells(name, &report.other, report));
     }
-    drawn.add_row(cells("(all)".to_owned(), &report.total, report));
+    group_table.add_row(cells("(all)".to_owned(), &report.total, report));
 
-    let mut text = format!("{}\n", drawn.draw().trim_end());
+    let mut text = format!("{}\n", group_table.draw().trim_end());
     if !report.largest.is_empty() {
         let mut largest = table(&["BYTES", "LARGEST KEYS"], &["BYTES"]);
         for key in &report.largest {

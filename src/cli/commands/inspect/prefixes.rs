@@ -98,13 +98,13 @@ impl Group {
         if let Some(versions) = other.versions {
             *self.versions.get_or_insert_default() += versions;
         }
-        if let Some(theirs) = &other.growth {
-            let ours = self.growth.get_or_insert_default();
-            ours.puts += theirs.puts;
-            ours.deletes += theirs.deletes;
-            ours.written_bytes += theirs.written_bytes;
-            ours.keys += theirs.keys;
-            ours.bytes += theirs.bytes;
+        if let Some(other_growth) = &other.growth {
+            let growth = self.growth.get_or_insert_default();
+            growth.puts += other_growth.puts;
+            growth.deletes += other_growth.deletes;
+            growth.written_bytes += other_growth.written_bytes;
+            growth.keys += other_growth.keys;
+            growth.bytes += other_growth.bytes;
         }
     }
 }
@@ -152,6 +152,7 @@ pub struct Groups {
     groups_max: usize,
     /// The sum of the evicted groups.
     other: Group,
+    /// The number of evicted groups.
     folded: u64,
 }
 
@@ -169,12 +170,12 @@ impl Groups {
 
     /// Counts a live key. Live keys must be added first, in key order.
     pub fn add_key(&mut self, kv: &KeyValue) {
-        self.of(&kv.key).add_key(kv);
+        self.group_for_live_key(&kv.key).add_key(kv);
     }
 
     /// Counts a retained version or deletion.
     pub fn add_version(&mut self, kv: &KeyValue) {
-        let group = self.of_later(&kv.key);
+        let group = self.group_for_change(&kv.key);
         *group.versions.get_or_insert_default() += 1;
         group.retained_bytes += size(kv);
     }
@@ -182,7 +183,7 @@ impl Groups {
     /// Counts a watch event.
     pub fn add_change(&mut self, event: &Event) {
         if let Some(kv) = &event.kv {
-            self.of_later(&kv.key).add_change(event);
+            self.group_for_change(&kv.key).add_change(event);
         }
     }
 
@@ -201,7 +202,9 @@ impl Groups {
         (self.groups.into_iter().collect(), self.folded, self.other)
     }
 
-    fn of(&mut self, key: &[u8]) -> &mut Group {
+    /// Returns the group of a live key. Before a new group exceeds twice the limit, the smaller
+    /// groups are evicted.
+    fn group_for_live_key(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
         if !self.groups.contains_key(name) && self.groups.len() >= 2 * self.groups_max {
             self.fold(Some(key));
@@ -212,7 +215,7 @@ impl Groups {
     /// Returns the group for a version or event, which arrive after the live keys and in any order.
     /// Once there are too many groups, an unknown one may have been evicted, so it always counts as
     /// `other`.
-    fn of_later(&mut self, key: &[u8]) -> &mut Group {
+    fn group_for_change(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
         if self.folded == 0 && self.groups.len() < 2 * self.groups_max {
             return self.groups.entry(name.to_vec()).or_default();

@@ -73,15 +73,15 @@ pub async fn run(args: &RawArgs, source: &SourceArgs, output: &OutputArgs) -> Re
 
 async fn inspect(store: &Store, only: Option<&str>, count: bool) -> Result<Report> {
     let mut instances = Vec::new();
-    let mut found = store.instances().await.map_err(Error::from)?;
-    found.retain(|(name, _)| only.is_none_or(|only| only == name));
+    let mut prefixes = store.instances().await.map_err(Error::from)?;
+    prefixes.retain(|(name, _)| only.is_none_or(|only| only == name));
     if let Some(only) = only
-        && found.is_empty()
+        && prefixes.is_empty()
     {
         bail!("the store has no instance {only}");
     }
 
-    for (instance, prefix) in found {
+    for (instance, prefix) in prefixes {
         let layout = Layout::new(prefix);
         let mut subspaces = Vec::with_capacity(SUBSPACES.len());
         for (letter, name) in SUBSPACES {
@@ -119,7 +119,7 @@ async fn measure(
         }
     }
 
-    let mut keys = 0;
+    let mut key_count = 0;
     let mut bytes = 0;
     let mut attempts = 0;
     let mut view = store.view(Consistency::Linearizable).await?;
@@ -127,7 +127,7 @@ async fn measure(
         match view.scan(&from, &end, PAGE, Direction::Forward).await {
             Ok(page) => {
                 attempts = 0;
-                keys += page.items.len() as u64;
+                key_count += page.items.len() as u64;
                 let sizes = page
                     .items
                     .iter()
@@ -135,7 +135,7 @@ async fn measure(
                 bytes += sizes.sum::<usize>() as u64;
                 match page.items.last() {
                     Some((last, _)) if page.more => from = successor(last),
-                    _ => return Ok((Some(keys), bytes)),
+                    _ => return Ok((Some(key_count), bytes)),
                 }
             }
             // Continue in a newer view. Concurrent writes may or may not be counted.

@@ -301,21 +301,21 @@ async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Re
 }
 
 async fn suspend(NameArgs { name, common }: NameArgs, is_suspended: bool) -> Result<()> {
-    let undone = format!("{name} was not changed");
+    let failure_context = format!("{name} was not changed");
     let request = common.request(SuspendTenantRequest { name, is_suspended });
     let changed = tenants_client(common.connect().await?)
         .suspend_tenant(request)
         .await;
-    let instance = unwrap_response(changed, &undone)?.instance;
+    let instance = unwrap_response(changed, &failure_context)?.instance;
     list::print_one(&common, instance.unwrap_or_default(), Some(is_suspended))
 }
 
-/// Unwraps the response to a change. A definite failure gets the context `undone`. After a
-/// transient failure, the outcome is unknown.
-fn unwrap_response<T>(response: Result<Response<T>, Status>, undone: &str) -> Result<T> {
+/// Unwraps the response to a change. A definite failure gets `failure_context`, which says that
+/// nothing was changed. After a transient failure, the outcome is unknown.
+fn unwrap_response<T>(response: Result<Response<T>, Status>, failure_context: &str) -> Result<T> {
     let message = match &response {
         Err(status) if is_transient(status) => "the outcome is unknown, see `kvtool instance list`",
-        _ => undone,
+        _ => failure_context,
     };
     Ok(response
         .map_err(explain)

@@ -108,6 +108,7 @@ struct Prepared {
     description: String,
     file: File,
     bytes: u64,
+    /// The default of `--bump-revision` for this source.
     bump: i64,
 }
 
@@ -136,7 +137,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
         let prepared = source.prepare(from, args.skip_hash_check).await?;
-        let first = RestoreTenantRequest {
+        let first_message = RestoreTenantRequest {
             name: name.to_owned(),
             may_replace: args.replace,
             bump: args.bump_revision.unwrap_or(prepared.bump),
@@ -145,7 +146,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
             total_bytes: prepared.bytes,
             ..RestoreTenantRequest::default()
         };
-        upload(transport.clone(), first, prepared).await
+        upload(transport.clone(), first_message, prepared).await
     };
 
     if let Some(name) = &args.name {
@@ -162,13 +163,13 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
             "the source has no {MANIFEST}, so it was not made with --all-tenants"
         )));
     };
-    let manifest = without_others(manifest, source.time_ms()?)?;
+    let manifest = restorable_tenants(manifest, source.time_ms()?)?;
     let restore_one = async |name: &str| Ok((restore(name, Some(name)).await?, Ok(())));
     all_tenants::each(&manifest, &args.common.output, draw, restore_one).await
 }
 
 /// Leaves out the server's own instance, and the tenants that did not exist at `time_ms`.
-fn without_others(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
+fn restorable_tenants(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
     let later = manifest
         .tenants
         .iter()
@@ -274,10 +275,10 @@ impl Source<'_> {
                 let in_directory = tenant.map(|name| path.join(path_of(name) + ".db"));
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
-                let opening = crate::runtime::task::spawn_blocking(move || {
+                let open_task = crate::runtime::task::spawn_blocking(move || {
                     crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
-                let (_, bytes, file) = opening.await??;
+                let (_, bytes, file) = open_task.await??;
 
                 let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {
@@ -311,7 +312,7 @@ impl Source<'_> {
 
 async fn upload(
     transport: Transport,
-    first: RestoreTenantRequest,
+    first_message: RestoreTenantRequest,
     prepared: Prepared,
 ) -> Result<Report> {
     let Prepared {
@@ -320,21 +321,21 @@ async fn upload(
         bytes,
         ..
     } = prepared;
-    let name = some_of(&[&first.name]);
+    let name = some_of(&[&first_message.name]);
     let bar = progress::sized("uploading");
-    let shown = bar.clone();
+    let chunk_bar = bar.clone();
 
     // After a failed read, the server refuses the snapshot because it is too short.
     let chunks = (0..bytes)
         .step_by(CHUNK_BYTES as usize)
-        .map_while(move |at| {
-            let mut blob = vec![0; CHUNK_BYTES.min(bytes - at) as usize];
-            file.read_exact_at(&mut blob, at)
+        .map_while(move |offset| {
+            let mut blob = vec![0; CHUNK_BYTES.min(bytes - offset) as usize];
+            file.read_exact_at(&mut blob, offset)
                 .inspect_err(|error| progress::warn(error))
                 .ok()?;
-            progress::advance(&shown, at + blob.len() as u64, bytes);
-            if shown.position() == bytes {
-                shown.set_message("restoring");
+            progress::advance(&chunk_bar, offset + blob.len() as u64, bytes);
+            if chunk_bar.position() == bytes {
+                chunk_bar.set_message("restoring");
             }
             Some(RestoreTenantRequest {
                 blob: blob.into(),
@@ -342,17 +343,17 @@ async fn upload(
             })
         });
 
-    let messages = stream::iter([first]).chain(stream::iter(chunks));
+    let messages = stream::iter([first_message]).chain(stream::iter(chunks));
     let response = tenants_client(transport).restore_tenant(messages).await;
     bar.finish_and_clear();
 
     let exists = |status: &Status| status.message() == Error::InstanceExists.to_string();
-    let undone = if response.as_ref().is_err_and(exists) {
+    let failure_context = if response.as_ref().is_err_and(exists) {
         format!("{name} has data, which only --replace discards: save a snapshot of it first")
     } else {
         format!("{name} was not changed")
     };
-    let restored = unwrap_response(response, &undone)?;
+    let restored = unwrap_response(response, &failure_context)?;
     Ok(Report {
         source: description,
         revision: restored.revision,

@@ -94,16 +94,16 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         sleep(WARNING_PAUSE).await;
     }
 
-    let found = match count(&client, range.clone()).await {
+    let counted = match count(&client, range.clone()).await {
         // A user may be allowed to write keys but not to read them.
         Err(status) if status.code() == Code::PermissionDenied && !args.dry_run => {
             Default::default()
         }
-        found => found?,
+        counted => counted?,
     };
-    let total = found.count;
+    let total = counted.count;
     let mut done = DeleteRangeResponse {
-        header: found.header,
+        header: counted.header,
         ..DeleteRangeResponse::default()
     };
 
@@ -140,27 +140,29 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
 async fn in_batches(
     dialer: &Dialer,
     mut client: Client,
-    mut rest: RangeRequest,
+    mut remaining: RangeRequest,
     rate: u32,
     total: i64,
     done: &mut DeleteRangeResponse,
 ) -> Result<()> {
     let bar = progress::counted("deleting", "keys");
-    rest.keys_only = true;
-    rest.limit = LISTED_KEYS;
+    remaining.keys_only = true;
+    remaining.limit = LISTED_KEYS;
     loop {
-        let mut listing = scan(dialer, &rest).await?;
+        let mut key_scan = scan(dialer, &remaining).await?;
         let mut keys = Vec::new();
-        while let Some(batch) = listing.next().await? {
+        while let Some(batch) = key_scan.next().await? {
             keys.extend(batch.into_iter().map(|kv| kv.key));
         }
 
         for batch in keys.chunks(rate.min(BATCH_KEYS_MAX) as usize) {
-            let next = Instant::now() + Duration::from_secs(batch.len() as u64) / rate;
-            rest.key = successor(&batch[batch.len() - 1]);
+            let next_batch_at = Instant::now() + Duration::from_secs(batch.len() as u64) / rate;
+            // One request deletes the range from the first to the last key of the batch. The next
+            // scan continues behind it.
+            remaining.key = successor(&batch[batch.len() - 1]);
             let delete = DeleteRangeRequest {
                 key: batch[0].clone(),
-                range_end: rest.key.clone(),
+                range_end: remaining.key.clone(),
                 prev_kv: false,
             };
 
@@ -178,7 +180,7 @@ async fn in_batches(
             done.header = response.header;
             done.deleted += response.deleted;
             progress::advance(&bar, done.deleted as u64, total as u64);
-            sleep_until(next).await;
+            sleep_until(next_batch_at).await;
         }
 
         if keys.len() < LISTED_KEYS as usize {

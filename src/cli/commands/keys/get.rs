@@ -97,6 +97,7 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     }
 
     let mut page = read(&client, request.clone()).await?;
+    // The server's flag refers to the first page, whereas the printed one refers to --limit.
     let more = page.more && page.count > limit;
     let head = json!({"header": header(page.header), "count": page.count, "more": more});
     if args.count_only || (printer.is_json && page.kvs.is_empty()) {
@@ -106,13 +107,17 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     if request.revision == 0 {
         request.revision = page.header.unwrap_or_default().revision;
     }
-    let mut left = limit;
-    let mut rest = None;
+    let mut remaining = limit;
+    let mut open_scan = None;
     while let Some(last) = page.kvs.last() {
         request.key = successor(&last.key);
         for kv in &page.kvs {
             if printer.is_json {
-                let before = if left == limit { "{\"kvs\":[" } else { "," };
+                let before = if remaining == limit {
+                    "{\"kvs\":["
+                } else {
+                    ","
+                };
                 let record = one_line(printer.json(kv));
                 write!(printer.out, "{before}{record}")?;
             } else if args.print_value_only {
@@ -120,27 +125,29 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
             } else {
                 printer.pair(kv)?;
             }
-            left -= 1;
+            remaining -= 1;
         }
 
-        if !page.more || left <= 0 {
+        if !page.more || remaining <= 0 {
             break;
         }
         // A scan is faster than pages, but it needs a quorum.
         if request.serializable {
-            request.limit = left.min(PAGE_KEYS);
+            request.limit = remaining.min(PAGE_KEYS);
             page = read(&client, request.clone()).await?;
             continue;
         }
-        request.limit = if more { left } else { 0 };
-        let rest = match &mut rest {
-            Some(rest) => rest,
+        request.limit = if more { remaining } else { 0 };
+        let key_scan = match &mut open_scan {
+            Some(key_scan) => key_scan,
             none => none.insert(scan(&dialer, &request).await?),
         };
-        page.kvs = rest.next().await?.unwrap_or_default();
+        page.kvs = key_scan.next().await?.unwrap_or_default();
     }
 
     if printer.is_json {
+        // The document began with `{"kvs":[`. The other fields follow in the same object, so the
+        // end of that list replaces their opening brace.
         printer.line(one_line(without_defaults(head)).replacen('{', "],", 1))?;
     }
     Ok(printer.out.flush()?)

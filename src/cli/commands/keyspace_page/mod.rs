@@ -72,6 +72,7 @@ impl KeyspacePage {
         };
         self.tree.add(key, sums);
 
+        // An even number of bits gives a power of four: 16, 64, 256 and so on.
         let bits = value_bytes.max(16).next_power_of_two().ilog2();
         self.sizes
             .entry(1 << bits.next_multiple_of(2))
@@ -227,7 +228,7 @@ fn leaf(name: String, sums: Sums, total: Sums) -> Item {
             count(sums.writes, "write")
         ),
         weight: sums.total().max(1),
-        heat: [2, 10, 100, 1000].partition_point(|least| *least <= writes_per_key),
+        heat: [2, 10, 100, 1000].partition_point(|threshold| *threshold <= writes_per_key),
         children: Vec::new(),
     }
 }

@@ -104,19 +104,19 @@ impl Node {
     /// Removes the descendants of at most `bytes`, except those on `path`, which may still grow.
     /// Returns the number of descendants left.
     fn prune(&mut self, bytes: u64, path: &[&[u8]]) -> usize {
-        let mut left = 0;
+        let mut kept_count = 0;
         self.children.retain(|segment, child| {
-            let rest = path
+            let on_path = path
                 .split_first()
                 .filter(|(first, _)| **first == &segment[..]);
-            let is_kept = rest.is_some() || child.sums.total() > bytes;
+            let is_kept = on_path.is_some() || child.sums.total() > bytes;
             if is_kept {
-                left += 1 + child.prune(bytes, rest.map_or(&[][..], |(_, rest)| rest));
+                kept_count += 1 + child.prune(bytes, on_path.map_or(&[][..], |(_, below)| below));
             }
             is_kept
         });
         self.children.shrink_to_fit();
-        left
+        kept_count
     }
 }
 

@@ -12,10 +12,10 @@ use std::time::UNIX_EPOCH;
 /// A key that is about to be written, and the revision of the value that it will lose.
 pub(super) type Change = (Bytes, Option<i64>);
 
-/// Returns a command line. The flags and the rest must be quoted already.
-pub(super) fn command(name: &str, flags: &[String], rest: &str) -> String {
+/// Returns a command line. The flags and the arguments must be quoted already.
+pub(super) fn command(name: &str, flags: &[String], arguments: &str) -> String {
     let flags = flags.iter().map(String::as_str);
-    let words = ["kvtool", name].into_iter().chain(flags).chain([rest]);
+    let words = ["kvtool", name].into_iter().chain(flags).chain([arguments]);
     Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
 }
 

@@ -28,6 +28,7 @@ pub(super) struct Cluster<'a> {
     custom: Option<Vec<Kind>>,
     /// Whether a kube-apiserver has used each of the prefixes that have been checked.
     prefixes: HashMap<String, Option<bool>>,
+    /// Whether `locate` has settled on `prefix`, which is then trusted without a check.
     is_located: bool,
 }
 
@@ -171,6 +172,8 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
+    /// Returns the key of an object, such as `/registry/pods/shop/web`. The namespace of a
+    /// cluster-scoped object is empty.
     pub(super) fn key(&self, directory: &str, namespace: &str, name: &str) -> Bytes {
         let slash = if namespace.is_empty() { "" } else { "/" };
         format!("{}/{directory}/{namespace}{slash}{name}", self.prefix).into()
@@ -194,8 +197,8 @@ impl<'a> Cluster<'a> {
 
     /// Returns whether a key has an object that is not being deleted. An empty UID matches any.
     pub(super) async fn has(&self, key: &Bytes, uid: &str) -> Result<bool> {
-        Ok(self.object(key).await?.is_some_and(|found| {
-            !found.is_terminating && (uid.is_empty() || found.is_opaque || found.uid == uid)
+        Ok(self.object(key).await?.is_some_and(|object| {
+            !object.is_terminating && (uid.is_empty() || object.is_opaque || object.uid == uid)
         }))
     }
 }

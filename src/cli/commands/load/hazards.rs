@@ -23,19 +23,22 @@ pub(super) async fn check(
     mut decryption: Decryption,
     is_forced: bool,
 ) -> Result<()> {
-    let mut likely = Vec::from_iter(unreadable_owners(objects));
-    likely.extend(terminating_in_dump(objects));
-    likely.extend(existing_namespace(objects, writer, &mut decryption).await?);
-    refuse_or_warn(likely, is_forced)
+    let mut likely_harms = Vec::from_iter(unreadable_owners(objects));
+    likely_harms.extend(terminating_in_dump(objects));
+    likely_harms.extend(existing_namespace(objects, writer, &mut decryption).await?);
+    refuse_or_warn(likely_harms, is_forced)
 }
 
-/// Fails if any harm is `likely`, or only warns if `is_forced` is set.
-pub(super) fn refuse_or_warn(likely: Vec<String>, is_forced: bool) -> Result<()> {
-    if !is_forced && !likely.is_empty() {
-        let message = format!("no Kubernetes object was written: {}", likely.join("; "));
+/// Fails if there are `likely_harms`, or only warns about them if `is_forced` is set.
+pub(super) fn refuse_or_warn(likely_harms: Vec<String>, is_forced: bool) -> Result<()> {
+    if !is_forced && !likely_harms.is_empty() {
+        let message = format!(
+            "no Kubernetes object was written: {}",
+            likely_harms.join("; ")
+        );
         bail!(refusal(&message));
     }
-    for harm in likely {
+    for harm in likely_harms {
         progress::warn(harm);
     }
     Ok(())
@@ -54,6 +57,8 @@ pub(super) fn describe_keys<'a>(mut keys: impl Iterator<Item = &'a Bytes>) -> Op
     })
 }
 
+/// Describes the objects whose owners cannot be read, if any of them is likely to own others. If
+/// all are of resources that rarely do, this only warns.
 fn unreadable_owners(objects: &Objects) -> Option<String> {
     let opaque = || objects.iter().filter(|(_, object)| object.is_opaque);
     let message = format!(
@@ -79,6 +84,8 @@ fn unreadable_owners(objects: &Objects) -> Option<String> {
     None
 }
 
+/// Describes the namespaces that were being deleted when the dump was made. If the dump also has
+/// other namespaces, this only warns.
 fn terminating_in_dump(objects: &Objects) -> Option<String> {
     let namespaces = || {
         objects
@@ -134,7 +141,7 @@ async fn existing_namespace(
         .filter(|(_, object)| !object.namespace.is_empty())
     {
         let name = &object.namespace;
-        let (_, owned) = namespaces.entry(name).or_insert_with(|| {
+        let (_, dependents) = namespaces.entry(name).or_insert_with(|| {
             // Without the namespace in the dump, the prefix is taken to be the first segment.
             let end = key.iter().skip(1).position(|byte| *byte == b'/');
             let prefix = &key[..end.map_or(0, |at| at + 1)];
@@ -142,11 +149,11 @@ async fn existing_namespace(
             (namespace_key.into(), Vec::new())
         });
         if !object.owners.is_empty() {
-            owned.push(key);
+            dependents.push(key);
         }
     }
 
-    for (key, owned) in namespaces.into_values() {
+    for (key, dependents) in namespaces.into_values() {
         let Some(mut stored) = writer.read(&key).await? else {
             continue;
         };
@@ -163,7 +170,7 @@ async fn existing_namespace(
             )));
         }
 
-        for dependent in owned {
+        for dependent in dependents {
             if writer.read(dependent).await?.is_none() {
                 return Ok(Some(format!(
                     "{} exists, so controllers may delete or replace objects that have an owner, \

@@ -61,7 +61,7 @@ pub(super) struct Rules {
 pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -> Result<Objects> {
     let mut objects = Objects::new(&rules.path);
     let mut batch = Vec::new();
-    let mut bytes = 0;
+    let mut batch_bytes = 0;
     let mut is_empty = true;
 
     // Full batches are held back until a key has matched `--rewrite-prefix`.
@@ -96,9 +96,9 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
 
         // A transaction names each key three times.
         let size = 3 * record.kv.key.len() + record.kv.value.len();
-        let is_too_large = !batch.is_empty() && bytes + size > BATCH_BYTES;
+        let is_too_large = !batch.is_empty() && batch_bytes + size > BATCH_BYTES;
         if batch.len() == rules.batch_keys || is_too_large {
-            held_bytes += bytes + batch.len() * size_of::<Entry>();
+            held_bytes += batch_bytes + batch.len() * size_of::<Entry>();
             held.push(std::mem::take(&mut batch));
             must_match &= held_bytes <= UNMATCHED_BYTES_MAX;
             if is_rewritten || !must_match {
@@ -106,10 +106,10 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
                     out.blocking_send(batch)?;
                 }
             }
-            bytes = 0;
+            batch_bytes = 0;
         }
         batch.push(record.into());
-        bytes += size;
+        batch_bytes += size;
         Ok(())
     });
 

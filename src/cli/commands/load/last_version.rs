@@ -71,17 +71,19 @@ async fn search_history(
     let query = Query::new(range, revision, Values::Whole);
     let mut records = source.history(query).await?;
 
-    let mut found = None;
+    // The newest intact version so far, and the last revision that has it. A later deletion, or a
+    // version that is not intact, ends it.
+    let mut last_intact = None;
     while let Some(batch) = records.next().await? {
         for kv in batch {
             if kv.version > 0 && is_intact(&kv) {
-                found = Some((kv, records.head.revision));
-            } else if let Some((_, until)) = &mut found {
+                last_intact = Some((kv, records.head.revision));
+            } else if let Some((_, until)) = &mut last_intact {
                 *until = (kv.mod_revision - 1).min(*until);
             }
         }
     }
-    Ok(found.map(|(kv, until)| Version::new(kv, until, records.head.revision)))
+    Ok(last_intact.map(|(kv, until)| Version::new(kv, until, records.head.revision)))
 }
 
 /// Reads the key on a server at ever older revisions, up to `batch` of them in each step.
@@ -110,7 +112,10 @@ async fn search_backwards(
         spinner.set_message(format!("searching revision {revision}"));
         match step(&mut client, key, revision, batch.min(revision)).await {
             Ok((Some(kv), at)) if is_intact(&kv) => return Ok(Some(Version::new(kv, at, newest))),
+            // Continue before the revision that wrote this version, or before those without the
+            // key.
             Ok((found, at)) => revision = found.map_or(at, |kv| kv.mod_revision) - 1,
+            // A smaller batch may stay above the compacted revision, or within the server's limit.
             Err(status) => match Error::relayed(status.code(), status.message()) {
                 Error::Compacted | Error::TooManyOps if batch > 1 => batch /= 2,
                 Error::Compacted => break,

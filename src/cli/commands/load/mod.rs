@@ -162,12 +162,12 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
 
     let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
     let input = bar.wrap_read(input);
-    let reading = crate::runtime::task::spawn_blocking(move || {
+    let read_task = crate::runtime::task::spawn_blocking(move || {
         let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
         input::read(input, rules, &sender)
     });
 
-    let loading = async {
+    let load = async {
         let mut cluster = Cluster::new(&writer, decryption.clone(), DEFAULT_PREFIX);
         let checked = stream::unfold(
             (batches, &mut cluster),
@@ -179,11 +179,11 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         );
         write_all(&writer, checked).await?;
 
-        let mut objects = reading.await??;
+        let mut objects = read_task.await??;
         bar.finish_and_clear();
         load_objects(&mut objects, &mut cluster, &decryption, &args, &connection).await
     };
-    let loaded = loading.await;
+    let loaded = load.await;
 
     bar.finish_and_clear();
     let counts = writer.counts();
@@ -248,12 +248,12 @@ async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> 
     bar.set_length(objects.spool.index.len() as u64);
     let has_owners = objects.iter().any(|(_, object)| !object.owners.is_empty());
 
-    let mut written = writer.written();
+    let mut written_before = writer.written();
     for stage in objects.stages() {
-        if has_owners && !is_dry_run && writer.written() > written {
+        if has_owners && !is_dry_run && writer.written() > written_before {
             tokio::time::sleep(STAGE_PAUSE).await;
         }
-        written = writer.written();
+        written_before = writer.written();
         let batches = stage.into_iter().map(|key| {
             bar.inc(1);
             let record = objects.spool.record(&objects.spool.index[key])?;
@@ -289,17 +289,21 @@ fn open(path: Option<&Path>) -> Result<(String, Contents, Option<u64>), UsageErr
 async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry>>>) -> Result<()> {
     let mut batches = std::pin::pin!(batches.fuse());
     let mut writes = FuturesUnordered::new();
-    let mut busy: HashSet<Bytes> = HashSet::new();
+    let mut keys_in_flight: HashSet<Bytes> = HashSet::new();
     let mut waiting: Option<Vec<Entry>> = None;
     let mut outcome = Ok(());
     loop {
         // If the input repeats a key, its records are written in order.
-        let is_free = |batch: &mut Vec<Entry>| batch.iter().all(|entry| !busy.contains(&entry.key));
+        let is_free = |batch: &mut Vec<Entry>| {
+            batch
+                .iter()
+                .all(|entry| !keys_in_flight.contains(&entry.key))
+        };
         if outcome.is_ok()
             && let Some(batch) = waiting.take_if(is_free)
         {
             let keys: Vec<Bytes> = batch.iter().map(|entry| entry.key.clone()).collect();
-            busy.extend(keys.iter().cloned());
+            keys_in_flight.extend(keys.iter().cloned());
             writes.push(async move { (writer.write(batch).await, keys) });
         }
 
@@ -312,7 +316,7 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
             },
             Some((written, keys)) = writes.next() => {
                 for key in &keys {
-                    busy.remove(key);
+                    keys_in_flight.remove(key);
                 }
                 outcome = outcome.and(written);
             }
@@ -342,7 +346,7 @@ fn draw(counts: &Counts) -> String {
         counts.expired,
     ];
 
-    let mut drawn = table(&columns, &columns);
+    let mut totals = table(&columns, &columns);
     let mut text = String::new();
     if let Some(listed) = &counts.writes {
         for write in listed {
@@ -355,7 +359,7 @@ fn draw(counts: &Counts) -> String {
         }
     }
 
-    text += &drawn.add_row(cells.map(|count| count.to_string())).draw();
+    text += &totals.add_row(cells.map(|count| count.to_string())).draw();
     if counts.expired > 0 {
         text += "\nkeys whose lease had expired were left out: load them with --no-leases";
     }

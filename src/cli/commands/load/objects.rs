@@ -141,18 +141,21 @@ impl Object {
                 .with(namespace, &owner["uid"])
         }));
 
-        let to = |kind, name| Reference::to(kind, text(name));
+        let reference_to = |kind, name| Reference::to(kind, text(name));
         if object["kind"] == "Secret" && annotations[ACCOUNT_UID].is_string() {
-            let account = to("serviceaccount", &annotations[ACCOUNT_NAME]);
+            let account = reference_to("serviceaccount", &annotations[ACCOUNT_NAME]);
             owners.push(account.with(namespace, &annotations[ACCOUNT_UID]));
         }
 
-        let claim = spec
-            .get("claimRef")
-            .map(|claim| to(CLAIM, &claim["name"]).with(&claim["namespace"], &claim["uid"]));
+        let claim = spec.get("claimRef").map(|claim| {
+            reference_to(CLAIM, &claim["name"]).with(&claim["namespace"], &claim["uid"])
+        });
         let needs = match text(&object["kind"]) {
-            "Pod" => Some((to("node", &spec["nodeName"]), "will be deleted")),
-            "PersistentVolumeClaim" => Some((to(VOLUME, &spec["volumeName"]), "will have no data")),
+            "Pod" => Some((reference_to("node", &spec["nodeName"]), "will be deleted")),
+            "PersistentVolumeClaim" => Some((
+                reference_to(VOLUME, &spec["volumeName"]),
+                "will have no data",
+            )),
             "PersistentVolume" if spec["persistentVolumeReclaimPolicy"] != "Retain" => {
                 let bound = claim.clone().filter(|claim| !claim.uid.is_empty());
                 bound.map(|claim| (claim, "will be deleted with its data"))
@@ -245,19 +248,20 @@ impl Objects {
 
     /// Returns kube-apiserver's prefix: that of a namespace, or else the first segment of a key.
     pub(super) fn prefix(&self) -> Option<&str> {
-        let mut global = self
+        let mut cluster_scoped = self
             .iter()
             .filter(|(_, object)| object.namespace.is_empty());
-        let found = global.find_map(|(key, _)| key::namespace_object(key));
-        let found = found.map(|(prefix, _)| prefix);
+        let namespace_prefix = cluster_scoped.find_map(|(key, _)| key::namespace_object(key));
+        let namespace_prefix = namespace_prefix.map(|(prefix, _)| prefix);
 
         let (first, _) = self.iter().next()?;
         let first = str::from_utf8(first).ok()?;
-        found.or_else(|| first.get(..=first.get(1..)?.find('/')?))
+        namespace_prefix.or_else(|| first.get(..=first.get(1..)?.find('/')?))
     }
 
     /// Returns the keys of each stage.
     pub(super) fn stages(&self) -> Vec<Vec<&Bytes>> {
+        // Each round puts every object one level below its deepest owner in the dump.
         let uids = self.iter().map(|(_, object)| object.uid.as_str());
         let mut depths: HashMap<&str, usize> = uids.map(|uid| (uid, 0)).collect();
         for _ in 0..DEPTH_MAX {

@@ -33,18 +33,19 @@ pub(super) async fn predict(
     };
 
     // An object exists after the load if it is in the dump or on the server.
-    let mut known = HashMap::new();
+    let mut existence = HashMap::new();
     let mut exists = async |target: &Reference| {
-        if !known.contains_key(target) {
-            let mut found = !target.uid.is_empty() && uids.contains(&target.uid);
+        if !existence.contains_key(target) {
+            let mut will_exist = !target.uid.is_empty() && uids.contains(&target.uid);
             for key in cluster.keys(target).await? {
                 let dumped = objects.spool.index.get(&key);
-                found |= dumped.is_some_and(|kept| target.uid.is_empty() || kept.note.is_opaque);
-                found = found || cluster.has(&key, &target.uid).await?;
+                will_exist |=
+                    dumped.is_some_and(|kept| target.uid.is_empty() || kept.note.is_opaque);
+                will_exist = will_exist || cluster.has(&key, &target.uid).await?;
             }
-            known.insert(target.clone(), found);
+            existence.insert(target.clone(), will_exist);
         }
-        anyhow::Ok(known[target])
+        anyhow::Ok(existence[target])
     };
 
     let mut reasons = BTreeMap::new();
@@ -134,6 +135,8 @@ pub(super) async fn warn_about_node_ports(objects: &Objects, cluster: &Cluster<'
     Ok(())
 }
 
+/// Returns why an object will not stay or work: all its owners are gone, its namespace or another
+/// object that it needs is gone, its deletion had begun, or it is a finished Job that will expire.
 async fn reason(
     object: &Object,
     namespace: Option<&str>,
@@ -151,7 +154,7 @@ async fn reason(
     }
 
     let namespace = namespace.map(|name| (Reference::to("namespace", name), "will not work"));
-    for (needed, result) in namespace.iter().chain(&object.needs) {
+    for (needed, consequence) in namespace.iter().chain(&object.needs) {
         if !exists(needed).await? {
             // A lost claim recovers when its volume returns, but an unclaimed volume is deleted.
             let remedy = match needed.kind.as_str() {
@@ -163,7 +166,7 @@ async fn reason(
                 _ => "restore that too",
             };
             return Ok(Some(format!(
-                "{result}, because {needed} is gone or being deleted: {remedy}"
+                "{consequence}, because {needed} is gone or being deleted: {remedy}"
             )));
         }
     }

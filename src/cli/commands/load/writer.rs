@@ -99,7 +99,7 @@ fn unknown_lease(entry: &Entry) -> anyhow::Error {
     ))
 }
 
-fn is(status: &Status, error: &Error) -> bool {
+fn is_error(status: &Status, error: &Error) -> bool {
     Error::relayed(status.code(), status.message()) == *error
 }
 
@@ -231,6 +231,15 @@ impl Writer {
         self.client.borrow().clone()
     }
 
+    /// Writes a batch, and counts what happens to each key. An attempt ends in one of these ways:
+    ///
+    /// - It removes the entries that are done. Any others are tried again, up to `CONFLICTS_MAX`
+    ///   times.
+    /// - The request is too large, and is split in half.
+    /// - It times out. The batch then gets the link to itself, and is split after each further
+    ///   timeout.
+    /// - It fails for another transient reason, and is repeated over a new connection.
+    /// - It fails permanently, which ends the write.
     pub(super) async fn write(&self, mut batch: Vec<Entry>) -> Result<()> {
         let count = batch.len();
         batch.retain(|entry| entry.lease_ttl != Some(0));
@@ -240,12 +249,13 @@ impl Writer {
         }
 
         let mut parts = vec![batch];
-        let afresh = || (Backoff::for_command(RETRY_TIMEOUT), 0);
-        let (mut backoff, mut conflicts) = afresh();
+        let fresh_limits = || (Backoff::for_command(RETRY_TIMEOUT), 0);
+        let (mut backoff, mut conflicts) = fresh_limits();
         let mut exclusive = None;
         while let Some(mut part) = parts.pop() {
             let Some(line) = part.first().map(|entry| entry.line) else {
-                (backoff, conflicts) = afresh();
+                // This part is done, so the next one starts with its own retries.
+                (backoff, conflicts) = fresh_limits();
                 continue;
             };
 
@@ -257,12 +267,13 @@ impl Writer {
             let attempt = self.attempt(&mut part).await;
             drop(shared);
 
+            // `Err(Ok(_))` is a gRPC status, and `Err(Err(_))` is any other error.
             match attempt.map_err(|error| error.downcast::<Status>()) {
                 Ok(()) if part.is_empty() || conflicts < CONFLICTS_MAX => conflicts += 1,
                 Ok(()) => bail!("line {line}: other clients keep changing the keys from here on"),
                 Err(Ok(status)) if is_too_large(&status) && part.len() > 1 => {
                     parts.push(part.split_off(part.len() / 2));
-                    (backoff, conflicts) = afresh();
+                    (backoff, conflicts) = fresh_limits();
                 }
                 Err(Ok(status)) if may_succeed_later(&status) && backoff.may_retry() => {
                     let is_late = timed_out(&status);
@@ -316,9 +327,13 @@ impl Writer {
         };
 
         match sent {
-            Err(status) if is(&status, &Error::LeaseNotFound) => return self.grant(entries).await,
+            Err(status) if is_error(&status, &Error::LeaseNotFound) => {
+                return self.grant(entries).await;
+            }
             Err(status) => return Err(status.into()),
+            // The entries were written.
             Ok(None) => {}
+            // Nothing was written, because a key exists or because this is a dry run.
             Ok(Some(found)) => {
                 self.keep_unwritten(entries, found);
                 if !self.is_dry_run {
@@ -438,6 +453,7 @@ impl Writer {
 
     /// Makes sure that the leases of the entries exist, or in a dry run that they could.
     async fn grant(&self, entries: &[Entry]) -> Result<()> {
+        // The order is reversed so that the map keeps the first entry of each lease.
         let leased = entries.iter().rev().filter(|entry| entry.lease != 0);
         let leases: BTreeMap<i64, &Entry> = leased.map(|entry| (entry.lease, entry)).collect();
         let grants = leases.into_values().map(|entry| self.grant_one(entry));
@@ -452,7 +468,7 @@ impl Writer {
             Some(ttl) => {
                 let request = client.request(LeaseGrantRequest { ttl, id });
                 match client.lease.lease_grant(request).await {
-                    Err(status) if !is(&status, &Error::LeaseExists) => Err(status.into()),
+                    Err(status) if !is_error(&status, &Error::LeaseExists) => Err(status.into()),
                     _ => Ok(()),
                 }
             }

@@ -50,18 +50,18 @@ pub(super) fn check(
 
 /// Kubernetes removes alpha and beta versions, and an older release lacks the newer versions.
 fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
-    let own = &form.api_version;
+    let version = &form.api_version;
     let is_stable = |form: &Form| kinds::is_stable(&form.api_version, &form.kind);
     let confirms =
-        |other: &Form| other.api_version == *own || (is_stable(other) && is_stable(form));
+        |other: &Form| other.api_version == *version || (is_stable(other) && is_stable(form));
     match resource.forms.first() {
         Some(other) if !resource.forms.iter().any(confirms) => Some(Likely(format!(
-            "it is stored as {own:?}, but the server's objects of its kind as {:?}: {RECREATE}, \
+            "it is stored as {version:?}, but the server's objects of its kind as {:?}: {RECREATE}, \
              or add --force if this release of Kubernetes knows that version",
             other.api_version
         ))),
         None if !is_stable(form) => Some(Possible(format!(
-            "it is stored as {own:?}, which this release of Kubernetes may not know"
+            "it is stored as {version:?}, which this release of Kubernetes may not know"
         ))),
         _ => None,
     }
@@ -79,30 +79,30 @@ fn check_json(form: &Form, resource: &Resource) -> Option<Problem> {
 }
 
 fn check_custom(form: &Form, definition: &Definition) -> Option<Problem> {
-    let own = &form.api_version;
+    let version = &form.api_version;
     if !definition.has_kind_and_scope_of(form) {
         return Some(Certain(format!(
             "its CustomResourceDefinition has another kind or scope: {RECREATE}"
         )));
     }
-    if !definition.versions.contains(own) {
+    if !definition.versions.contains(version) {
         return Some(Certain(format!(
-            "its CustomResourceDefinition lacks the version {own:?}: add that version again, or \
+            "its CustomResourceDefinition lacks the version {version:?}: add that version again, or \
              {RECREATE}"
         )));
     }
 
-    if definition.storage_version.as_ref() == Some(own) {
+    if definition.storage_version.as_ref() == Some(version) {
         return None;
     }
     if definition.has_webhook {
         return Some(Possible(format!(
-            "the conversion webhook must still support {own:?}"
+            "the conversion webhook must still support {version:?}"
         )));
     }
-    if !definition.stored_versions.contains(own) {
+    if !definition.stored_versions.contains(version) {
         return Some(Possible(format!(
-            "its CustomResourceDefinition lacks {own:?} in status.storedVersions, so an upgrade \
+            "its CustomResourceDefinition lacks {version:?} in status.storedVersions, so an upgrade \
              may remove that version: change the object with kubectl to store it anew"
         )));
     }

@@ -66,19 +66,23 @@ pub(super) fn is_equivalent(stored: &KeyValue, new: &Candidate, decryption: &Dec
     provider(stored) == provider(&new.kv) && decryption.plaintext(stored, None) == new.plain
 }
 
+/// Returns whether a value has moved to another key, although its encryption is bound to the old
+/// one and cannot be redone.
 fn is_misplaced(candidate: &Candidate) -> bool {
     candidate.is_moved && candidate.plain.is_none() && is_bound_to_key(&candidate.kv.value)
 }
 
+/// Judges a value without `--encryption-config`, by how the server's objects of its kind are
+/// stored.
 fn without_providers(candidate: &Candidate, resource: &Resource) -> Option<Problem> {
-    let own = label(&candidate.kv.value);
+    let stored_with = label(&candidate.kv.value);
     match resource.labels.first() {
-        Some(other) if !resource.labels.contains(&own) => Some(Likely(format!(
-            "it is stored with {own}, but the server's objects of its kind with {other}: \
+        Some(other) if !resource.labels.contains(&stored_with) => Some(Likely(format!(
+            "it is stored with {stored_with}, but the server's objects of its kind with {other}: \
              {GIVE_FILE}"
         ))),
         _ if candidate.plain.is_none() => Some(Possible(format!(
-            "it is stored with {own}, whose secret may have changed: to check that, {GIVE_FILE}"
+            "it is stored with {stored_with}, whose secret may have changed: to check that, {GIVE_FILE}"
         ))),
         _ if resource.may_be_encrypted => Some(Possible(format!(
             "it is not encrypted, and no object of its kind shows that the cluster allows that: \
@@ -88,6 +92,8 @@ fn without_providers(candidate: &Candidate, resource: &Resource) -> Option<Probl
     }
 }
 
+/// Chooses one of the `providers` for the value and converts it. Returns the doubt that remains if
+/// the server's objects do not confirm that kube-apiserver has this provider.
 fn with_providers(
     candidate: &mut Candidate,
     providers: &[Provider],
@@ -107,14 +113,14 @@ fn with_providers(
     };
     convert(candidate, &providers[position])?;
 
-    let own = label(&candidate.kv.value);
+    let stored_with = label(&candidate.kv.value);
     let is_empty = resource.labels.is_empty();
     Ok(Some(match &providers[position] {
-        Provider::Kms(_) if is_empty || resource.labels.contains(&own) => Possible(format!(
-            "it is stored with {own}, which kvtool cannot decrypt"
-        )),
+        Provider::Kms(_) if is_empty || resource.labels.contains(&stored_with) => Possible(
+            format!("it is stored with {stored_with}, which kvtool cannot decrypt"),
+        ),
         Provider::Kms(_) => Likely(format!(
-            "no object of its kind on the server is stored with {own}: make sure that the KMS \
+            "no object of its kind on the server is stored with {stored_with}: make sure that the KMS \
              still has that key, and add --force"
         )),
         _ if resource.in_use.contains(&position) || resource.unreadable.is_some() => {
@@ -122,16 +128,16 @@ fn with_providers(
         }
         Provider::Identity if is_empty && providers.len() == 1 => return Ok(None),
         _ if position == 0 && !is_empty => Likely(format!(
-            "--encryption-config writes with {own}, but no object of its kind on the server is \
+            "--encryption-config writes with {stored_with}, but no object of its kind on the server is \
              stored that way: {GIVE_FILE}, or rewrite those objects with kubectl first"
         )),
         _ if matches!(providers[0], Provider::Identity) && !is_empty => Likely(format!(
-            "it is stored with {own}, which no object of its kind on the server uses: make sure \
+            "it is stored with {stored_with}, which no object of its kind on the server uses: make sure \
              that kube-apiserver has that provider, and add --force"
         )),
         _ => Possible(format!(
             "no object of its kind on the server confirms that kube-apiserver has the provider \
-             {own} of --encryption-config"
+             {stored_with} of --encryption-config"
         )),
     }))
 }

@@ -70,7 +70,7 @@ pub(super) async fn check(
 ) -> Result<Report> {
     let mut report = Report::default();
     // The keys are sorted, so only the latest resource is needed again.
-    let mut latest = None;
+    let mut latest_resource = None;
     for key in Vec::from_iter(objects.spool.index.keys().cloned()) {
         let kept = &objects.spool.index[&key];
         let record = objects.spool.record(kept)?;
@@ -88,7 +88,16 @@ pub(super) async fn check(
         };
         let prefix = cluster.prefix_of(&key).await?;
         match prefix.and_then(|prefix| key::parts(&key, prefix)) {
-            Some(parts) => examine(&mut candidate, &parts, &mut latest, objects, cluster).await?,
+            Some(parts) => {
+                examine(
+                    &mut candidate,
+                    &parts,
+                    &mut latest_resource,
+                    objects,
+                    cluster,
+                )
+                .await?
+            }
             None => encryption::check_alone(&mut candidate, old_key, cluster.decryption.keys())?,
         }
         apply_outcome(&key, record, candidate, objects, cluster, &mut report).await?;
@@ -157,16 +166,16 @@ async fn apply_outcome(
 async fn examine(
     candidate: &mut Candidate,
     parts: &Parts<'_>,
-    latest: &mut Option<Resource>,
+    latest_resource: &mut Option<Resource>,
     objects: &Objects,
     cluster: &Cluster<'_>,
 ) -> Result<()> {
     let form = candidate.plain.as_deref().and_then(Form::of);
-    let resource = match latest.take() {
+    let resource = match latest_resource.take() {
         Some(resource) if candidate.kv.key.starts_with(&resource.key_prefix) => resource,
         _ => Resource::read(parts, form.as_ref(), objects, cluster).await?,
     };
-    let resource = latest.insert(resource);
+    let resource = latest_resource.insert(resource);
 
     if let Some(plain) = candidate.plain.clone() {
         let problem = decoding::check(form.as_ref(), parts, resource);
