@@ -54,15 +54,15 @@ impl<'a> NamespaceFilter<'a> {
         }
 
         match key::namespace_object(key) {
-            Some((found, name)) if found == prefix.trim_end_matches('/') => {
+            Some((key_prefix, name)) if key_prefix == prefix.trim_end_matches('/') => {
                 self.others.insert(name.to_owned());
                 if self.others.len() > REMEMBERED_MAX {
                     self.others.pop_last();
                 }
             }
             // A prefix that has the namespace is the best suggestion.
-            Some((found, name)) if name == wanted || self.other_prefix.is_none() => {
-                self.other_prefix = Some(found.to_owned());
+            Some((key_prefix, name)) if name == wanted || self.other_prefix.is_none() => {
+                self.other_prefix = Some(key_prefix.to_owned());
             }
             _ => {}
         }

@@ -144,7 +144,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         confirm(action, "yes", "yes")?;
     }
 
-    let line = progress::status().with_message("checking both sides");
+    let spinner = progress::status().with_message("checking both sides");
     let was_promoted = members.record().is_promoted();
     let asked = members.retry(&dialer, async |members| request(&args, members).await);
     let response = asked.await?;
@@ -155,7 +155,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         (true, _) => Outcome::Aborted,
         (_, true) => Outcome::Ready,
         _ => {
-            line.set_message("switching");
+            spinner.set_message("switching");
             let promoted = await_promotion(&mut members, &dialer, record.fence).await;
             // A switch raises the revision only if the standby is in doubt, and then keeps its fence.
             let keeps_fence = response.new_revision > 0 && !args.force && record.can_fence();
@@ -169,7 +169,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
     };
 
     if ends_quorum && record.former_source() != FormerSource::WithoutQuorum {
-        line.set_message("ending the source's quorum");
+        spinner.set_message("ending the source's quorum");
         let ended = members.retry(&dialer, end_quorum).await;
         record = ended.context(
             "the standby is promoted, but its source may still renew leases: stop the source, or \
@@ -177,7 +177,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         )?;
     }
 
-    line.finish_and_clear();
+    spinner.finish_and_clear();
     args.output
         .print(&report(&args, outcome, record, response), draw)
 }
@@ -262,6 +262,7 @@ async fn await_promotion(
     fence: u64,
 ) -> Result<StandbyRecord> {
     let polling = async {
+        // A record with a higher fence shows that this switch has been aborted.
         while !members.record().is_promoted() && members.record().fence <= fence {
             sleep(POLL).await;
             join_all(members.reached.iter_mut().map(async |member| {
@@ -364,12 +365,12 @@ fn draw(report: &Report) -> String {
         Outcome::Aborted => "aborted the switch; the source is not fenced".to_owned(),
     };
 
-    if let Some(new) = report.new_revision {
+    if let Some(new_revision) = report.new_revision {
         text += &match report.outcome {
             Outcome::Ready => format!(
-                "\nthe promotion would raise the revision to about {new} and compact all history"
+                "\nthe promotion would raise the revision to about {new_revision} and compact all history"
             ),
-            _ => format!("\nraised the revision to {new} and compacted all history"),
+            _ => format!("\nraised the revision to {new_revision} and compacted all history"),
         };
         text += ", which ends every watch";
     }

@@ -129,8 +129,8 @@ impl Target {
     /// Marks the data directory as completely restored.
     pub fn mark_restored(&self) -> Result<()> {
         if let Some(path) = &self.directory {
-            let noted = mark_restored(path, self.etcd.as_ref());
-            noted.context("the keyspace was written, but writing its restore marker failed")?;
+            let marked = mark_restored(path, self.etcd.as_ref());
+            marked.context("the keyspace was written, but writing its restore marker failed")?;
         }
         Ok(())
     }

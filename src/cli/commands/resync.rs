@@ -72,11 +72,11 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
             members = Members::find(&dialer).await?;
         }
 
-        let line = progress::status().with_message(format!("copying {} keys", report.keys));
+        let spinner = progress::status().with_message(format!("copying {} keys", report.keys));
         report = request(&members, false).await?;
-        line.set_message("opening the new copy");
+        spinner.set_message("opening the new copy");
         await_new_copy(&dialer).await?;
-        line.finish_and_clear();
+        spinner.finish_and_clear();
     }
     args.output.print(&report, draw)
 }

@@ -128,7 +128,7 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
 
 /// Returns a warning if the variable is meant for etcd. It omits the value, which may be a password.
 fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> {
-    let rest = name.strip_prefix("ETCD_")?;
+    let setting_name = name.strip_prefix("ETCD_")?;
     // Kubernetes sets such variables for each Service whose name begins with etcd.
     let is_of_service = ["_SERVICE_", "_PORT_"]
         .iter()
@@ -138,11 +138,11 @@ fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> 
         return None;
     }
 
-    let key = rest.replace('_', "-").to_lowercase();
+    let key = setting_name.replace('_', "-").to_lowercase();
     let advice = if key == "root-password" {
         "use --root-password-file".to_owned()
     } else if key == "config-file" || layers.all().iter().any(|setting| setting.key == key) {
-        format!("use KVTOOL_{rest} or --{key}")
+        format!("use KVTOOL_{setting_name} or --{key}")
     } else {
         "kvtool reads etcd's variables only when it runs under the name etcd".to_owned()
     };

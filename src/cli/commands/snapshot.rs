@@ -175,8 +175,8 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     match args.action {
         Action::Save(args) => interruptible(save(&args)).await,
         Action::Status(args) => {
-            let reading = crate::runtime::task::spawn_blocking(move || status(&args));
-            interruptible(async { reading.await? }).await
+            let status_task = crate::runtime::task::spawn_blocking(move || status(&args));
+            interruptible(async { status_task.await? }).await
         }
         Action::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
     }
@@ -196,8 +196,9 @@ pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
         Some(directory) if directory != Path::new("") => directory,
         _ => Path::new("."),
     };
-    let made = NamedTempFile::new_in(directory);
-    let file = made.with_context(|| format!("cannot create a temporary file next to {shown}"))?;
+    let created = NamedTempFile::new_in(directory);
+    let file =
+        created.with_context(|| format!("cannot create a temporary file next to {shown}"))?;
     Ok((file, path))
 }
 
@@ -392,10 +393,11 @@ async fn save_with(
     if let Some(compression) = Compression::for_file(output) {
         let plain = file.reopen()?;
         file = create_output(output)?.0;
-        let packed = file.reopen()?;
-        let packing =
-            crate::runtime::task::spawn_blocking(move || compress(&plain, &packed, compression));
-        packing
+        let compressed = file.reopen()?;
+        let compress_task = crate::runtime::task::spawn_blocking(move || {
+            compress(&plain, &compressed, compression)
+        });
+        compress_task
             .await?
             .with_context(|| format!("cannot compress {shown}"))?;
     }
@@ -428,21 +430,22 @@ impl Compression {
 }
 
 /// Compresses a file. This blocks.
-fn compress(plain: &File, packed: &File, compression: Compression) -> std::io::Result<()> {
+fn compress(plain: &File, compressed: &File, compression: Compression) -> std::io::Result<()> {
     let bar = progress::sized("compressing");
     let bytes = plain.metadata()?.len();
-    crate::store::disk::check_fit(&rustix::fs::fstatvfs(packed)?, bytes)?;
+    crate::store::disk::check_fit(&rustix::fs::fstatvfs(compressed)?, bytes)?;
     bar.set_length(bytes);
 
     match compression {
         Compression::Gzip => {
-            let mut encoder = flate2::write::GzEncoder::new(packed, flate2::Compression::default());
+            let mut encoder =
+                flate2::write::GzEncoder::new(compressed, flate2::Compression::default());
             std::io::copy(&mut bar.wrap_read(plain), &mut encoder)?;
             encoder.finish()?;
         }
-        Compression::Zstd => zstd::stream::copy_encode(bar.wrap_read(plain), packed, 0)?,
+        Compression::Zstd => zstd::stream::copy_encode(bar.wrap_read(plain), compressed, 0)?,
     }
-    packed.sync_all()
+    compressed.sync_all()
 }
 
 #[derive(Debug, Serialize)]
@@ -525,7 +528,7 @@ struct NewCluster {
 
 impl NewCluster {
     /// Returns `None` without `--initial-cluster`.
-    fn given(backend: &Backend, args: InitialMembersArgs) -> Result<Option<Self>> {
+    fn from_flags(backend: &Backend, args: InitialMembersArgs) -> Result<Option<Self>> {
         let Backend::Raft(directory) = backend else {
             if args.are_flags() {
                 return Err(UsageError::new("--initial-cluster requires --store raft").into());
@@ -587,7 +590,7 @@ async fn restore_file(
     let database = Arc::new(database);
 
     let (backend, instance) = args.target.backend()?;
-    let cluster = NewCluster::given(&backend, args.initial_members)?;
+    let cluster = NewCluster::from_flags(&backend, args.initial_members)?;
     let target = open_target(backend, instance.clone(), &database, bytes).await?;
     if let Some(cluster) = &cluster
         && !target.is_new
@@ -604,7 +607,7 @@ async fn restore_file(
         by: args.bump_revision,
         mark_compacted: args.mark_compacted,
     };
-    let restoring = async {
+    let restore = async {
         // This call discards any partial copy that an interrupted restore has left. That frees
         // space, so an existing directory is checked only afterwards.
         has_copy(&target.store, &instance).await?;
@@ -623,7 +626,7 @@ async fn restore_file(
     let restored = tokio::select! {
         biased;
         result = interruption => result,
-        restored = restoring => restored.context("nothing was restored"),
+        restored = restore => restored.context("nothing was restored"),
     };
 
     // The store is closed in any case, but an error of the restore is reported first.
@@ -684,7 +687,7 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
 /// Returns a digest of the file and the flags that affect the restored data. The file is read on a
 /// blocking thread, so that an interrupt does not wait for it.
 async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> {
-    let reading = crate::runtime::task::spawn_blocking(move || -> Result<u64> {
+    let digest_task = crate::runtime::task::spawn_blocking(move || -> Result<u64> {
         file.rewind()?;
         let mut hash = digest::Context::new(&digest::SHA256);
         let mut chunk = vec![0; CHUNK_BYTES];
@@ -708,7 +711,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         let first = hash.as_ref().iter().take(8);
         Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))
     });
-    reading.await?
+    digest_task.await?
 }
 
 #[cfg(test)]

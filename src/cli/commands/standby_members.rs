@@ -81,9 +81,9 @@ impl Members {
             );
         }
 
-        let asked = join_all(survey.members.iter().map(Member::ask)).await;
-        let problems = Vec::from_iter(survey.members.iter().zip(&asked).filter_map(problem_of));
-        let has_any = asked.iter().any(Result::is_ok);
+        let responses = join_all(survey.members.iter().map(Member::ask)).await;
+        let problems = Vec::from_iter(survey.members.iter().zip(&responses).filter_map(problem_of));
+        let has_any = responses.iter().any(Result::is_ok);
         if is_balanced && !has_any {
             // A follower refuses what only the leader may do, and the request is then repeated.
             let status = client.standby_status().await?.ok_or(Error::NotStandby)?;
@@ -95,7 +95,10 @@ impl Members {
             return Ok(Self { reached, problems });
         }
 
-        let reached = asked.into_iter().filter(|asked| asked.is_ok() || !has_any);
+        // Members that have failed are left out. If all have, the first error is returned.
+        let reached = responses
+            .into_iter()
+            .filter(|response| response.is_ok() || !has_any);
         let reached = reached.collect::<Result<_>>()?;
         Ok(Self { reached, problems })
     }
@@ -149,9 +152,9 @@ async fn reach_through_balancers(dialer: &Dialer, list: &MemberListResponse, sur
         Some(server)
     };
 
-    let begun = Instant::now();
+    let started = Instant::now();
     for _ in 0..BALANCER_ROUNDS {
-        if !survey.members.iter().any(is_missing) || begun.elapsed() > BALANCER_TIMEOUT {
+        if !survey.members.iter().any(is_missing) || started.elapsed() > BALANCER_TIMEOUT {
             return;
         }
 
@@ -203,12 +206,12 @@ fn is_missing(member: &survey::Member) -> bool {
     member.reached.is_err() && !member.listed.client_ur_ls.is_empty()
 }
 
-fn problem_of((member, asked): (&survey::Member, &Result<Member>)) -> Option<String> {
+fn problem_of((member, response): (&survey::Member, &Result<Member>)) -> Option<String> {
     let name = &member.listed.name;
     let role = member.reached.as_ref().map(Reached::role).ok();
-    let problem = match asked {
+    let problem = match response {
         Ok(_) if role == Some(Role::Leaderless) => "knows no leader".to_owned(),
-        Ok(asked) => asked.status.errors.first()?.clone(),
+        Ok(response) => response.status.errors.first()?.clone(),
         Err(error) => format!("does not respond ({})", error_message(error)),
     };
     Some(format!("the standby's member {name:?} {problem}"))

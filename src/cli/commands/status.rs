@@ -127,11 +127,11 @@ impl Compression {
     async fn fetch(client: &Client) -> Option<Self> {
         let mut backend = BackendClient::new(client.transport.clone());
         let request = client.request(GetCompressionRequest {});
-        let found = backend.get_compression(request).await.ok()?.into_inner();
+        let response = backend.get_compression(request).await.ok()?.into_inner();
         Some(Self {
-            enabled: found.is_enabled,
-            value_bytes: found.value_bytes,
-            stored_bytes: found.stored_bytes,
+            enabled: response.is_enabled,
+            value_bytes: response.value_bytes,
+            stored_bytes: response.stored_bytes,
         })
     }
 
@@ -210,7 +210,7 @@ impl FoundationDb {
             "workload" => "no throttling".to_owned(),
             reason => format!("a limit because of {}", reason.escape_debug()),
         };
-        let known = [
+        let facts = [
             self.fault_tolerance
                 .map(|faults| format!("fault tolerance {faults}")),
             self.commit_seconds
@@ -219,11 +219,11 @@ impl FoundationDb {
             self.limited_by.as_ref().map(throttling),
         ];
 
-        let known = Vec::from_iter(known.into_iter().flatten()).join(", ");
-        if known.is_empty() {
+        let facts = Vec::from_iter(facts.into_iter().flatten()).join(", ");
+        if facts.is_empty() {
             return "FoundationDB has not reported its status".to_owned();
         }
-        format!("FoundationDB last reported {known}")
+        format!("FoundationDB last reported {facts}")
     }
 
     /// Returns the problems that make the endpoint unhealthy.
@@ -316,9 +316,9 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     let mut endpoints = Vec::new();
     let mut unusable = Vec::new();
     let mut list = MemberListResponse::default();
-    let mut lister = None;
+    let mut listing_client = None;
     if args.cluster {
-        list = survey::list(lister.insert(dialer.connect().await?)).await?;
+        list = survey::list(listing_client.insert(dialer.connect().await?)).await?;
     }
 
     // kine and etcd's gRPC proxy list only themselves, and without an ID.
@@ -363,7 +363,7 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while. So
     // a hidden member is no error there.
     if !hidden.is_empty()
-        && let Some(client) = lister
+        && let Some(client) = listing_client
         && foundationdb::State::ask(client.transport).await.is_some()
     {
         hidden.clear();
@@ -399,9 +399,9 @@ fn report_hidden(hidden: &[&Member], rows: &mut [Row]) {
 fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
-        let all = rows.len();
+        let total = rows.len();
         return Err(ConnectError::new(format!(
-            "{unreachable} of {all} endpoints returned no status"
+            "{unreachable} of {total} endpoints returned no status"
         ))
         .into());
     }
@@ -413,9 +413,9 @@ fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
     };
     let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
     if needs_health && unhealthy > 0 {
-        let all = rows.len();
+        let total = rows.len();
         return Err(
-            ConnectError::new(format!("{unhealthy} of {all} endpoints are unhealthy")).into(),
+            ConnectError::new(format!("{unhealthy} of {total} endpoints are unhealthy")).into(),
         );
     }
     Ok(())
@@ -423,20 +423,21 @@ fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
 
 /// Describes another endpoint of the same cluster that has another history than `row`.
 fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
-    let own = row.status.as_ref()?;
+    let status = row.status.as_ref()?;
     rows.iter().find_map(|other| {
-        let theirs = other.status.as_ref()?;
+        let other_status = other.status.as_ref()?;
         let endpoint = &other.endpoint;
-        let members = own.member.as_ref().zip(theirs.member.as_ref());
+        let members = status.member.as_ref().zip(other_status.member.as_ref());
         let is_same_site =
-            members.is_some_and(|(own, theirs)| own.site != 0 && own.site == theirs.site);
-        if own.cluster_id != theirs.cluster_id && !is_same_site {
+            members.is_some_and(|(one, other)| one.site != 0 && one.site == other.site);
+        if status.cluster_id != other_status.cluster_id && !is_same_site {
             return None;
         }
 
-        let problem = if members.is_some_and(|(own, theirs)| own.generation != theirs.generation) {
+        let problem = if members.is_some_and(|(one, other)| one.generation != other.generation) {
             "belongs to another generation of the cluster"
-        } else if own.leader && theirs.leader && own.member_id != theirs.member_id {
+        } else if status.leader && other_status.leader && status.member_id != other_status.member_id
+        {
             "is a leader too"
         } else {
             return None;
@@ -483,9 +484,10 @@ async fn fetch_status(
     let (mut status, summary) = response?;
     let latency = started.elapsed();
 
-    let meant = survey::advertisers(list, client.url());
-    let is_meant = meant.is_empty() || meant.contains(&Identity::of(status.header));
-    ensure!(is_meant, Problem::OtherServer(client.url().to_owned()));
+    // If the member list has this URL, the response must come from a member that advertises it.
+    let advertisers = survey::advertisers(list, client.url());
+    let is_expected = advertisers.is_empty() || advertisers.contains(&Identity::of(status.header));
+    ensure!(is_expected, Problem::OtherServer(client.url().to_owned()));
     kine::correct_status(&mut client, &mut status).await?;
     let header = status.header.unwrap_or_default();
 
@@ -564,10 +566,10 @@ async fn alarms_of(client: &mut Client, member_id: u64) -> Result<Vec<String>, S
     let alarms = client.maintenance.alarm(request).await?.into_inner().alarms;
 
     // An alarm for member 0 may apply to any member.
-    let own = alarms
+    let applicable = alarms
         .iter()
         .filter(|alarm| [0, member_id].contains(&alarm.member_id));
-    Ok(own.map(|alarm| alarm_name(alarm.alarm)).collect())
+    Ok(applicable.map(|alarm| alarm_name(alarm.alarm)).collect())
 }
 
 /// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
@@ -606,19 +608,19 @@ fn draw(rows: &[Row]) -> String {
 
     let mut notes = String::new();
     for row in rows {
-        let of = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
+        let column = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
             row.endpoint.clone(),
-            of(|status| status.member_id.clone()),
-            of(|status| status.version.clone()),
-            of(|status| bytes(status.db_size_bytes)),
-            of(|status| bytes(status.db_size_in_use_bytes)),
-            of(|status| role(status).to_owned()),
-            of(|status| status.raft_term.to_string()),
-            of(|status| status.revision.to_string()),
-            of(|status| status.raft_index.to_string()),
-            of(|status| join_or_dash(&status.alarms)),
-            of(|status| format!("{:.1} ms", status.latency_ms)),
+            column(|status| status.member_id.clone()),
+            column(|status| status.version.clone()),
+            column(|status| bytes(status.db_size_bytes)),
+            column(|status| bytes(status.db_size_in_use_bytes)),
+            column(|status| role(status).to_owned()),
+            column(|status| status.raft_term.to_string()),
+            column(|status| status.revision.to_string()),
+            column(|status| status.raft_index.to_string()),
+            column(|status| join_or_dash(&status.alarms)),
+            column(|status| format!("{:.1} ms", status.latency_ms)),
         ]);
         notes += &notes_of(row);
     }

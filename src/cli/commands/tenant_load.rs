@@ -30,7 +30,8 @@ impl Load {
 
         let load = |tenant: &Tenant| {
             let now = totals(tenant);
-            // The totals start again whenever the server opens the instance.
+            // The totals start again from zero whenever the server opens the instance. So the
+            // earlier ones are subtracted only if none of them has shrunk.
             let is_earlier =
                 |earlier: &&[u64; 3]| earlier.iter().zip(now).all(|(then, now)| *then <= now);
             let then = before

@@ -69,8 +69,8 @@ impl DiscoveryFlags {
             bail!("--discovery-endpoints must not contain empty endpoints");
         }
 
-        let word = |name| Some(self.text(name).to_owned()).filter(|word| !word.is_empty());
-        let file = |name| word(name).map(PathBuf::from);
+        let optional = |name| Some(self.text(name).to_owned()).filter(|text| !text.is_empty());
+        let file = |name| optional(name).map(PathBuf::from);
         let cert = file("discovery-cert");
         let key = file("discovery-key");
         if cert.is_some() != key.is_some() {
@@ -95,8 +95,8 @@ impl DiscoveryFlags {
             cert,
             key,
             insecure_skip_tls_verify: skips_verification,
-            user: word("discovery-user"),
-            password: word("discovery-password"),
+            user: optional("discovery-user"),
+            password: optional("discovery-password"),
             dial_timeout: self.time("discovery-dial-timeout")?,
             command_timeout: self.time("discovery-request-timeout")?,
             keepalive_time: self.time("discovery-keepalive-time")?.max(KEEPALIVE_MIN),
@@ -106,6 +106,7 @@ impl DiscoveryFlags {
         Ok(Some(Registry { token, servers }))
     }
 
+    /// Returns the value of a flag, or else its default.
     fn text(&self, name: &str) -> &str {
         let flag = DISCOVERY.iter().find(|(flag, ..)| *flag == name);
         let default = flag.map_or("", |(.., default)| default);

@@ -112,8 +112,9 @@ fn check_integer(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static
 
     // Reject the forms that Rust would accept and Go does not.
     let has_sign_again = digits.starts_with(['+', '-']);
-    let separates = !digits.ends_with('_') && !digits.contains("__") && !lower.starts_with('_');
-    if has_sign_again || !separates {
+    let has_valid_underscores =
+        !digits.ends_with('_') && !digits.contains("__") && !lower.starts_with('_');
+    if has_sign_again || !has_valid_underscores {
         return Err(PARSE);
     }
 

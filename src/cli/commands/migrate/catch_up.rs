@@ -15,14 +15,20 @@ pub async fn catch_up(
     target: &Target,
     mirror: &mut Mirror<'_>,
 ) -> Result<()> {
-    let first = mirror.revision();
+    let start_revision = mirror.revision();
     let wanted = source.revision().await?;
-    if first == wanted {
+    if start_revision == wanted {
         return Ok(());
     }
 
     let bar = progress::counted("catching up", "revisions");
-    let show = |at: i64| progress::advance(&bar, at.abs_diff(first), wanted.abs_diff(first));
+    let show = |copied: i64| {
+        progress::advance(
+            &bar,
+            copied.abs_diff(start_revision),
+            wanted.abs_diff(start_revision),
+        )
+    };
     let mut feed = Feed::open(source, mirror).await?;
     advance(&mut feed, source, target, mirror, wanted, show).await
 }

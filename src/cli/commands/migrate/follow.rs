@@ -123,23 +123,23 @@ async fn stay_caught_up(
 ) -> Result<()> {
     let mut feed = Feed::open(source, mirror).await?;
     let mut newest = 0;
-    let mut written_at = Instant::now();
-    let mut leases_at = Instant::now();
-    let mut users_at = Instant::now();
-    let mut checked_at = Instant::now();
+    let mut last_write_at = Instant::now();
+    let mut leases_copied_at = Instant::now();
+    let mut users_copied_at = Instant::now();
+    let mut health_checked_at = Instant::now();
 
     while !cut_over.is_signalled() {
-        if checked_at.elapsed() > timers::SOURCE_CHECK_INTERVAL.get() {
+        if health_checked_at.elapsed() > timers::SOURCE_CHECK_INTERVAL.get() {
             source.check_health(mirror.revision()).await?;
-            checked_at = Instant::now();
+            health_checked_at = Instant::now();
         }
-        if leases_at.elapsed() > LEASE_INTERVAL {
+        if leases_copied_at.elapsed() > LEASE_INTERVAL {
             copy_leases(source, mirror).await?;
-            leases_at = Instant::now();
+            leases_copied_at = Instant::now();
         }
-        if users_at.elapsed() > USER_INTERVAL {
+        if users_copied_at.elapsed() > USER_INTERVAL {
             copy_users(source, target, mirror, false).await?;
-            users_at = Instant::now();
+            users_copied_at = Instant::now();
         }
 
         let asked_at = Instant::now();
@@ -148,14 +148,14 @@ async fn stay_caught_up(
 
         if wanted != newest {
             newest = wanted;
-            written_at = Instant::now();
+            last_write_at = Instant::now();
         }
-        let quiet = asked_at.saturating_duration_since(written_at);
-        if cut_over.quiet.is_some_and(|enough| quiet >= enough) {
+        let quiet_for = asked_at.saturating_duration_since(last_write_at);
+        if cut_over.quiet.is_some_and(|enough| quiet_for >= enough) {
             break;
         }
 
-        lag.show(mirror.revision(), wanted, quiet);
+        lag.show(mirror.revision(), wanted, quiet_for);
         // The lag at each poll is the usual measure. Only a long catch-up needs more updates.
         let show = |copied| {
             if asked_at.elapsed() > LONG_CATCH_UP {

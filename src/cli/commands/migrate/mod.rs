@@ -169,8 +169,8 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
             let plan = make_plan(args, &Dialer::new(&args.client)?, target(name)).await?;
             Ok((plan, Ok(())))
         };
-        let planning = all_tenants::each(&manifest, &args.output, plan::draw, plan_one);
-        return interruptible(planning).await;
+        let plan_all = all_tenants::each(&manifest, &args.output, plan::draw, plan_one);
+        return interruptible(plan_all).await;
     }
 
     let copy_one = async |name: &str| {
@@ -216,7 +216,7 @@ async fn copy(
 
     // A complete copy is kept even if a later step fails.
     let is_complete = Cell::new(false);
-    let copying = async {
+    let migrate = async {
         let restored = migration.begin().await.context("nothing was copied")?;
         is_complete.set(true);
         let report = migration.complete(restored).await?;
@@ -234,7 +234,7 @@ async fn copy(
     let copied = tokio::select! {
         biased;
         result = interruption => result,
-        copied = copying => copied,
+        copied = migrate => copied,
     };
 
     let closed = target.close(is_complete.get()).await;
@@ -297,6 +297,8 @@ impl Migration<'_> {
         Ok(restored.changes)
     }
 
+    /// Brings the copy up to date, and with `--follow` keeps it so until the cut-over. `restored`
+    /// is the number of changes in the snapshot that this run has restored, if it has restored one.
     async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report, SourceError> {
         self.source.reconnect().await?;
         let target = self.target;

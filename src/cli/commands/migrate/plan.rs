@@ -69,7 +69,7 @@ pub async fn make(
     let request = source.client.request(StatusRequest {});
     let status = source.client.maintenance.status(request).await?;
     let source_bytes = status.into_inner().db_size.max(0) as u64;
-    let existing = directory.ancestors().find(|above| above.exists());
+    let existing = directory.ancestors().find(|ancestor| ancestor.exists());
     let disk = statvfs(existing.unwrap_or(&directory))?;
     if method != Method::Changes {
         check_room(&disk, source_bytes)
@@ -115,8 +115,11 @@ pub fn draw(plan: &Plan) -> String {
         Method::Snapshot => "a snapshot".to_owned(),
         Method::Listing => "the live keys, without their history".to_owned(),
         Method::Changes => {
-            let has = plan.revision.unwrap_or_default();
-            format!("the {} revisions after {has}", plan.source_revision - has)
+            let copied = plan.revision.unwrap_or_default();
+            format!(
+                "the {} revisions after {copied}",
+                plan.source_revision - copied
+            )
         }
     };
 

@@ -47,25 +47,31 @@ struct Row<'a> {
     usage: Option<Usage>,
 }
 
-/// Prints `known` and `state`.
-pub(super) fn print(output: &OutputArgs, known: &Configuration, state: &State) -> Result<()> {
-    let rows = known.partitions.iter().enumerate();
+/// Prints a configuration and the state of the service.
+pub(super) fn print(
+    output: &OutputArgs,
+    configuration: &Configuration,
+    state: &State,
+) -> Result<()> {
+    let rows = configuration.partitions.iter().enumerate();
     let rows = rows.map(|(index, partition)| Row {
         partition,
         usage: state.usages.get(index).copied().flatten(),
     });
     let listing = Listing {
-        plane: &known.plane,
-        number: known.number,
-        groups: &known.groups,
+        plane: &configuration.plane,
+        number: configuration.number,
+        groups: &configuration.groups,
         partitions: rows.collect(),
-        change: known.change.as_ref(),
+        change: configuration.change.as_ref(),
         state,
     };
-    output.print(&listing, |listing| draw(known, &listing.partitions, state))
+    output.print(&listing, |listing| {
+        draw(configuration, &listing.partitions, state)
+    })
 }
 
-fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
+fn draw(configuration: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     let has_sizes = !state.usages.is_empty();
     let text = |text: &str| printable(text.as_bytes(), NAME_CHARS_MAX);
     let columns = ["PARTITION", "FROM", "GROUP", "SINCE", "KEYS", "BYTES"];
@@ -89,11 +95,15 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
     }
 
     let mut groups = table(&["GROUP", "PARTITIONS", "SERVERS"], &["PARTITIONS"]);
-    for (name, urls) in &known.groups {
-        groups.add_row([text(name), known.load(name).to_string(), urls.join(",")]);
+    for (name, urls) in &configuration.groups {
+        groups.add_row([
+            text(name),
+            configuration.load(name).to_string(),
+            urls.join(","),
+        ]);
     }
 
-    let mut notes = match &known.change {
+    let mut notes = match &configuration.change {
         Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
     };
@@ -109,7 +119,7 @@ fn draw(known: &Configuration, rows: &[Row<'_>], state: &State) -> String {
 
     format!(
         "configuration {}\n\n{}\n\n{}\n{notes}",
-        known.number,
+        configuration.number,
         partitions.draw().trim_end(),
         groups.draw().trim_end()
     )

@@ -278,14 +278,14 @@ async fn act(action: OneShot) -> Result<()> {
             rebalance,
             common,
         } => {
-            let joined = async |operator: &Operator<_>| {
+            let join = async |operator: &Operator<_>| {
                 operator.join(&group, urls.clone(), force).await?;
                 if rebalance {
                     operator.balance_by_size().await?;
                 }
                 Ok(())
             };
-            common.change(joined).await
+            common.change(join).await
         }
         OneShot::Leave { group, common } => {
             common
@@ -302,14 +302,14 @@ async fn act(action: OneShot) -> Result<()> {
                 .await
         }
         OneShot::Balance { split, common } => {
-            let balanced = async |operator: &Operator<_>| {
+            let balance = async |operator: &Operator<_>| {
                 if split {
                     operator.balance_by_size().await.map(drop)
                 } else {
                     operator.balance().await.map(drop)
                 }
             };
-            common.change(balanced).await
+            common.change(balance).await
         }
         OneShot::AddPartition {
             start,
@@ -319,17 +319,17 @@ async fn act(action: OneShot) -> Result<()> {
         } => {
             let end = end.as_deref().filter(|end| !end.is_empty());
             let end = end.map(str::as_bytes);
-            let added = async |operator: &Operator<_>| {
+            let add = async |operator: &Operator<_>| {
                 operator
                     .add_partition(id, start.as_bytes(), end)
                     .await
                     .map(drop)
             };
-            common.change(added).await
+            common.change(add).await
         }
         OneShot::RemovePartition { partition, common } => {
-            let removed = async |operator: &Operator<_>| operator.remove_partition(partition).await;
-            common.change(removed).await
+            let remove = async |operator: &Operator<_>| operator.remove_partition(partition).await;
+            common.change(remove).await
         }
         OneShot::Snapshot(args) => snapshot::save(args).await,
         OneShot::Restore(args) => snapshot::restore(args).await,
@@ -362,18 +362,20 @@ async fn act(action: OneShot) -> Result<()> {
 async fn show_list(number: Option<u64>, is_exact: bool, common: Common) -> Result<()> {
     let router = connect(common.client).await?;
     let operator = Operator::new(router.clone());
-    let known = operator.configuration(number).await.map_err(Error::from)?;
+    let configuration = operator.configuration(number).await.map_err(Error::from)?;
 
     let spinner = progress::status().with_message("measuring the partitions");
     let mut state = list::State::default();
     if number.is_none() {
         state.restores = router.unfinished_restores().await.map_err(Error::from)?;
-        (state.usages, state.problems) =
-            tokio::join!(operator.usages(&known, is_exact), router.problems(&known));
+        (state.usages, state.problems) = tokio::join!(
+            operator.usages(&configuration, is_exact),
+            router.problems(&configuration)
+        );
     }
     spinner.finish_and_clear();
 
-    list::print(&common.output, &known, &state)
+    list::print(&common.output, &configuration, &state)
 }
 
 async fn resume(operator: &Operator<Remote>) -> crate::shard::Result<()> {
@@ -420,11 +422,11 @@ impl Common {
         spinner.finish_and_clear();
         changed.map_err(Error::from)?;
 
-        let known = operator.configuration(None).await.map_err(Error::from)?;
+        let configuration = operator.configuration(None).await.map_err(Error::from)?;
         let state = list::State {
             restores: operator.unfinished_restores().await.map_err(Error::from)?,
             ..list::State::default()
         };
-        list::print(&self.output, &known, &state)
+        list::print(&self.output, &configuration, &state)
     }
 }

@@ -26,37 +26,38 @@ use tokio::sync::mpsc;
 const MAY_BE_BEHIND: &str = "the snapshot may lack the latest writes, because it has only what this \
     member knew to be committed: another member or a backup may have newer data";
 
-/// Writes a snapshot of an instance in the directory `given` to `file`. If it may lack acknowledged
+/// Writes a snapshot of an instance in `data_dir` to `file`. If it may lack acknowledged
 /// writes, this prints and returns a warning.
 pub(super) async fn save(
-    given: &Path,
+    data_dir: &Path,
     instance: Option<&str>,
     file: File,
 ) -> Result<Option<String>> {
-    let path = store_in(given);
+    let store_dir = store_in(data_dir);
     ensure!(
-        path.is_some() || !given.join(ETCD_DATABASE).is_file(),
+        store_dir.is_some() || !data_dir.join(ETCD_DATABASE).is_file(),
         UsageError::new(format!(
             "{} belongs to etcd: copy its {ETCD_DATABASE}, and restore that with --skip-hash-check",
-            given.display()
+            data_dir.display()
         ))
     );
 
-    let path = path.unwrap_or_else(|| given.to_owned());
+    let store_dir = store_dir.unwrap_or_else(|| data_dir.to_owned());
     // If etcd has run here since, its files may be newer. The operator must then choose a side by
     // naming kvtool's own directory.
-    let may_be_abandoned = check_beside(&path).is_err();
+    let may_be_abandoned = check_beside(&store_dir).is_err();
     ensure!(
-        !may_be_abandoned || path == given,
+        !may_be_abandoned || store_dir == data_dir,
         UsageError::new(format!(
             "etcd's files in {} may be newer than kvtool's: copy its {ETCD_DATABASE} to save etcd's \
              data, or give {} as --data-dir to save kvtool's",
-            given.display(),
-            path.display()
+            data_dir.display(),
+            store_dir.display()
         ))
     );
 
-    let (stored, scratch) = Stored::open(&Backend::Raft(path.clone()), instance).await?;
+    let (stored, temporary_copy) =
+        Stored::open(&Backend::Raft(store_dir.clone()), instance).await?;
     let KeyspaceReader { store, layout } = &stored.reader;
     let (view, state) = stored.reader.view().await?;
     let standby = StandbyRecord::load(&view, layout).await?;
@@ -77,7 +78,7 @@ pub(super) async fn save(
     };
 
     let (parts, unwritten) = mpsc::channel(UNSENT_PARTS_MAX);
-    let writing = crate::runtime::task::spawn_blocking(move || write(unwritten, file));
+    let write_task = crate::runtime::task::spawn_blocking(move || write(unwritten, file));
     let sent = send(
         store,
         layout,
@@ -88,19 +89,19 @@ pub(super) async fn save(
     )
     .await;
     drop(parts);
-    writing.await?.context("cannot write the snapshot")?;
+    write_task.await?.context("cannot write the snapshot")?;
     sent.map_err(|error| stored.explain(error.into()))?;
 
-    let has_peers = Raft::is_member(&path)
-        && !scratch
+    let has_peers = Raft::is_member(&store_dir)
+        && !temporary_copy
             .as_ref()
             .is_some_and(|copy| is_sole_voter(&copy.path()));
     let may_be_behind = has_peers
         || standby.is_some_and(|record| !record.is_promoted())
         || state.corrupt
         || may_be_abandoned
-        || marker::is_rolled_back(&path)
-        || marker::is_forked(&path);
+        || marker::is_rolled_back(&store_dir)
+        || marker::is_forked(&store_dir);
     if !may_be_behind {
         return Ok(None);
     }

@@ -55,9 +55,9 @@ impl Totals {
 
     /// Adds the totals of another server.
     pub fn add(&mut self, other: Self) {
-        for (client, theirs) in other.0 {
-            for (ours, theirs) in self.0.entry(client).or_default().iter_mut().zip(theirs) {
-                *ours = ours.saturating_add(theirs);
+        for (client, added) in other.0 {
+            for (total, added) in self.0.entry(client).or_default().iter_mut().zip(added) {
+                *total = total.saturating_add(added);
             }
         }
     }
@@ -69,13 +69,14 @@ impl Totals {
             [requests, received.saturating_add(sent), time].map(|count| count as f64)
         };
         let all = self.0.values().map(|numbers| measures(*numbers));
-        let sums = all.fold([1.0; 3], |sums, own| {
-            std::array::from_fn(|index| sums[index] + own[index])
+        // The sums start at 1, so that a share never divides by zero.
+        let sums = all.fold([1.0; 3], |sums, measured| {
+            std::array::from_fn(|index| sums[index] + measured[index])
         });
 
         let share = |numbers: &[u64; 4]| {
             let shares = measures(*numbers).into_iter().zip(sums);
-            shares.fold(0.0, |most, (own, sum)| f64::max(most, own / sum))
+            shares.fold(0.0, |most, (measured, sum)| f64::max(most, measured / sum))
         };
 
         let sorted = BTreeMap::from_iter(self.0).into_iter();

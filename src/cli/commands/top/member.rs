@@ -69,7 +69,7 @@ impl Poll {
             Ok(Ok(_)) => self.member.read_ms = Some(milliseconds(started.elapsed().as_secs_f64())),
             // The user need not be allowed to read that key.
             Ok(Err(_)) => {}
-            Err(_) => self.problems.push(format!("{url}: a read timed out")),
+            Err(_timed_out) => self.problems.push(format!("{url}: a read timed out")),
         }
     }
 }
@@ -78,6 +78,7 @@ impl Poll {
 pub struct Poller<'a> {
     dialer: &'a Dialer,
     target: Target,
+    /// The metrics of the previous poll, and when they were fetched.
     previous: Option<(Metrics, Instant)>,
     previous_clients: Option<Totals>,
     previous_tenants: Option<(Vec<Tenant>, Instant)>,
@@ -154,7 +155,7 @@ impl<'a> Poller<'a> {
         let mut previous = self.previous.take();
         let mut previous_clients = self.previous_clients.take();
         let server = match in_time(self.target.reach(self.dialer)).await {
-            Ok(found) => found,
+            Ok(server) => server,
             Err(error) => {
                 let message = error_message(&error);
                 if message.contains(url) {
@@ -248,8 +249,8 @@ impl<'a> Poller<'a> {
         previous: Option<Totals>,
         poll: &mut Poll,
     ) -> bool {
-        let listing = client.clients.list_clients(ListClientsRequest {});
-        match timeout(STEP_TIMEOUT, listing).await {
+        let request = client.clients.list_clients(ListClientsRequest {});
+        match timeout(STEP_TIMEOUT, request).await {
             Ok(Ok(response)) => {
                 let totals = Totals::of(response.into_inner().clients);
                 poll.clients = previous
@@ -260,7 +261,7 @@ impl<'a> Poller<'a> {
             }
             // Other errors are ignored, because an older kvtool has no such table.
             Ok(Err(status)) => status.code() == Code::PermissionDenied,
-            Err(_) => false,
+            Err(_timed_out) => false,
         }
     }
 
@@ -367,6 +368,6 @@ pub fn set_lag(members: &mut [Member]) {
         let highest = peers.filter_map(|(_, revision)| *revision).max();
         member.lag = highest
             .zip(member.revision)
-            .map(|(highest, own)| highest - own);
+            .map(|(highest, revision)| highest - revision);
     }
 }

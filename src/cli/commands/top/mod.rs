@@ -262,11 +262,11 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let sample = sampler.sample().await;
     let printed = args.output.print(&sample, tables::text);
 
-    let all = dialer.endpoints().len();
+    let total = dialer.endpoints().len();
     let is_down = |row: &&Member| row.revision.is_none() && dialer.is_given(&row.endpoint);
     let down = sample.members.iter().filter(is_down).count();
     if down > 0 {
-        let message = format!("{down} of {all} endpoints returned no status");
+        let message = format!("{down} of {total} endpoints returned no status");
         return Err(ConnectError::new(message).into());
     }
     printed

@@ -25,7 +25,8 @@ pub struct Own {
 
 /// Returns the methods that were called, busiest first, given the metrics' growth over `seconds`.
 pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
-    // All calls and the failed ones, by method.
+    // All calls and the failed ones, by method. Two counts start below zero, to cancel out this
+    // command's own calls. `ListClients` and `GetFoundationDb`, which it also calls, are left out.
     let mut counts = BTreeMap::from([
         ("Status", (-own.statuses, 0.0)),
         ("Range", (-own.ranges, 0.0)),
@@ -61,7 +62,7 @@ pub fn summarize(growth: &Metrics, own: &Own, seconds: f64) -> Vec<Method> {
 /// Returns a quantile of a method's latency. etcd has the gRPC histogram only with
 /// `--metrics=extensive`, but since 3.7 it always has one by request type.
 pub fn latency(growth: &Metrics, method: &str, quantile: f64) -> Option<f64> {
-    let of = |name: &str, label: &str, texts: &[&str]| {
+    let quantile_of = |name: &str, label: &str, texts: &[&str]| {
         growth.quantile(name, quantile, |labels| {
             labels
                 .get(label)
@@ -73,7 +74,7 @@ pub fn latency(growth: &Metrics, method: &str, quantile: f64) -> Option<f64> {
         "Compact" => ["Compaction"; 2],
         other => [other; 2],
     };
-    of("grpc_server_handling_seconds", "grpc_method", &[method])
-        .or_else(|| of("etcd_server_request_duration_seconds", "type", &types))
+    quantile_of("grpc_server_handling_seconds", "grpc_method", &[method])
+        .or_else(|| quantile_of("etcd_server_request_duration_seconds", "type", &types))
         .map(milliseconds)
 }

@@ -98,7 +98,7 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         0 => 0,
         rows => (rows + 3).min(frame.area().height / 4),
     };
-    let [members, size, trouble, graph, details, clients, help] = Layout::vertical([
+    let [members, size, problems_area, graph, details, clients, help] = Layout::vertical([
         Length(sample.members.len() as u16 + 3),
         Length(1),
         Length(problem_rows.min(usize::from(frame.area().height / 2)) as u16),
@@ -111,7 +111,10 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
 
     draw_grid(frame, members, " Members ", tables::members(sample));
     draw_size(frame, size, sample);
-    frame.render_widget(Paragraph::new(problems).wrap(Wrap { trim: true }), trouble);
+    frame.render_widget(
+        Paragraph::new(problems).wrap(Wrap { trim: true }),
+        problems_area,
+    );
     draw_graph(frame, graph, sample, history);
 
     let [requests, prefixes] = if details.width >= WIDE {
@@ -193,11 +196,11 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
         cells.fold(grid.columns[column].len(), usize::max) as u16
     };
 
-    let room = block.inner(area).width;
-    let mut used = width_of(0).min(room / 2);
+    let available = block.inner(area).width;
+    let mut used = width_of(0).min(available / 2);
     let fitting = (1..grid.columns.len()).map(width_of).take_while(|width| {
         used += width + COLUMN_SPACING;
-        used <= room
+        used <= available
     });
     let widths: Vec<_> = [Fill(1)].into_iter().chain(fitting.map(Length)).collect();
 

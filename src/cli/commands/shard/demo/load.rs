@@ -111,8 +111,9 @@ fn compare(acknowledged: &[(usize, String)], logs: &[String]) -> Verdict {
         }
     }
 
-    let found = acknowledged.iter();
-    let lost = found.filter(|(partition, word)| !counts.contains_key(&(*partition, word.as_str())));
+    let is_lost =
+        |(partition, word): &&(usize, String)| !counts.contains_key(&(*partition, word.as_str()));
+    let lost = acknowledged.iter().filter(is_lost);
     Verdict {
         keys_intact: 0,
         appends_acknowledged: acknowledged.len(),

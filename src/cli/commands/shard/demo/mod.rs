@@ -131,19 +131,19 @@ impl Demo {
 
     /// Updates the live table until a server exits by itself.
     async fn show(&self) -> Result<Infallible> {
-        let mut known = Configuration::default();
+        let mut configuration = Configuration::default();
         loop {
             try_join_all(self.servers.all.iter().map(Server::refresh)).await?;
             let newest = tokio::time::timeout(INTERVAL, self.operator.configuration(None)).await;
             if let Ok(Ok(newest)) = newest {
-                known = newest;
+                configuration = newest;
             }
 
             let step = self.step.lock().clone();
             self.view.set_message(format!(
                 "{}\n\nconfiguration {}, {} appends acknowledged\n{step}",
-                draw(&self.servers.rows(), &known),
-                known.number,
+                draw(&self.servers.rows(), &configuration),
+                configuration.number,
                 self.load.acknowledged(),
             ));
             sleep(INTERVAL).await;
@@ -152,10 +152,10 @@ impl Demo {
 
     async fn play(&self, rounds: u32, keys: usize) -> Result<Report> {
         self.announce("starting a master and three groups of three servers".to_owned());
-        persist(async || {
-            let known = self.operator.configuration(None).await?;
-            let nodes: usize = known.groups.values().map(Vec::len).sum();
-            let is_complete = nodes == GROUPS.len() * MEMBERS && known.change.is_none();
+        retry(async || {
+            let configuration = self.operator.configuration(None).await?;
+            let nodes: usize = configuration.groups.values().map(Vec::len).sum();
+            let is_complete = nodes == GROUPS.len() * MEMBERS && configuration.change.is_none();
             ensure!(is_complete, "only {nodes} servers have registered");
             Ok(())
         })
@@ -165,10 +165,10 @@ impl Demo {
         load::fill(&self.client, keys).await?;
 
         self.announce("splitting the keys into partitions and spreading them".to_owned());
-        persist(async || {
+        retry(async || {
             self.operator.resume().await?;
-            let known = self.operator.configuration(None).await?;
-            for prefix in PREFIXES.iter().skip(known.partitions.len()) {
+            let configuration = self.operator.configuration(None).await?;
+            for prefix in PREFIXES.iter().skip(configuration.partitions.len()) {
                 self.operator.split(prefix.as_bytes()).await?;
             }
             self.operator.balance().await?;
@@ -177,7 +177,7 @@ impl Demo {
         .await?;
 
         self.announce("appending to every partition".to_owned());
-        let writing = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
+        let writers = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
         let faults = async {
             for round in 1..=rounds {
                 self.round(round, rounds).await?;
@@ -185,7 +185,7 @@ impl Demo {
             self.load.stop();
             anyhow::Ok(())
         };
-        tokio::try_join!(faults, async { anyhow::Ok(writing.await) })?;
+        tokio::try_join!(faults, async { anyhow::Ok(writers.await) })?;
 
         self.announce("verifying every key and append".to_owned());
         let verdict = self.load.verify(&self.client, keys).await?;
@@ -200,26 +200,27 @@ impl Demo {
 
     /// Moves a partition to the next group, and kills and restarts the leader of one of the two.
     async fn round(&self, round: u32, rounds: u32) -> Result<()> {
-        let known = self.operator.configuration(None).await?;
-        let index = (round as usize - 1) % known.partitions.len();
-        let id = known.partitions[index].id;
-        let from = &known.partitions[index].group;
+        let configuration = self.operator.configuration(None).await?;
+        let index = (round as usize - 1) % configuration.partitions.len();
+        let id = configuration.partitions[index].id;
+        let from = &configuration.partitions[index].group;
         let position = GROUPS.iter().position(|group| *group == from.as_str());
         let to = GROUPS[(position.unwrap_or_default() + 1) % GROUPS.len()];
+        // The rounds alternate between killing the leader of the source and of the destination.
         let group = if round % 2 == 1 { from.as_str() } else { to };
 
         self.wait_for_appends().await?;
-        let victim = persist(async || self.servers.leader(group).context("no leader")).await?;
+        let victim = retry(async || self.servers.leader(group).context("no leader")).await?;
         let name = victim.row.lock().name.clone();
 
         let title = format!("round {round} of {rounds}");
         self.announce(format!(
             "{title}: moving partition {id} from {from} to {to}, and killing leader {name}"
         ));
-        let moving = persist(async || {
+        let moving = retry(async || {
             self.operator.resume().await?;
-            let known = self.operator.configuration(None).await?;
-            if known.find(id)?.0.group != to {
+            let configuration = self.operator.configuration(None).await?;
+            if configuration.find(id)?.0.group != to {
                 self.operator.relocate(id, to).await?;
             }
             Ok(())
@@ -233,7 +234,7 @@ impl Demo {
         self.wait_for_appends().await?;
         self.announce(format!("{title}: restarting {name}"));
         victim.start()?;
-        persist(async || {
+        retry(async || {
             let state = victim.row.lock().state;
             ensure!(state != "starting", "server {name} has not started");
             Ok(())
@@ -243,7 +244,7 @@ impl Demo {
 
     async fn wait_for_appends(&self) -> Result<()> {
         let wanted = self.load.acknowledged() + APPENDS_PER_STEP;
-        persist(async || {
+        retry(async || {
             ensure!(
                 self.load.acknowledged() >= wanted,
                 "the appends are failing"
@@ -255,7 +256,7 @@ impl Demo {
 }
 
 /// Repeats a step until it succeeds, because elections make steps fail.
-async fn persist<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
+async fn retry<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
     let deadline = Instant::now() + STEP_TIMEOUT;
     loop {
         match step().await {
@@ -265,11 +266,11 @@ async fn persist<T>(step: impl AsyncFn() -> Result<T>) -> Result<T> {
     }
 }
 
-fn draw(rows: &[Row], known: &Configuration) -> String {
+fn draw(rows: &[Row], configuration: &Configuration) -> String {
     let columns = ["SERVER", "URL", "STATE", "REVISION", "KILLS", "PARTITIONS"];
     let mut servers = table(&columns, &["REVISION", "KILLS"]);
     for row in rows {
-        let owned = known.partitions.iter();
+        let owned = configuration.partitions.iter();
         let owned = owned.filter(|partition| row.group == Some(partition.group.as_str()));
         let ids: Vec<String> = owned.map(|partition| partition.id.to_string()).collect();
         servers.add_row([

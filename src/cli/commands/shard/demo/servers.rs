@@ -80,13 +80,13 @@ impl Server {
     /// Updates the row. Fails if the server has exited by itself.
     pub(super) async fn refresh(&self) -> Result<()> {
         let args = default_args(vec![self.row.lock().url.clone()]);
-        let asking = async {
+        let request_status = async {
             let mut client = Client::connect(&args).await.ok()?;
             let response = client.maintenance.status(StatusRequest {}).await.ok()?;
             let status = response.into_inner();
             Some((status.leader, status.header?))
         };
-        let status = timeout(STATUS_TIMEOUT, asking).await.ok().flatten();
+        let status = timeout(STATUS_TIMEOUT, request_status).await.ok().flatten();
 
         let exited = match self.child.lock().as_mut() {
             Some(child) => child.try_wait()?,
