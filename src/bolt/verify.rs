@@ -125,11 +125,12 @@ impl<'a> Pages<'a> {
         let keys: Vec<&[u8]> = (0..page.count).map_while(key).collect();
         ensure(keys.len() == page.count, id, "has a key outside of it")?;
         let is_sorted = keys.is_sorted_by(|a, b| a < b);
-        let is_within = keys.first().is_none_or(|first| *first >= low)
-            && keys
-                .last()
-                .zip(high)
-                .is_none_or(|(last, high)| *last < high);
+        let starts_within = keys.first().is_none_or(|first| *first >= low);
+        let ends_within = keys
+            .last()
+            .zip(high)
+            .is_none_or(|(last, high)| *last < high);
+        let is_within = starts_within && ends_within;
         ensure(is_sorted && is_within, id, "has a key that is out of order")?;
 
         for (index, key) in keys.iter().enumerate() {

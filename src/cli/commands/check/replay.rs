@@ -36,10 +36,11 @@ pub(super) async fn check(
     let mut changes = 0;
     while let Some(batch) = history.next().await? {
         for kv in &batch {
-            match kv.version {
-                0 => expected.remove(&kv.key[..]),
-                _ => expected.insert(Box::from(&kv.key[..]), fingerprint(kv)),
-            };
+            if kv.version == 0 {
+                expected.remove(&kv.key[..]);
+            } else {
+                expected.insert(Box::from(&kv.key[..]), fingerprint(kv));
+            }
         }
         changes += batch.len() as u64;
         let done = batch.last().map_or(0, |kv| kv.mod_revision) - compacted;

@@ -170,7 +170,8 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     }
 
     // The marker lease of --older-than would keep every instance open.
-    if args.keep_last.or(args.bump_revision).is_none() || args.defrag {
+    let suits_all_tenants = args.keep_last.is_some() || args.bump_revision.is_some();
+    if !suits_all_tenants || args.defrag {
         bail!(UsageError::new(
             "--all-tenants needs --keep-last or --bump-revision, and conflicts with --defrag: to \
              compact by age, use the server's --auto-compaction-retention"

@@ -50,7 +50,9 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     let mut clients = HashMap::new();
     for (surveyed, probed) in surveyed.into_iter().zip(probes) {
         let entry = surveyed.listed;
-        clients.extend(surveyed.reached.map(|server| (entry.id, server)));
+        if let Ok(server) = surveyed.reached {
+            clients.insert(entry.id, server);
+        }
         let mut member = probed.unwrap_or_else(|error| Member {
             problem: Some(error_message(&error)),
             ..Member::default()

@@ -286,16 +286,19 @@ impl Side {
     /// Takes the key that [`peek`](Self::peek) has returned. Fails if it is out of order, as it can
     /// be in a kine whose database sorts text by language.
     fn pop(&mut self) -> Result<Option<KeyValue>> {
-        let next = self.batch.pop_front();
-        if let Some(kv) = &next
-            && std::mem::replace(&mut self.previous, kv.key.clone()) > kv.key
-        {
+        let Some(kv) = self.batch.pop_front() else {
+            return Ok(None);
+        };
+
+        let is_out_of_order = kv.key < self.previous;
+        self.previous = kv.key.clone();
+        if is_out_of_order {
             bail!(
                 "the server lists the key {} out of byte order: compare a dump of it instead",
                 quoted(&kv.key)
             );
         }
-        Ok(next)
+        Ok(Some(kv))
     }
 
     async fn peek(&mut self) -> Result<Option<&KeyValue>> {

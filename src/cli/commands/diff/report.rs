@@ -134,7 +134,8 @@ impl Report {
             difference.lines = lines::changed(old_text, new_text);
         }
 
-        let is_first = std::mem::take(&mut self.is_empty);
+        let is_first = self.is_empty;
+        self.is_empty = false;
         let text = match self.format {
             Format::Table => {
                 let is_same_value = old.map(|kv| &kv.value) == new.map(|kv| &kv.value);
@@ -196,47 +197,60 @@ impl Report {
     }
 }
 
-/// Returns the indented lines that say how a key has changed.
+/// Returns the indented lines that say how a key has changed. These show the changed lines of a
+/// long text or the changed fields of an object, or else a summary of both values. A changed lease
+/// comes last. There are none for an added or removed key, or if values are not shown.
 fn details(difference: &Difference, is_same_value: bool) -> String {
-    let (Some(a), Some(b)) = (&difference.a, &difference.b) else {
+    let (Some(old), Some(new)) = (&difference.a, &difference.b) else {
         return String::new();
     };
-    let (Some(summary_a), Some(summary_b)) = (&a.summary, &b.summary) else {
+    let (Some(old_summary), Some(new_summary)) = (&old.summary, &new.summary) else {
         return String::new();
     };
 
-    let line = |name: &str, [a, b]: [Option<String>; 2]| {
-        let [a, b] = [a, b].map(|text| text.unwrap_or_else(|| "(none)".to_owned()));
-        format!("    {name}: {a} -> {b}\n")
-    };
-    let block = |name: &str, lines: &[String]| {
-        if lines.is_empty() {
-            return None;
-        }
-        Some(format!("    {name}:\n      {}\n", lines.join("\n      ")))
-    };
-
-    let mut text = block("value", &difference.lines).unwrap_or_default();
-    for Field { path, a, b } in &difference.fields {
-        let lines = match (a, b) {
-            (Some(Value::String(a)), Some(Value::String(b))) => block(path, &lines::changed(a, b)),
-            _ => None,
-        };
-        text +=
-            &lines.unwrap_or_else(|| line(path, [a, b].map(|value| value.as_ref().map(shortened))));
+    let mut text = String::new();
+    if !difference.lines.is_empty() {
+        text += &change_block("value", &difference.lines);
+    }
+    for field in &difference.fields {
+        text += &field_details(field);
     }
 
     if text.is_empty() && !is_same_value {
-        let sides = [(summary_a, a.bytes), (summary_b, b.bytes)];
-        text += &line(
-            "value",
-            sides.map(|(text, bytes)| Some(format!("{text} ({bytes} bytes)"))),
-        );
+        let old_value = format!("{old_summary} ({} bytes)", old.bytes);
+        let new_value = format!("{new_summary} ({} bytes)", new.bytes);
+        text += &change_line("value", Some(&old_value), Some(&new_value));
     }
-    if a.lease != b.lease {
-        text += &line("lease", [a.lease.clone(), b.lease.clone()]);
+    if old.lease != new.lease {
+        text += &change_line("lease", old.lease.as_deref(), new.lease.as_deref());
     }
     text
+}
+
+/// Shows the changed lines of a field that holds a long text, and both values of any other field.
+fn field_details(field: &Field) -> String {
+    if let (Some(Value::String(old)), Some(Value::String(new))) = (&field.a, &field.b) {
+        let changed_lines = lines::changed(old, new);
+        if !changed_lines.is_empty() {
+            return change_block(&field.path, &changed_lines);
+        }
+    }
+
+    let old = field.a.as_ref().map(shortened);
+    let new = field.b.as_ref().map(shortened);
+    change_line(&field.path, old.as_deref(), new.as_deref())
+}
+
+/// Returns an indented line such as `.spec.replicas: 2 -> 3`.
+fn change_line(name: &str, old: Option<&str>, new: Option<&str>) -> String {
+    let old = old.unwrap_or("(none)");
+    let new = new.unwrap_or("(none)");
+    format!("    {name}: {old} -> {new}\n")
+}
+
+/// Returns `name` as a heading, with `lines` indented below it.
+fn change_block(name: &str, lines: &[String]) -> String {
+    format!("    {name}:\n      {}\n", lines.join("\n      "))
 }
 
 fn shortened(value: &Value) -> String {

@@ -57,7 +57,8 @@ pub async fn compare(
         // If the revision is compacted, the member may have hashed its latest one instead.
         let has_moved = response.compact_revision >= revision
             && response.header.unwrap_or_default().revision != revision;
-        if has_moved || *first_basis.get_or_insert(basis) != basis {
+        let expected_basis = *first_basis.get_or_insert(basis);
+        if has_moved || basis != expected_basis {
             return report.not_checked.push(unchecked);
         }
         hashes.push((name.clone(), response.hash));

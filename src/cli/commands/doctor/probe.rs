@@ -84,9 +84,7 @@ impl Requests {
     ) -> Self {
         let mut outcomes = Self::default();
         let deadline = Instant::now() + interval;
-        while Instant::now() < deadline
-            || (outcomes.failures.is_empty() && outcomes.ms.len() < ROUNDS_MIN * burst)
-        {
+        while Instant::now() < deadline || outcomes.needs_more_rounds(burst) {
             for _ in 0..burst {
                 let sent_at = Instant::now();
                 match timeout(STEP_TIMEOUT, send()).await {
@@ -104,6 +102,12 @@ impl Requests {
 
         outcomes.ms.sort_by(f64::total_cmp);
         outcomes
+    }
+
+    /// Returns whether a slow member has completed too few rounds for a median. After a failure,
+    /// there is already something to report.
+    fn needs_more_rounds(&self, burst: usize) -> bool {
+        self.failures.is_empty() && self.ms.len() < ROUNDS_MIN * burst
     }
 
     /// Returns whether there were requests, and none of them has failed.
@@ -149,9 +153,11 @@ impl Probes {
         };
 
         let standby = timeout(STEP_TIMEOUT, client.standby_status()).await;
+        // `Ok(Ok(None))` is a timely response that the server has no standby service.
+        let lacks_standby_service = matches!(standby, Ok(Ok(None)));
         let recognized = match &first.metrics {
             Some(page) => ServerKind::from_metrics(page),
-            None if matches!(standby, Ok(Ok(None))) => None,
+            None if lacks_standby_service => None,
             // Without metrics, a server counts as kvtool unless it says that it lacks the service.
             None => Some(ServerKind::Kvtool),
         };
@@ -168,27 +174,11 @@ impl Probes {
             if let Some(Role::Learner | Role::Leaderless) = first.role() {
                 return sleep(interval).await;
             }
-            // etcd lists its alarms through its log, so that even an idle cluster has syncs to judge.
-            let write = async || {
-                client
-                    .maintenance
-                    .clone()
-                    .alarm(AlarmRequest::default())
-                    .await
-            };
-            let writes = async {
-                if server_kind == ServerKind::Etcd {
-                    probes.writes = Requests::repeat(interval, 1, write).await;
-                }
-            };
-            let read = async || header(&mut client.clone(), HEALTH_KEY).await;
-            (probes.pings, probes.reads, probes.unready, ()) = tokio::join!(
-                // A process that runs only now and then delays the first of two pings, whereas a
-                // long link delays both.
-                Requests::repeat(interval, 2, async || client.status().await),
-                Requests::repeat(interval, 1, read),
+            (probes.pings, probes.reads, probes.unready, probes.writes) = tokio::join!(
+                send_pings(client, interval),
+                send_reads(client, interval),
                 unready(target),
-                writes,
+                send_writes(client, server_kind, interval),
             );
         };
         let store = State::ask(client.transport.clone());
@@ -202,6 +192,34 @@ impl Probes {
         }
         probes
     }
+}
+
+/// Sends pings in pairs. A process that runs only now and then delays the first of the two, whereas
+/// a long link delays both.
+async fn send_pings(client: &Client, interval: Duration) -> Requests {
+    Requests::repeat(interval, 2, async || client.status().await).await
+}
+
+async fn send_reads(client: &Client, interval: Duration) -> Requests {
+    let read = async || header(&mut client.clone(), HEALTH_KEY).await;
+    Requests::repeat(interval, 1, read).await
+}
+
+/// Makes etcd write to its log, so that even an idle cluster has syncs to measure. Listing the
+/// alarms does that, and changes nothing. Other servers get no such requests.
+async fn send_writes(client: &Client, server_kind: ServerKind, interval: Duration) -> Requests {
+    if server_kind != ServerKind::Etcd {
+        return Requests::default();
+    }
+
+    let list_alarms = async || {
+        client
+            .maintenance
+            .clone()
+            .alarm(AlarmRequest::default())
+            .await
+    };
+    Requests::repeat(interval, 1, list_alarms).await
 }
 
 async fn warnings(client: &Client) -> Vec<String> {

@@ -61,7 +61,8 @@ impl Packing {
     fn add(&mut self, kv: &KeyValue) {
         let size = prost::Message::encoded_len(kv) as u64 + Self::ELEMENT_BYTES;
         if self.leaf_versions >= 2 && self.leaf_bytes + size > Self::PAGE_BYTES * 9 / 10 {
-            self.bytes += std::mem::take(&mut self.leaf_bytes).next_multiple_of(Self::PAGE_BYTES);
+            self.bytes += self.leaf_bytes.next_multiple_of(Self::PAGE_BYTES);
+            self.leaf_bytes = 0;
             self.leaf_versions = 0;
         }
         self.leaf_bytes += size;
