@@ -319,7 +319,8 @@ async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
 
         // A scheduled job stays silent, unless etcd could not take the data with the same quota.
         let bytes = file.metadata()?.len();
-        let exceeds_quota = (1..bytes as i64).contains(&server.status.db_size_quota);
+        let quota = server.status.db_size_quota;
+        let exceeds_quota = quota > 0 && quota < bytes as i64;
         if exceeds_quota && !server.client.lacks_kvtool_services().await {
             note_quota(etcd_quota(bytes));
         }

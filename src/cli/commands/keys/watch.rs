@@ -78,7 +78,9 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         };
         let response = match response {
             Err(status) if may_succeed_later(&status) && backoff.may_retry() => {
-                if std::mem::take(&mut is_working) {
+                // Only the first failure of an outage gets a note.
+                if is_working {
+                    is_working = false;
                     progress::note(format_args!("{}; trying again", status_message(&status)));
                 }
                 backoff.pause().await;
@@ -92,7 +94,8 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         backoff = Backoff::for_command(RETRY_TIMEOUT);
         is_working = true;
 
-        if let oldest @ 1.. = response.compact_revision {
+        let oldest = response.compact_revision;
+        if oldest > 0 {
             return Err(Error::Compacted).context(format!("the oldest revision is {oldest}"));
         }
         if response.canceled {

@@ -100,7 +100,10 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
         if batch.len() == rules.batch_keys || is_too_large {
             held_bytes += batch_bytes + batch.len() * size_of::<Entry>();
             held.push(std::mem::take(&mut batch));
-            must_match &= held_bytes <= UNMATCHED_BYTES_MAX;
+            if held_bytes > UNMATCHED_BYTES_MAX {
+                // No more can be held back, so the load goes on even if no key ever matches.
+                must_match = false;
+            }
             if is_rewritten || !must_match {
                 for batch in held.drain(..) {
                     out.blocking_send(batch)?;

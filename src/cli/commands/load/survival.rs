@@ -39,9 +39,10 @@ pub(super) async fn predict(
             let mut will_exist = !target.uid.is_empty() && uids.contains(&target.uid);
             for key in cluster.keys(target).await? {
                 let dumped = objects.spool.index.get(&key);
-                will_exist |=
+                // The UID of an opaque object is unknown, so it is assumed to match.
+                let is_in_dump =
                     dumped.is_some_and(|kept| target.uid.is_empty() || kept.note.is_opaque);
-                will_exist = will_exist || cluster.has(&key, &target.uid).await?;
+                will_exist = will_exist || is_in_dump || cluster.has(&key, &target.uid).await?;
             }
             existence.insert(target.clone(), will_exist);
         }
@@ -144,7 +145,10 @@ async fn reason(
 ) -> Result<Option<String>> {
     let mut is_owned = false;
     for owner in &object.owners {
-        is_owned = is_owned || exists(owner).await?;
+        if exists(owner).await? {
+            is_owned = true;
+            break;
+        }
     }
     if !is_owned && let Some(owner) = object.owners.first() {
         return Ok(Some(format!(

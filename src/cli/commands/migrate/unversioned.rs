@@ -62,7 +62,8 @@ pub async fn copy_users(
             source.reconnect().await?;
         }
         Users::Unavailable => {
-            return Ok(!source.auth_state().await?.is_some_and(|auth| auth.enabled));
+            let requires_auth = source.auth_state().await?.is_some_and(|auth| auth.enabled);
+            return Ok(!requires_auth);
         }
     }
     Ok(true)

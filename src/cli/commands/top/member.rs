@@ -171,7 +171,9 @@ impl<'a> Poller<'a> {
         let mut client = server.client;
 
         // If another server has responded, its totals cannot be compared with the earlier ones.
-        if self.last.replace(id).is_some_and(|last| last != id) {
+        let is_other_server = self.last.is_some_and(|last| last != id);
+        self.last = Some(id);
+        if is_other_server {
             previous = None;
             previous_clients = None;
             self.previous_tenants = None;

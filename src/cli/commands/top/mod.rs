@@ -170,7 +170,8 @@ impl Sampler<'_> {
     /// Returns what happened since the previous call. The first sample has no request rates.
     async fn sample(&mut self) -> Sample {
         let now = Instant::now();
-        let seconds = (now - std::mem::replace(&mut self.sampled_at, now)).as_secs_f64();
+        let seconds = (now - self.sampled_at).as_secs_f64();
+        self.sampled_at = now;
         let (prefixes, watch_problem) = self.writes.take(seconds);
         let mut sample = Sample {
             seconds: round(seconds, 3),
@@ -189,7 +190,9 @@ impl Sampler<'_> {
             if let Some(growth) = poll.growth {
                 rates.add(growth);
                 own.statuses += 1.0;
-                own.ranges += f64::from(u8::from(poll.has_read));
+                if poll.has_read {
+                    own.ranges += 1.0;
+                }
             }
         }
 

@@ -79,7 +79,11 @@ pub async fn show(sampler: Sampler<'_>, mut sample: Sample, interval: Duration) 
 fn read_input() -> mpsc::Receiver<Event> {
     let (sender, receiver) = mpsc::channel(1);
     std::thread::spawn(move || {
-        while event::read().is_ok_and(|event| sender.blocking_send(event).is_ok()) {}
+        while let Ok(event) = event::read() {
+            if sender.blocking_send(event).is_err() {
+                return;
+            }
+        }
     });
     receiver
 }

@@ -126,7 +126,9 @@ pub(super) async fn check_definition(
         }
         let plain = cluster.decryption.plaintext(&kv, None);
         let form = plain.as_deref().and_then(Form::of);
-        is_complete &= form.is_some();
+        if form.is_none() {
+            is_complete = false;
+        }
         if let Some(Certain(_)) = form.and_then(|form| check_custom(&form, definition)) {
             stranded = Some(quoted(&kv.key));
         }

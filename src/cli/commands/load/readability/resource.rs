@@ -80,9 +80,16 @@ impl Resource {
         if resource.labels.is_empty() {
             resource.may_be_encrypted = parts.directory == "secrets";
             let secrets = format!("{}/secrets/", parts.prefix);
-            let add = |kv: KeyValue| resource.may_be_encrypted |= is_encrypted(&kv.value);
+            let add = |kv: KeyValue| {
+                if is_encrypted(&kv.value) {
+                    resource.may_be_encrypted = true;
+                }
+            };
             let scanned = unless_denied(cluster.scan(secrets.as_bytes(), 1, add).await)?;
-            resource.may_be_encrypted |= scanned.is_none();
+            // Without the right to read a Secret, encryption cannot be ruled out.
+            if scanned.is_none() {
+                resource.may_be_encrypted = true;
+            }
         }
         Ok(resource)
     }
@@ -105,8 +112,10 @@ impl Resource {
     /// Returns whether kube-apiserver is known to support the encoding and the compression.
     pub(super) fn has_encoding_of(&self, form: &Form) -> bool {
         let is_cbor = |form: &Form| form.encoding == Encoding::Cbor;
-        (!is_cbor(form) || self.forms.iter().any(is_cbor))
-            && (!form.is_compressed || self.forms.iter().any(|other| other.is_compressed))
+        let knows_encoding = !is_cbor(form) || self.forms.iter().any(is_cbor);
+        let knows_compression =
+            !form.is_compressed || self.forms.iter().any(|other| other.is_compressed);
+        knows_encoding && knows_compression
     }
 }
 

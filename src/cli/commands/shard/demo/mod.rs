@@ -229,7 +229,8 @@ impl Demo {
             sleep(Duration::from_millis(rand::random_range(0..KILL_DELAY_MS))).await;
             victim.kill();
         };
-        tokio::join!(moving, killing).0?;
+        let (moved, ()) = tokio::join!(moving, killing);
+        moved?;
 
         self.wait_for_appends().await?;
         self.announce(format!("{title}: restarting {name}"));
