@@ -48,6 +48,7 @@ pub(super) fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(code_of).unwrap_or(EXIT_FAILURE)
 }
 
+/// Returns the exit code for one cause in an error's chain, or `None` if that cause has none.
 fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     if let Some(error) = cause.downcast_ref::<SourceError>() {
         // The chain of causes skips the errors that these variants hold.

@@ -66,6 +66,7 @@ pub(super) fn attach(
         }
     }
 
+    // If the loop stopped at `--`, all remaining words are positional arguments.
     if line.words.last().is_some_and(|last| last == "--") {
         line.positionals += args.len();
     }
@@ -91,7 +92,8 @@ struct Line<'a> {
     positionals: usize,
     /// Whether each switch that was given in its long form is on.
     switches: HashMap<&'a str, bool>,
-    /// The error for the last doubtful word.
+    /// The error for the last doubtful word. It is returned only if the command turns out to delete
+    /// a range without `--range`.
     doubt: Option<UsageError>,
 }
 
@@ -99,6 +101,7 @@ struct Line<'a> {
 #[derive(Clone, Copy)]
 struct Flag<'a> {
     arg: &'a Arg,
+    /// Whether the flag has got its value, in the same word or in the next one.
     has_value: bool,
 }
 
@@ -109,15 +112,15 @@ impl<'a> Line<'a> {
         Some(Flag { arg, has_value })
     }
 
-    /// Takes the value of a flag from `rest` if clap would do so, and resolves a switch.
+    /// Takes the value of a flag from `remaining_args` if clap would do so, and resolves a switch.
     fn read_flag(
         &mut self,
         mut flag: Flag<'a>,
         word: &str,
-        rest: &mut impl Iterator<Item = OsString>,
+        remaining_args: &mut impl Iterator<Item = OsString>,
     ) -> Result<Flag<'a>, UsageError> {
         if needs_next_word(flag.arg) && !flag.has_value {
-            self.words.extend(rest.next());
+            self.words.extend(remaining_args.next());
             flag.has_value = true;
         }
 
@@ -252,6 +255,7 @@ fn switch<'a>(flag: &'a Arg, word: &str) -> Result<Option<(&'a str, bool)>, Usag
     Err(UsageError::new(problem))
 }
 
+/// Returns the error for a word that may be either a value for `flag` or a positional argument.
 fn ambiguous(word: &str, flag: &Arg) -> UsageError {
     let values = flag.get_possible_values();
     let takes = if !flag.get_action().takes_values() {

@@ -30,14 +30,14 @@ const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
 
 /// Adds the aliases and the extra connection flags to `command` and its subcommands.
 pub(super) fn extend(command: Command) -> Command {
-    let has = |long| {
+    let has_flag = |long| {
         command
             .get_arguments()
             .any(|arg| arg.get_long() == Some(long))
     };
-    let has_rev = has("rev");
-    let has_revision = has("revision");
-    let connects = has("endpoints") && has(PASSWORD);
+    let has_rev = has_flag("rev");
+    let has_revision = has_flag("revision");
+    let connects = has_flag("endpoints") && has_flag(PASSWORD);
 
     let command = command.mut_args(|arg| match arg.get_long() {
         Some("output") => arg.visible_short_alias('w').alias("write-out"),
@@ -98,8 +98,8 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
 
 /// Adds the connection flags that are resolved before [`ClientArgs`] is built.
 fn with_connection_flags(command: Command) -> Command {
-    let is_global = |arg: &Arg| arg.get_id() == PASSWORD && arg.is_global_set();
-    let is_global = command.get_arguments().any(is_global);
+    let is_global_password = |arg: &Arg| arg.get_id() == PASSWORD && arg.is_global_set();
+    let is_global = command.get_arguments().any(is_global_password);
 
     let password_file = Arg::new(PASSWORD_FILE)
         .long(PASSWORD_FILE)
@@ -225,12 +225,12 @@ pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) ->
         return command;
     }
 
-    for (own, etcdctl) in unused_etcdctl_variables() {
+    for (kvtool_name, etcdctl_name) in unused_etcdctl_variables() {
         // clap keeps the name for the life of the process.
-        let etcdctl: &'static str = etcdctl.leak();
+        let etcdctl_name: &'static str = etcdctl_name.leak();
         command = mut_all_args(command, &|arg| {
-            if arg.get_env().is_some_and(|name| *name == *own) {
-                arg.env(etcdctl)
+            if arg.get_env().is_some_and(|name| *name == *kvtool_name) {
+                arg.env(etcdctl_name)
             } else {
                 arg
             }
@@ -239,24 +239,34 @@ pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) ->
     command
 }
 
-/// Returns each connection variable that is unset while etcdctl's is set, with the name of
-/// etcdctl's.
+/// Returns the connection variables that are set only under etcdctl's name. Each pair has both
+/// names, as in `("KVTOOL_CACERT", "ETCDCTL_CACERT")`.
 fn unused_etcdctl_variables() -> Vec<(String, String)> {
     let flags = ClientArgs::augment_args(Command::new("connection"));
     let names = flags
         .get_arguments()
         .filter_map(|arg| arg.get_env()?.to_str());
     names
-        .map(|own| (own.to_owned(), own.replacen("KVTOOL_", "ETCDCTL_", 1)))
-        .filter(|(own, etcdctl)| variable(own).is_none() && variable(etcdctl).is_some())
+        .map(|kvtool_name| {
+            (
+                kvtool_name.to_owned(),
+                kvtool_name.replacen("KVTOOL_", "ETCDCTL_", 1),
+            )
+        })
+        .filter(|(kvtool_name, etcdctl_name)| {
+            variable(kvtool_name).is_none() && variable(etcdctl_name).is_some()
+        })
         .collect()
 }
 
 /// Returns the name of a variable, of kvtool or of etcdctl, that turns a switch on.
 pub(super) fn enabling_variable(switch: &Arg) -> Option<String> {
-    let own = switch.get_env()?.to_str()?;
+    let kvtool_name = switch.get_env()?.to_str()?;
     let is_on = |name: &String| variable(name).and_then(|text| spelling::boolean(&text));
-    let names = [own.to_owned(), own.replacen("KVTOOL_", "ETCDCTL_", 1)];
+    let names = [
+        kvtool_name.to_owned(),
+        kvtool_name.replacen("KVTOOL_", "ETCDCTL_", 1),
+    ];
     names.into_iter().find(|name| is_on(name) == Some(true))
 }
 
@@ -269,10 +279,10 @@ pub(super) fn expand_node(
         return Ok(false);
     }
 
-    let end = args.iter().take_while(|arg| *arg != "--").count();
+    let end_of_flags = args.iter().take_while(|arg| *arg != "--").count();
     for (flag, value) in node::flags(value::<String>(matches, NODE).map(String::as_str))? {
         if source(matches, flag) != Some(ValueSource::CommandLine) {
-            args.insert(end, format!("--{flag}={value}").into());
+            args.insert(end_of_flags, format!("--{flag}={value}").into());
         }
     }
     Ok(true)
@@ -284,9 +294,10 @@ pub(super) fn expand_node(
 ///
 /// Fails instead if a command would write to the default endpoint, unless 0.5.0 allowed that.
 pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageError> {
+    // With one of these flags, `doctor` examines something other than a server.
     const OTHER_SOURCES: [&str; 4] = ["snapshot", "data_dir", "store", "backup"];
     let is_given = |id| source(matches, id) == Some(ValueSource::CommandLine);
-    let Some(ignored) = variable("ETCDCTL_ENDPOINTS") else {
+    let Some(etcdctl_endpoints) = variable("ETCDCTL_ENDPOINTS") else {
         return Ok(());
     };
     let Some(source) = source(matches, "endpoints") else {
@@ -296,7 +307,7 @@ pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageE
     let used = variable("KVTOOL_ENDPOINTS").or_else(|| value(matches, "endpoints").cloned());
     let used = used.unwrap_or_default();
     let ignores_etcdctl = value::<bool>(matches, ETCDCTL_ENV) == Some(&false);
-    let is_same_server = ignored.replace("http://", "") == used.replace("http://", "");
+    let is_same_server = etcdctl_endpoints.replace("http://", "") == used.replace("http://", "");
     if source == ValueSource::CommandLine || !ignores_etcdctl || is_same_server {
         return Ok(());
     }
@@ -322,6 +333,7 @@ fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
     if let Some((_, inner)) = matches.subcommand() {
         return source(inner, id);
     }
+    // In a debug build, clap panics if it is asked about a flag that the command does not have.
     if !matches.ids().any(|known| known == id) {
         return None;
     }

@@ -48,16 +48,16 @@ pub(super) fn group(root: Command) -> Command {
 
 /// Orders the help of `command` and its subcommands.
 pub(super) fn arrange(mut command: Command) -> Command {
-    if let Some((examples, notes)) = command.get_after_help().and_then(split) {
+    if let Some((examples, notes)) = command.get_after_help().and_then(split_off_examples) {
         command = command.before_help(examples).after_help(notes);
     }
-    if let Some((examples, notes)) = command.get_after_long_help().and_then(split) {
+    if let Some((examples, notes)) = command.get_after_long_help().and_then(split_off_examples) {
         command = command.before_long_help(examples).after_long_help(notes);
     }
 
     let flags = command.get_arguments();
-    let shared = flags.filter(|flag| flag.get_help_heading() == Some("Connection"));
-    for id in Vec::from_iter(shared.map(|flag| flag.get_id().clone())) {
+    let connection_flags = flags.filter(|flag| flag.get_help_heading() == Some("Connection"));
+    for id in Vec::from_iter(connection_flags.map(|flag| flag.get_id().clone())) {
         // This moves the flag to the end, and headings appear in the order of their first flags.
         command = command.mut_arg(id, |flag| flag);
     }
@@ -65,15 +65,16 @@ pub(super) fn arrange(mut command: Command) -> Command {
     command.help_template(TEMPLATE).mut_subcommands(arrange)
 }
 
-/// Separates the paragraph with the examples from the other notes.
-fn split(notes: &StyledStr) -> Option<(String, Resettable<StyledStr>)> {
+/// Separates the paragraph with the examples from the other notes, and returns both in that order.
+/// Returns `None` if there are no examples.
+fn split_off_examples(notes: &StyledStr) -> Option<(String, Resettable<StyledStr>)> {
     let notes = notes.to_string();
     let mut paragraphs = Vec::from_iter(notes.split("\n\n"));
-    let at = paragraphs
+    let index = paragraphs
         .iter()
         .position(|text| text.starts_with("Example"))?;
 
-    let examples = paragraphs.remove(at).to_owned();
+    let examples = paragraphs.remove(index).to_owned();
     if paragraphs.is_empty() {
         return Some((examples, Resettable::Reset));
     }

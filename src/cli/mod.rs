@@ -1,6 +1,6 @@
 //! The `kvtool` command line. A program that calls [`main`] has all of its subcommands.
 
-// - `causes`: names the cause when a command meets a sick cluster.
+// - `causes`: names the cause when a command hangs or fails because the cluster is unhealthy.
 // - `commands`: one module per subcommand.
 // - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
 // - `exit`: reports a command's error on stderr and chooses the exit code.
@@ -133,7 +133,8 @@ fn prepare(
     Ok((habits::mut_all_args(command, &without_empty_variable), args))
 }
 
-/// Parses a command line, and again after each flag that stands for others.
+/// Parses a command line. It is parsed again after `--node` has been expanded into connection
+/// flags, and after a password has been read from a file or from etcdctl's variable.
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
     let (command, mut args) = prepare(command(), args)?;
     let mut matches = command.clone().get_matches_from(&args);
@@ -193,6 +194,7 @@ pub fn main_for(program: &'static str) -> ExitCode {
             Ok(prepared) => prepared,
             Err(error) => return exit::report(Err(error.into())),
         };
+        // The matches are not needed: clap exits here if it prints help or a usage error.
         command
             .version(env!("CARGO_PKG_VERSION"))
             .long_version(env!("KVTOOL_LONG_VERSION"))
@@ -217,6 +219,7 @@ fn runtime() -> Result<Runtime> {
     Runtime::new().context("cannot start the runtime")
 }
 
+/// Runs the subcommand on a new runtime.
 fn run(matches: &ArgMatches) -> Result<()> {
     let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let runtime = runtime()?;
@@ -226,7 +229,8 @@ fn run(matches: &ArgMatches) -> Result<()> {
         subcommand,
         CliCommand::Doctor(_) | CliCommand::Status(_) | CliCommand::Top(_) | CliCommand::Shard(_)
     );
-    let warning = (!is_server && !reports_health).then(|| runtime.spawn(causes::warn_early()));
+    let early_warning =
+        (!is_server && !reports_health).then(|| runtime.spawn(causes::warn_early()));
 
     let mut outcome = runtime.block_on(async {
         match subcommand {
@@ -274,8 +278,8 @@ fn run(matches: &ArgMatches) -> Result<()> {
         }
     });
 
-    if let Some(warning) = warning {
-        warning.abort();
+    if let Some(early_warning) = early_warning {
+        early_warning.abort();
     }
     if !is_server {
         outcome = runtime.block_on(causes::explain(outcome));

@@ -15,7 +15,7 @@ type Flags = Vec<(&'static str, String)>;
 
 /// Returns the flags for the one distribution on this machine, or for the `wanted` one.
 pub(super) fn flags(wanted: Option<&str>) -> Result<Flags, UsageError> {
-    let mut found = Vec::new();
+    let mut installations = Vec::new();
     for name in DISTRIBUTIONS {
         if wanted.is_some_and(|wanted| wanted != name) {
             continue;
@@ -24,10 +24,10 @@ pub(super) fn flags(wanted: Option<&str>) -> Result<Flags, UsageError> {
             "kubeadm" => kubeadm()?,
             _ => rancher(name)?,
         };
-        found.extend(flags.map(|flags| (name, flags)));
+        installations.extend(flags.map(|flags| (name, flags)));
     }
 
-    match &found[..] {
+    match &installations[..] {
         [(_, flags)] => Ok(flags.clone()),
         [] => Err(UsageError::new(
             "--node found no etcd in /etc/kubernetes or /var/lib/rancher: run this on a node of the \
@@ -44,6 +44,8 @@ fn exists(path: &str) -> Result<bool, UsageError> {
     Path::new(path).try_exists().map_err(failed)
 }
 
+/// Returns the flags for the etcd member on this node. `ca` and `client` name certificates in
+/// `directory`, without the extension.
 fn local_member(directory: &str, ca: &str, client: &str) -> Flags {
     let files = [(ca, "crt"), (client, "crt"), (client, "key")];
     let files = files.map(|(name, extension)| format!("{directory}/{name}.{extension}"));
@@ -51,7 +53,8 @@ fn local_member(directory: &str, ca: &str, client: &str) -> Flags {
     FLAGS.into_iter().zip(values).collect()
 }
 
-/// Prefers the flags of kube-apiserver, which also lead to an external etcd.
+/// Returns the flags for a kubeadm node, or `None` on any other node. They are taken from the
+/// manifest of kube-apiserver if there is one, because that also leads to an external etcd.
 fn kubeadm() -> Result<Option<Flags>, UsageError> {
     if !exists(MANIFEST)? {
         let flags = local_member("/etc/kubernetes/pki/etcd", "ca", "healthcheck-client");
@@ -63,16 +66,16 @@ fn kubeadm() -> Result<Option<Flags>, UsageError> {
     let pod: Value =
         pod.map_err(|error| UsageError::new(format!("--node: {MANIFEST}: {error}")))?;
 
-    let lists = ["command", "args"].map(|list| pod["spec"]["containers"][0][list].as_array());
+    let word_lists = ["command", "args"].map(|list| pod["spec"]["containers"][0][list].as_array());
     let names = ["servers", "cafile", "certfile", "keyfile"];
     let mut flags = Flags::new();
     for (flag, name) in FLAGS.into_iter().zip(names) {
-        let start = format!("--etcd-{name}=");
-        let words = lists.into_iter().flatten().flatten();
-        let last = words
+        let prefix = format!("--etcd-{name}=");
+        let words = word_lists.into_iter().flatten().flatten();
+        let last_value = words
             .rev()
-            .find_map(|word| word.as_str()?.strip_prefix(&start));
-        if let Some(value) = last {
+            .find_map(|word| word.as_str()?.strip_prefix(&prefix));
+        if let Some(value) = last_value {
             flags.push((flag, value.to_owned()));
         }
     }
@@ -81,7 +84,8 @@ fn kubeadm() -> Result<Option<Flags>, UsageError> {
     Ok(has_endpoints.then_some(flags))
 }
 
-/// k3s and RKE2 run either etcd or kine.
+/// Returns the flags for k3s or RKE2, which run either etcd or kine. Returns `None` if this node
+/// has the files of neither.
 fn rancher(name: &str) -> Result<Option<Flags>, UsageError> {
     let server = format!("/var/lib/rancher/{name}/server");
     if exists(&format!("{server}/db/etcd/member"))? {

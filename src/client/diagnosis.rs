@@ -36,7 +36,9 @@ pub(crate) fn is_leaderless(status: &Status) -> bool {
 }
 
 /// Says why the endpoint that was dialed last cannot serve requests, if a probe shows that.
-/// Unless a command `has_failed`, a server that has a leader is taken to be healthy.
+///
+/// `has_failed` is set if the command has already failed, rather than being slow. Only then is a
+/// server that has a leader also asked about the state of its FoundationDB cluster.
 pub(crate) async fn cause(has_failed: bool) -> Option<String> {
     let endpoint = DIALED.lock().clone()?;
     let url = endpoint.url();
@@ -68,6 +70,7 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
         }
     }
 
+    // The connection or the request has failed, perhaps because the server rejects the certificate.
     timeout(PROBE_TIMEOUT, rejection(&endpoint)).await.ok()?
 }
 

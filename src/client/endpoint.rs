@@ -227,7 +227,7 @@ impl ClientArgs {
         };
 
         // Our connector adds TLS itself, so tonic must treat the stream as plaintext.
-        let mut transport = Transport::from(plain(uri.clone())?)
+        let mut transport = Transport::from(with_http_scheme(uri.clone())?)
             .origin(uri.clone())
             .user_agent(OWN_USER_AGENT)?
             .keep_alive_timeout(NEVER)
@@ -250,24 +250,29 @@ impl ClientArgs {
         })
     }
 
-    /// Returns those of the `urls` from a server that are among the endpoints, or as well protected
-    /// as all of them. Fails if there are only others.
+    /// Filters the `urls` that a server has advertised, so that following one does not weaken the
+    /// connection that the user chose. A URL with TLS or among the endpoints is always kept. Any
+    /// other URL is dropped in two cases:
     ///
-    /// TLS is never given up, and a secret for a Unix socket leaves this machine only under TLS.
+    /// - One of the endpoints uses TLS.
+    /// - One of the endpoints is a Unix socket, the client sends a secret (`has_secret`), and the
+    ///   URL leads off this machine.
+    ///
+    /// Fails if all URLs are dropped.
     pub(crate) fn protected(
         &self,
         urls: &[String],
         has_secret: bool,
     ) -> Result<Vec<String>, Unprotected> {
         let parse = |text: &String| self.url(text.trim()).parse::<HostUrl>().ok();
-        let given = Vec::from_iter(self.endpoints.iter().filter_map(parse));
-        let has_tls = given.iter().any(|own| own.tls);
-        let has_socket = given
+        let endpoints = Vec::from_iter(self.endpoints.iter().filter_map(parse));
+        let has_tls = endpoints.iter().any(|endpoint| endpoint.tls);
+        let has_socket = endpoints
             .iter()
-            .any(|own| matches!(own.place, ListenAddress::Unix(_)));
+            .any(|endpoint| matches!(endpoint.place, ListenAddress::Unix(_)));
 
         let is_protected = |url: HostUrl| {
-            if url.tls || given.contains(&url) {
+            if url.tls || endpoints.contains(&url) {
                 return true;
             }
             let exposes_secret = has_socket && has_secret && !url.is_private();
@@ -302,7 +307,7 @@ impl ClientArgs {
 pub(crate) struct Unprotected(String);
 
 /// Returns `uri` with the `http` scheme.
-fn plain(uri: Uri) -> Result<Uri> {
+fn with_http_scheme(uri: Uri) -> Result<Uri> {
     let mut parts = uri.into_parts();
     parts.scheme = Some(Scheme::HTTP);
     Ok(Uri::from_parts(parts)?)
@@ -399,7 +404,7 @@ impl Endpoint {
 
     async fn open(&self, protocol: &[u8]) -> io::Result<Opened> {
         let mut meter = Meter::default();
-        let (name, mut stream): (_, Box<dyn Stream>) = match &self.place {
+        let (server_name, mut stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port).await?;
                 meter = Meter::of(&stream);
@@ -408,15 +413,18 @@ impl Endpoint {
             // As in etcdctl, the TLS server name is the socket's file name up to the first colon.
             ListenAddress::Unix(path) => {
                 let file = path.file_name().and_then(OsStr::to_str);
-                let name = file.and_then(|file| file.split(':').next());
+                let server_name = file.and_then(|file| file.split(':').next());
                 let stream = UnixStream::connect(path).await?;
-                (name.unwrap_or_default(), Box::new(stream))
+                (server_name.unwrap_or_default(), Box::new(stream))
             }
         };
 
         let mut certificate_expiry = None;
         if let Some(encryption) = &self.encryption {
-            let encrypted = encryption.current().wrap(name, protocol, stream).await?;
+            let encrypted = encryption
+                .current()
+                .wrap(server_name, protocol, stream)
+                .await?;
             let (_, session) = encrypted.get_ref();
             let chain = session.peer_certificates().unwrap_or_default();
             certificate_expiry = chain

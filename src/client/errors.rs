@@ -32,7 +32,7 @@ fn is_tls_failure(message: &str) -> bool {
     let message = message.to_lowercase();
     ["fatal alert", "tls: ", "certificate"]
         .iter()
-        .any(|sign| message.contains(sign))
+        .any(|phrase| message.contains(phrase))
 }
 
 /// Returns a human-readable message for a gRPC status.

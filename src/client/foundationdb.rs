@@ -11,6 +11,7 @@ use tonic::Code;
 /// How long to wait for the server, which itself waits up to three seconds for FoundationDB.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The state of a FoundationDB cluster, as a server reports it.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum State {
     Healthy,
@@ -28,7 +29,7 @@ impl State {
         let mut backend = BackendClient::new(transport);
         let response = backend.get_foundation_db(GetFoundationDbRequest {});
         match timeout(TIMEOUT, response).await.ok()? {
-            Ok(response) => response.into_inner().status.map(Self::of),
+            Ok(response) => response.into_inner().status.map(Self::from_status),
             Err(status) => {
                 // Servers on other stores check no permission, so a denial implies FoundationDB.
                 let is_denied = status.code() == Code::PermissionDenied
@@ -38,10 +39,12 @@ impl State {
         }
     }
 
-    fn of(status: FoundationDbStatus) -> Self {
+    fn from_status(status: FoundationDbStatus) -> Self {
         if !status.is_available {
             return Self::Unavailable;
         }
+        // `limited_by` is the ratekeeper's reason. "workload" means that only the clients' own
+        // demand limits the rate.
         match status.limited_by.as_deref() {
             None | Some("workload") => Self::Healthy,
             Some(name) if status.free_bytes == Some(0) || name.contains("free_space") => Self::Full,

@@ -29,14 +29,14 @@ impl HostUrl {
 
     /// Returns whether the URL is plaintext and reachable only from this machine.
     pub fn is_private(&self) -> bool {
-        let is_here = match &self.place {
+        let is_on_this_machine = match &self.place {
             ListenAddress::Tcp { host, .. } => {
                 let address = host.parse::<IpAddr>();
                 host == "localhost" || address.is_ok_and(|address| address.is_loopback())
             }
             ListenAddress::Unix(_) => true,
         };
-        is_here && !self.tls
+        is_on_this_machine && !self.tls
     }
 }
 
@@ -63,10 +63,10 @@ impl FromStr for HostUrl {
 
         for (scheme, tls) in [("unix:", false), ("unixs:", true)] {
             // As in etcd, the slashes before the path are optional.
-            let Some(rest) = text.strip_prefix(scheme) else {
+            let Some(after_scheme) = text.strip_prefix(scheme) else {
                 continue;
             };
-            let path = rest.strip_prefix("//").unwrap_or(rest);
+            let path = after_scheme.strip_prefix("//").unwrap_or(after_scheme);
             if path.is_empty() {
                 return Err("the URL must name a socket, as in unix:///run/a.sock");
             }
@@ -91,8 +91,8 @@ impl FromStr for HostUrl {
         if authority.host().is_empty() {
             return Err(FORM);
         }
-        let rest = uri.path_and_query().map_or("/", |rest| rest.as_str());
-        if rest != "/" || authority.as_str().contains('@') {
+        let path = uri.path_and_query().map_or("/", |path| path.as_str());
+        if path != "/" || authority.as_str().contains('@') {
             return Err("the URL must not have a path, a query or credentials");
         }
 

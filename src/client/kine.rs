@@ -36,7 +36,7 @@ const TTL_SECONDS_MAX: i64 = 9_000_000_000;
 /// A server that was found to be kine.
 #[derive(Debug, Clone)]
 pub(crate) struct Kine {
-    /// The revision at that time.
+    /// The server's revision when it was detected.
     pub(crate) revision: i64,
     /// The widest range that the server can list and watch.
     pub(crate) widest: KeyRange,
@@ -81,9 +81,11 @@ impl Kine {
         self.widest != slash_keys || slash_keys.covers(range)
     }
 
-    /// Returns the range to request instead of `range`: the directory around it, or else the widest
-    /// range. Fails if the server can list no key of `range`.
+    /// Returns the range to request instead of `range`: the innermost directory that covers it, or
+    /// else the widest range. For example, the prefix `/registry/pods/a` becomes `/registry/pods/`.
+    /// Fails if the server can list no key of `range`.
     pub(crate) fn enclosing(&self, range: &KeyRange) -> Result<KeyRange, Error> {
+        // Keys are SQL text, so only the start of the key that is valid UTF-8 can be used.
         let text = range
             .start
             .utf8_chunks()
@@ -91,7 +93,7 @@ impl Kine {
             .map_or("", |chunk| chunk.valid());
         // A backslash is an escape character in the patterns of some databases.
         let text = text.split(['\0', '\\']).next().unwrap_or_default();
-        let directories = text.rmatch_indices('/').map(|(at, _)| &text[..=at]);
+        let directories = text.rmatch_indices('/').map(|(slash, _)| &text[..=slash]);
         let mut directories = directories.map(|directory| KeyRange::prefix(directory.as_bytes()));
         if let Some(directory) = directories.find(|directory| directory.covers(range)) {
             return Ok(directory);
@@ -161,17 +163,18 @@ pub(crate) fn ttl_of(lease: i64) -> i64 {
     lease.clamp(1, TTL_SECONDS_MAX)
 }
 
-/// Returns the lowest version that a key can have.
+/// Returns the lowest version that a key can have: 2 if it has changed since its creation, and
+/// otherwise 1.
 pub(crate) fn least_version(kv: &KeyValue) -> i64 {
     1 + i64::from(kv.create_revision != kv.mod_revision)
 }
 
-/// Writes a key if its last change has the revision `modified`, or if it is absent and `modified`
-/// is 0. Returns whether the key was written.
+/// Writes a key if its last change has the revision `mod_revision`, or if it is absent and
+/// `mod_revision` is 0. Returns whether the key was written.
 pub(crate) async fn put_if(
     client: &mut Client,
     put: PutRequest,
-    modified: i64,
+    mod_revision: i64,
 ) -> Result<bool, Status> {
     let single_op = |request| {
         let request = Some(request);
@@ -187,7 +190,7 @@ pub(crate) async fn put_if(
             result: CompareResult::Equal.into(),
             target: CompareTarget::Mod.into(),
             key: put.key.clone(),
-            target_union: Some(TargetUnion::ModRevision(modified)),
+            target_union: Some(TargetUnion::ModRevision(mod_revision)),
             ..Compare::default()
         }],
         success: single_op(Request::RequestPut(put)),

@@ -61,9 +61,9 @@ impl Login {
         kv.range(request).await.map(drop)
     }
 
-    /// Logs in, unless the `last` token is still valid.
-    async fn renew(mut self, last: Option<Token>) -> Outcome {
-        if let Some(token) = last {
+    /// Logs in, unless `last_token` is still valid.
+    async fn renew(mut self, last_token: Option<Token>) -> Outcome {
+        if let Some(token) = last_token {
             match self.try_token(token.clone()).await {
                 Err(status) if needs_reauthentication(&status) => {}
                 // A restored etcd does not reject a token that was issued after its snapshot. It
@@ -74,7 +74,7 @@ impl Login {
         }
 
         self.timeout = SHARED_TIMEOUT;
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let token = self.send().await;
 
         // A failed login may have cost the server much CPU time, so the next one has to wait.
@@ -82,7 +82,7 @@ impl Login {
             is_auth_off(status) || broken_connection(status) || status.code() == Code::Unavailable
         };
         let pause = match &token {
-            Err(status) if !is_cheap(status) => PAUSE_MAX.min(PAUSE_FACTOR * begun.elapsed()),
+            Err(status) if !is_cheap(status) => PAUSE_MAX.min(PAUSE_FACTOR * started_at.elapsed()),
             _ => Duration::ZERO,
         };
         Outcome {
@@ -109,10 +109,11 @@ impl Outcome {
     }
 }
 
+/// An attempt to get a token, which all callers that need it wait for together.
 type Attempt = Shared<BoxFuture<'static, Outcome>>;
 
-/// The last attempt at each endpoint. They are kept separately, so that an endpoint that does not
-/// respond delays no login at another.
+/// The last attempt at each endpoint, by URL. They are kept separately, so that an endpoint that
+/// does not respond delays no login at another.
 #[derive(Debug, Default)]
 pub(super) struct SharedLogins(Mutex<HashMap<String, Attempt>>);
 
@@ -129,11 +130,11 @@ impl SharedLogins {
     /// a new one.
     fn attempt(&self, url: &str, login: Login) -> Attempt {
         let mut attempts = self.0.lock();
-        let mut last = None;
+        let mut last_token = None;
         if let Some(attempt) = attempts.get(url) {
             match attempt.peek() {
                 Some(outcome) if outcome.next_attempt_at <= Instant::now() => {
-                    last = outcome.token.clone().ok();
+                    last_token = outcome.token.clone().ok();
                 }
                 _ => return attempt.clone(),
             }
@@ -143,7 +144,7 @@ impl SharedLogins {
             attempts.clear();
         }
 
-        let attempt = login.renew(last).boxed().shared();
+        let attempt = login.renew(last_token).boxed().shared();
         // The attempt goes on if its caller gives up.
         crate::runtime::task::spawn(attempt.clone());
         attempts.insert(url.to_owned(), attempt.clone());

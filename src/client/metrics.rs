@@ -12,7 +12,8 @@ use std::collections::{BTreeMap, HashMap};
 
 /// The maximum size of a metrics page. etcd's has about 1 MiB with `--metrics=extensive`.
 const PAGE_BYTES_MAX: usize = 32 << 20;
-/// How often a page is fetched, because a load balancer passes each request to any member.
+/// How often a page is fetched to get that of a given member. A load balancer passes each request
+/// to any member, so one attempt may not be enough.
 const ATTEMPTS: usize = 8;
 
 /// The labels of one series, with their values still escaped.
@@ -36,19 +37,22 @@ impl Metrics {
     /// tries the port on which a Kubernetes node serves the metrics of its etcd.
     pub(crate) async fn of_member(endpoint: &Endpoint, id: u64) -> Result<Self> {
         let id = format!("{id:x}");
-        let is_own = |page: &Self| {
+        let is_from_member = |page: &Self| {
             let mut servers = page.series("etcd_server_id");
             servers.any(|(labels, _)| labels.get("server_id") == Some(&id))
         };
 
         for _ in 0..ATTEMPTS {
             let page = match (Self::fetch(endpoint).await, endpoint.node_metrics()) {
-                (Err(error), Some(other)) => {
-                    Self::fetch(&other).await.ok().filter(is_own).ok_or(error)?
-                }
+                (Err(error), Some(node_endpoint)) => Self::fetch(&node_endpoint)
+                    .await
+                    .ok()
+                    .filter(is_from_member)
+                    .ok_or(error)?,
                 (page, _) => page?,
             };
-            if page.sum("etcd_server_id").is_none() || is_own(&page) {
+            // A page that names no member cannot be checked, and is accepted.
+            if page.sum("etcd_server_id").is_none() || is_from_member(&page) {
                 return Ok(page);
             }
         }
@@ -59,7 +63,7 @@ impl Metrics {
     pub(crate) fn parse(page: &str) -> Self {
         let mut metrics = Self::default();
         let lines = page.lines().filter(|line| !line.starts_with('#'));
-        for (name, labels, value) in lines.filter_map(sample) {
+        for (name, labels, value) in lines.filter_map(parse_sample) {
             let series = metrics.0.entry(name.to_owned()).or_default();
             series.insert(labels, value);
         }
@@ -82,10 +86,10 @@ impl Metrics {
 
     /// Adds the values of `other` to the same series.
     pub(crate) fn add(&mut self, other: Self) {
-        for (name, theirs) in other.0 {
-            let ours = self.0.entry(name).or_default();
-            for (labels, value) in theirs {
-                *ours.entry(labels).or_default() += value;
+        for (name, other_series) in other.0 {
+            let series = self.0.entry(name).or_default();
+            for (labels, value) in other_series {
+                *series.entry(labels).or_default() += value;
             }
         }
     }
@@ -101,8 +105,8 @@ impl Metrics {
         self.0.get(name).map(|series| series.values().sum())
     }
 
-    /// Returns the server's quota. Its status has none in etcd before 3.6, and etcd's default in a
-    /// kvtool without a quota.
+    /// Returns the server's quota, or `None` if it has none. The status response cannot be used for
+    /// this: etcd before 3.6 omits the quota, and a kvtool without one reports etcd's default.
     pub(crate) fn quota_bytes(&self) -> Option<u64> {
         let quota = self.sum("etcd_server_quota_backend_bytes");
         quota.map(|bytes| bytes as u64).filter(|bytes| *bytes > 0)
@@ -126,23 +130,35 @@ impl Metrics {
         counts.sort_by(|a, b| a.0.total_cmp(&b.0));
         let buckets = counts.chunk_by(|a, b| a.0 == b.0);
         let buckets: Vec<(f64, f64)> = buckets
-            .map(|same| (same[0].0, same.iter().map(|(_, count)| count).sum()))
+            .map(|same_limit| {
+                (
+                    same_limit[0].0,
+                    same_limit.iter().map(|(_, count)| count).sum(),
+                )
+            })
             .collect();
 
         // The buckets are cumulative, so the last one counts all observations.
         let (_, total) = buckets.last().filter(|(_, total)| *total > 0.0)?;
         let rank = quantile * total;
 
-        let mut low = 0.0;
-        let mut below = 0.0;
-        for (high, up_to) in buckets.into_iter().filter(|(high, _)| high.is_finite()) {
-            if up_to >= rank {
-                return Some(low + (high - low) * (rank - below) / (up_to - below));
+        let mut lower_limit = 0.0;
+        let mut count_below = 0.0;
+        for (upper_limit, count_up_to_limit) in buckets
+            .into_iter()
+            .filter(|(upper_limit, _)| upper_limit.is_finite())
+        {
+            if count_up_to_limit >= rank {
+                return Some(
+                    lower_limit
+                        + (upper_limit - lower_limit) * (rank - count_below)
+                            / (count_up_to_limit - count_below),
+                );
             }
-            low = high;
-            below = up_to;
+            lower_limit = upper_limit;
+            count_below = count_up_to_limit;
         }
-        Some(low)
+        Some(lower_limit)
     }
 }
 
@@ -162,15 +178,16 @@ pub(crate) async fn get(endpoint: &Endpoint, path: &str) -> Result<(StatusCode, 
 }
 
 /// Parses a line such as `name{label="text"} 1.5`.
-fn sample(line: &str) -> Option<(&str, Labels, f64)> {
-    let (name, mut rest) = line.split_at(line.find(['{', ' '])?);
+fn parse_sample(line: &str) -> Option<(&str, Labels, f64)> {
+    let (name, mut unparsed) = line.split_at(line.find(['{', ' '])?);
     let mut labels = Labels::new();
-    while let Some(pairs) = rest.strip_prefix(['{', ',']) {
+    while let Some(pairs) = unparsed.strip_prefix(['{', ',']) {
         let Some((label, text)) = pairs.split_once("=\"") else {
-            rest = pairs;
+            unparsed = pairs;
             break;
         };
 
+        // The value ends at the first quote that no backslash escapes.
         let mut is_escaped = false;
         let end = text.find(|c: char| {
             let is_end = c == '"' && !is_escaped;
@@ -178,10 +195,10 @@ fn sample(line: &str) -> Option<(&str, Labels, f64)> {
             is_end
         })?;
         labels.insert(label.to_owned(), text[..end].to_owned());
-        rest = &text[end + 1..];
+        unparsed = &text[end + 1..];
     }
 
-    let value = rest.trim_start_matches('}').split_whitespace().next()?;
+    let value = unparsed.trim_start_matches('}').split_whitespace().next()?;
     let value: f64 = value.parse().ok()?;
     value.is_finite().then_some((name, labels, value))
 }

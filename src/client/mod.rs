@@ -91,7 +91,8 @@ pub(crate) const LEASES_AT_ONCE: usize = 64;
 /// A channel that adds the auth token to every request.
 pub type Transport = InterceptedService<Channel, Token>;
 
-/// An auth token, or none if the client is unauthenticated.
+/// The metadata that is added to every request: an auth token, unless the client is
+/// unauthenticated, and the selected tenant, if there is one.
 #[derive(Debug, Clone, Default)]
 pub struct Token {
     token: Option<MetadataValue<Ascii>>,
@@ -202,6 +203,7 @@ impl Client {
     /// Returns the server's status, and the summary of a Raft member of kvtool.
     pub(crate) async fn status(&self) -> Result<(StatusResponse, Option<Summary>), Status> {
         let mut request = self.request(StatusRequest {});
+        // kvtool puts the summary in a response header if the request has the same header.
         let wanted = tonic::metadata::MetadataValue::from_bytes(&[1]);
         request.metadata_mut().insert_bin(Summary::HEADER, wanted);
 
@@ -234,7 +236,7 @@ pub struct Dialer {
     credentials: Option<(String, String)>,
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
-    /// `None` if each connection logs in.
+    /// The logins that connections share, or `None` if each connection logs in by itself.
     logins: Option<SharedLogins>,
     /// The instance that the connections select.
     pub(crate) tenant: Option<String>,
@@ -289,7 +291,7 @@ impl Dialer {
     /// Replaces the discovered endpoints with those of `urls` that are protected well enough.
     pub(crate) fn discover(&self, urls: Vec<String>) {
         let mut endpoints = survey::advertised(self, &urls).unwrap_or_default();
-        endpoints.retain(|new| !self.is_given(new.url()));
+        endpoints.retain(|endpoint| !self.is_given(endpoint.url()));
         for endpoint in &mut endpoints {
             endpoint.reconnects = self.endpoints.iter().all(|given| given.reconnects);
         }
@@ -320,7 +322,8 @@ impl Dialer {
         self.connect_to_one_of(&self.all_endpoints()).await
     }
 
-    /// Like [`Dialer::connect`], but starts after the endpoint of the `failed` client.
+    /// Like [`Dialer::connect`], but starts with the endpoint that follows that of the `failed`
+    /// client. If `b` of `a, b, c` has failed, the order is `c, a, b`.
     ///
     /// # Errors
     ///
@@ -330,28 +333,29 @@ impl Dialer {
         // Within the given and within the discovered endpoints, those after the failed one come
         // first. The failed endpoint itself is tried last of all.
         let mut lists = [self.endpoints.clone(), self.discovered.lock().clone()];
-        let mut last = Vec::new();
+        let mut failed_endpoint = Vec::new();
         for list in &mut lists {
             if let Some(index) = list
                 .iter()
                 .position(|endpoint| endpoint.url() == failed.url())
             {
-                last.push(list.remove(index));
+                failed_endpoint.push(list.remove(index));
                 list.rotate_left(index);
             }
         }
 
-        self.connect_to_one_of(&[lists.concat(), last].concat())
+        self.connect_to_one_of(&[lists.concat(), failed_endpoint].concat())
             .await
     }
 
+    /// Tries `endpoints` in order, as [`Dialer::connect`] describes.
     async fn connect_to_one_of(&self, endpoints: &[Endpoint]) -> Result<Client> {
         let mut failures = Vec::new();
         let mut fallback = None;
         let mut fallback_revision = None;
         for (index, endpoint) in endpoints.iter().enumerate() {
             let is_last = index + 1 == endpoints.len();
-            let tried = if is_last && fallback.is_none() {
+            let attempt = if is_last && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
                 self.connect_to(endpoint).await.map(|client| (client, None))
             } else {
@@ -361,12 +365,13 @@ impl Dialer {
 
             // A server that comes with a revision is a learner or has no leader. The one with the
             // newest data is used if no other server can serve requests.
-            match tried {
+            match attempt {
                 Ok((client, None)) => return Ok(client),
                 Ok((client, revision)) if revision > fallback_revision => {
                     fallback = Some(client);
                     fallback_revision = revision;
                 }
+                // The fallback so far has data that is at least as new.
                 Ok(_) => {}
                 Err(error) if may_differ_elsewhere(&error) => failures.push(error_message(&error)),
                 Err(error) => return Err(error),
@@ -472,22 +477,22 @@ impl Dialer {
         self.log_in(channel, endpoint).await
     }
 
-    /// Waits up to `--dial-timeout` for `opened` to connect to `endpoint`.
+    /// Waits up to `--dial-timeout` for `connection`, a future that connects to `endpoint`.
     ///
     /// # Errors
     ///
-    /// Returns a [`ConnectError`] on timeout, or with the cause that `opened` reports.
+    /// Returns a [`ConnectError`] on timeout, or with the cause that `connection` reports.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn in_time<C>(
         &self,
         endpoint: &Endpoint,
-        opened: impl Future<Output = Result<C, String>>,
+        connection: impl Future<Output = Result<C, String>>,
     ) -> Result<C> {
         let url = endpoint.url();
-        match tokio::time::timeout(self.args.dial_timeout, opened).await {
+        match tokio::time::timeout(self.args.dial_timeout, connection).await {
             Ok(Ok(connection)) => Ok(connection),
             Ok(Err(cause)) => Err(ConnectError(connect_error_message(url, &cause)).into()),
-            Err(_) => Err(ConnectError(format!(
+            Err(_elapsed) => Err(ConnectError(format!(
                 "{url} did not respond within {}: check the address and the network",
                 humantime::format_duration(self.args.dial_timeout)
             ))
@@ -495,6 +500,7 @@ impl Dialer {
         }
     }
 
+    /// Selects the tenant and authenticates, as far as the flags ask for either.
     async fn log_in(&self, channel: Channel, endpoint: &Endpoint) -> Result<Token> {
         let mut token = Token::default();
         if let Some(name) = &self.tenant {
@@ -542,19 +548,21 @@ impl Dialer {
         self.client(client.channel.clone(), token, &client.endpoint)
     }
 
-    fn client(&self, plain: Channel, token: Token, endpoint: &Endpoint) -> Client {
-        let channel = InterceptedService::new(plain.clone(), token);
+    fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
+        let transport = InterceptedService::new(channel.clone(), token);
         Client {
-            channel: plain,
-            transport: channel.clone(),
-            standby: StandbyClient::new(channel.clone()),
-            kv: KvClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
-            watch: WatchClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
-            lease: LeaseClient::new(channel.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
-            maintenance: MaintenanceClient::new(channel.clone()),
-            cluster: ClusterClient::new(channel.clone()),
-            clients: ClientsClient::new(channel.clone()),
-            auth: AuthClient::new(channel),
+            channel,
+            transport: transport.clone(),
+            standby: StandbyClient::new(transport.clone()),
+            kv: KvClient::new(transport.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
+            watch: WatchClient::new(transport.clone())
+                .max_decoding_message_size(MESSAGE_LIMIT_BYTES),
+            lease: LeaseClient::new(transport.clone())
+                .max_decoding_message_size(MESSAGE_LIMIT_BYTES),
+            maintenance: MaintenanceClient::new(transport.clone()),
+            cluster: ClusterClient::new(transport.clone()),
+            clients: ClientsClient::new(transport.clone()),
+            auth: AuthClient::new(transport),
             endpoint: endpoint.clone(),
             command_timeout: self.args.command_timeout,
         }

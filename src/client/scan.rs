@@ -90,13 +90,16 @@ pub struct Scan<'a> {
     client: Client,
     source: Source,
     request: ScanRequest,
+    /// The first key that has not been read, at which the scan resumes after a reconnect.
     next_key: Bytes,
+    /// The number of keys that have been returned to the caller.
     seen: u64,
     kine: Option<Kine>,
     /// The caller's range. For kine, the range of `request` may be wider.
     wanted: KeyRange,
 }
 
+/// Where the next batch comes from.
 enum Source {
     /// A `RangeStream` call, opened on the first read and again after a broken connection.
     Stream(Option<Box<Streaming<RangeStreamResponse>>>),
@@ -215,6 +218,7 @@ impl<'a> Scan<'a> {
                 Ok(None) => return Ok(None),
                 Ok(Some(mut batch)) => {
                     if let Some(last) = batch.last() {
+                        // Appending a zero byte gives the smallest key after the last one.
                         self.next_key = [&last.key[..], &[0]].concat().into();
                     }
                     if self.kine.is_some() {
@@ -226,6 +230,7 @@ impl<'a> Scan<'a> {
                     }
                 }
                 Err(status) if self.streams() && status.code() == Code::Unimplemented => {
+                    // The server lacks `RangeStream`, so continue with pages.
                     self.source = self.first_page();
                 }
                 Err(status) if self.can_resume(&status) && backoff.may_retry() => {
@@ -325,7 +330,7 @@ impl<'a> Scan<'a> {
                 let page = *keys as i64;
                 request.limit = match request.limit {
                     0 => page,
-                    left => left.min(page),
+                    remaining => remaining.min(page),
                 };
                 let request = self.client.request(request);
                 let response = self.client.kv.range(request).await?.into_inner();

@@ -25,6 +25,7 @@ pub struct Remote(Arc<Inner>);
 
 struct Inner {
     dialer: Dialer,
+    /// The current connection. It is `None` before the first request, and after a failed reconnect.
     client: Mutex<Option<Client>>,
 }
 
@@ -58,6 +59,7 @@ impl Remote {
         Ok(client.insert(self.0.dialer.connect().await?).clone())
     }
 
+    /// Like [`Remote::client`], but classifies a failure for the sharded service.
     async fn connected(&self) -> Result<Client, Fault> {
         let client = self.client().await;
         client.map_err(|error| match error.downcast_ref::<Status>() {
@@ -68,7 +70,12 @@ impl Remote {
         })
     }
 
-    /// Classifies a response. After a transient failure, switches to the next endpoint.
+    /// Unwraps a response, or classifies its error:
+    ///
+    /// - After a transient failure or with a missing or rejected token, this reconnects, starting
+    ///   with the next endpoint. The fault is `Unsettled`, so the caller may try again.
+    /// - An overloaded server is `Unsettled` too, but the connection is kept.
+    /// - Any other error is `Refused`.
     async fn classify<T>(
         &self,
         client: Client,
@@ -89,7 +96,8 @@ impl Remote {
             };
         }
 
-        // If the lock is held, its holder is already reconnecting.
+        // If the lock is held, its holder is already reconnecting. If the current client has
+        // another URL, a concurrent request has already switched endpoints.
         if let Ok(mut current) = self.0.client.try_lock()
             && current
                 .as_ref()
@@ -102,9 +110,11 @@ impl Remote {
 }
 
 impl Keyspace for Remote {
+    /// Returns the keyspace at other `endpoints`, with the same credentials and TLS settings.
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
         let refused = |text: String| Fault::Refused(Error::relayed(Code::InvalidArgument, &text));
         let mut args = self.0.dialer.args.clone();
+        // A password must not go to an endpoint that is less protected than the given ones.
         args.endpoints = match args.user {
             Some(_) => (args.protected(endpoints, true)).map_err(|url| refused(url.to_string()))?,
             None => endpoints.to_vec(),

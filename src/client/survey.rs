@@ -2,6 +2,8 @@
 //!
 //! No URL proves who is behind it. A given endpoint may be a tunnel or a load balancer, and an
 //! advertised URL such as `http://localhost:2379` may lead to another server from here.
+//!
+//! A *given* endpoint is one from `--endpoints`. An *advertised* URL is one from the member list.
 
 use super::endpoint::{Endpoint, Unprotected};
 use super::errors::error_message;
@@ -37,6 +39,7 @@ pub(crate) enum Problem {
     OtherServer(String),
     #[error("{0} leads to several members: give the address of each in --endpoints")]
     Balanced(String),
+    /// The server has returned a permanent error. Holds the full message, and the status.
     #[error("{0}")]
     Rejected(String, Status),
     #[error("{0}")]
@@ -98,6 +101,7 @@ pub(crate) struct Reached {
 }
 
 impl Reached {
+    /// Requests the status of the server that `client` is connected to.
     pub(crate) async fn over(mut client: Client) -> Result<Self, Status> {
         let request = client.request(StatusRequest {});
         let status = client.maintenance.status(request).await?.into_inner();
@@ -231,7 +235,13 @@ impl Survey {
 
     /// Returns the first member whose client URLs include exactly this text.
     fn first_advertiser(&self, url: &str) -> Option<Identity> {
-        let has_url = |member: &&Member| member.listed.client_ur_ls.iter().any(|own| own == url);
+        let has_url = |member: &&Member| {
+            member
+                .listed
+                .client_ur_ls
+                .iter()
+                .any(|own_url| own_url == url)
+        };
         self.members.iter().find(has_url).map(|member| member.id)
     }
 
@@ -243,8 +253,10 @@ impl Survey {
         // A given endpoint stands for the member that has responded there. It also stands for a
         // member that advertises it and has not been reached anywhere.
         let has_responded_at_given = find_server(&self.given, member.id).is_some();
-        let is_expected_at_given =
-            server.is_none() && own_endpoints.iter().any(|own| dialer.is_given(own.url()));
+        let is_expected_at_given = server.is_none()
+            && own_endpoints
+                .iter()
+                .any(|endpoint| dialer.is_given(endpoint.url()));
         if has_responded_at_given || is_expected_at_given || self.members.len() == 1 {
             return None;
         }
@@ -254,7 +266,7 @@ impl Survey {
             Some(server) => server.client.endpoint(),
             None => own_endpoints
                 .iter()
-                .find(|own| own.is_encrypted() == has_tls)?,
+                .find(|endpoint| endpoint.is_encrypted() == has_tls)?,
         };
         Some(Target {
             endpoint: endpoint.clone(),
@@ -427,19 +439,21 @@ pub(crate) async fn list(client: &Client) -> anyhow::Result<MemberListResponse> 
     Ok(response.context("cannot list the members")?.into_inner())
 }
 
-/// Returns the member with the newest data, if `own` has no leader and older data.
-pub(crate) async fn newer_than(dialer: &Dialer, own: &Reached) -> Option<Reached> {
-    if own.role() != Role::Leaderless {
+/// Returns the member with the newest data, if `server` has no leader and older data.
+pub(crate) async fn newer_than(dialer: &Dialer, server: &Reached) -> Option<Reached> {
+    if server.role() != Role::Leaderless {
         return None;
     }
 
-    let survey = Survey::take(dialer, list(&own.client).await.ok()?, ADVICE_TIMEOUT).await;
+    let survey = Survey::take(dialer, list(&server.client).await.ok()?, ADVICE_TIMEOUT).await;
     let reached = survey.members.into_iter().flat_map(|member| member.reached);
-    let newer = reached.filter(|other| other.id != own.id && other.revision() > own.revision());
+    let newer =
+        reached.filter(|other| other.id != server.id && other.revision() > server.revision());
     newer.max_by_key(Reached::revision)
 }
 
-/// Returns the endpoints of the advertised `urls` that may be used. Fails if there are only others.
+/// Returns the endpoints of the advertised `urls` that are valid and protected well enough. Fails
+/// if there are URLs, but none of them may be used.
 pub(crate) fn advertised(dialer: &Dialer, urls: &[String]) -> Result<Vec<Endpoint>, Problem> {
     let args = &dialer.args;
     let urls = args.protected(urls, args.user.is_some());
@@ -455,9 +469,10 @@ pub(crate) fn advertised(dialer: &Dialer, urls: &[String]) -> Result<Vec<Endpoin
     Ok(endpoints)
 }
 
-/// Returns the members that advertise `url`. Some charts give all of them the URL of their service.
+/// Returns the members that advertise `url`. There may be several, because some Helm charts give
+/// all members the URL of their Kubernetes service.
 pub(crate) fn advertisers(list: &MemberListResponse, url: &str) -> Vec<Identity> {
-    let is_same = |own: &String| own.parse::<HostUrl>() == url.parse();
+    let is_same = |member_url: &String| member_url.parse::<HostUrl>() == url.parse();
     let members = (list.members.iter()).filter(|member| member.client_ur_ls.iter().any(is_same));
     members.map(|member| identity(list, member)).collect()
 }

@@ -17,8 +17,8 @@ use tonic::{Code, Request, Status};
 /// The shortest timeout of a list, which reads the store for each instance.
 const LIST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The value of `--tenant`. Programs can build `ClientArgs` by a literal, so that struct cannot get
-/// further fields.
+/// The value of `--tenant`. It is not a field of `ClientArgs`, because a new field would break the
+/// programs that build that struct with a literal.
 static SELECTED: Mutex<Option<String>> = Mutex::new(None);
 
 /// Makes every later [`Dialer`](super::Dialer) of this process select that instance.
@@ -30,6 +30,7 @@ pub(crate) fn selected() -> Option<String> {
     SELECTED.lock().clone()
 }
 
+/// Returns a tenant's name as a header value. It is percent-encoded, because headers are ASCII.
 pub(super) fn header_value(name: &str) -> Result<MetadataValue<Ascii>> {
     let encoded = String::from_iter(utf8_percent_encode(name, NON_ALPHANUMERIC));
     Ok(encoded.parse()?)
@@ -65,8 +66,8 @@ impl Tenant {
 }
 
 impl Client {
-    /// Returns whether the server can have tenants. Others are spared a request that they would
-    /// count as an error.
+    /// Returns whether the server can have tenants, which are selected by certificate and so need
+    /// TLS. Other servers are spared a request that they would count as an error.
     pub(crate) fn may_have_tenants(&self) -> bool {
         self.endpoint.is_encrypted()
     }

@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// The inode, size and change time of each regular file. Other files are left out, because a pipe
-/// can be read only once.
+/// The inode, size and change time (seconds and nanoseconds) of each regular file. Other files are
+/// left out, because a pipe can be read only once.
 type Versions = Vec<(u64, u64, i64, i64)>;
 
 /// The TLS configuration of an endpoint.
@@ -85,7 +85,7 @@ impl Paths {
 
     fn read(&self) -> Result<Encryption, UsageError> {
         let trust = match &self.authorities {
-            Some((what, file)) => Trust::Authorities(read(what, file, Content::Certificates)?),
+            Some((label, file)) => Trust::Authorities(read(label, file, Content::Certificates)?),
             None => Trust::Anyone,
         };
         let identity = match &self.identity {
@@ -98,8 +98,8 @@ impl Paths {
 
         Encryption::new(trust, identity).map_err(|error| {
             let files = match (&error, &self.authorities, &self.identity) {
-                (TlsError::Authority(_), Some((what, file)), _) => {
-                    format!("{what} {}: ", file.display())
+                (TlsError::Authority(_), Some((label, file)), _) => {
+                    format!("{label} {}: ", file.display())
                 }
                 (_, _, Some((cert, key))) => {
                     format!("--cert {} and --key {}: ", cert.display(), key.display())
@@ -111,8 +111,8 @@ impl Paths {
     }
 }
 
-fn read(what: &str, file: &Path, content: Content) -> Result<Vec<u8>, UsageError> {
+fn read(label: &str, file: &Path, content: Content) -> Result<Vec<u8>, UsageError> {
     pem::read(file, content).map_err(|error| {
-        UsageError::new(format!("{what}: cannot read {}: {error}", file.display()))
+        UsageError::new(format!("{label}: cannot read {}: {error}", file.display()))
     })
 }

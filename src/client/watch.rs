@@ -41,7 +41,7 @@ pub enum Step {
 pub struct RangeWatch {
     client: WatchClient<Transport>,
     range: KeyRange,
-    /// The range to which the events of kine are limited, because `range` may be wider.
+    /// On kine, the caller's range. Events are filtered by it, because `range` may be wider.
     wanted: Option<KeyRange>,
     prev_kv: bool,
     wants_fragments: bool,
@@ -149,11 +149,12 @@ impl RangeWatch {
                 response = self.responses.message() => response,
                 () = tokio::time::sleep(PROGRESS_INTERVAL) => {
                     // A full queue means that the previous progress request is still unsent.
-                    let _ = self.requests.try_send(progress());
+                    let _ = self.requests.try_send(progress_request());
                     continue;
                 }
             };
 
+            // These are the codes of a message that exceeds a size limit.
             if let Err(status) = &response
                 && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
                 && let Some(start) = self.unfragmented_from
@@ -180,8 +181,8 @@ impl RangeWatch {
             }
 
             if let Some(last) = response.events.last() {
-                if let (Some(from), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
-                    *from = kv.mod_revision + 1;
+                if let (Some(next_revision), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
+                    *next_revision = kv.mod_revision + 1;
                 }
                 if let Some(wanted) = &self.wanted {
                     kine::correct_events(&mut response.events, wanted);
@@ -189,6 +190,7 @@ impl RangeWatch {
                 self.is_fragment = response.fragment;
                 return Ok(Step::Events(response.events));
             }
+            // A response without events is a progress notification, unless it confirms the watch.
             if !response.created
                 && let Some(header) = response.header
             {
@@ -232,7 +234,7 @@ async fn create(
     Ok((requests, responses.into_inner()))
 }
 
-fn progress() -> WatchRequest {
+fn progress_request() -> WatchRequest {
     WatchRequest {
         request_union: Some(RequestUnion::ProgressRequest(WatchProgressRequest {})),
     }

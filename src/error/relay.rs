@@ -5,7 +5,7 @@ use tonic::Code;
 
 /// The errors without payload that a write or a command can get. [`Error::relayed`] recognizes them
 /// by code and message, so their messages are part of the peer protocol.
-const NAMED: &[Error] = &[
+const RECOGNIZED: &[Error] = &[
     Error::EmptyKey,
     Error::KeyNotFound,
     Error::ValueProvided,
@@ -59,10 +59,10 @@ const NAMED: &[Error] = &[
 impl Error {
     /// Returns the error that corresponds to a gRPC status received from another server.
     pub fn relayed(code: Code, text: &str) -> Self {
-        let named = NAMED
+        let recognized = RECOGNIZED
             .iter()
             .find(|error| error.code() == code && error.to_string() == text);
-        named.cloned().unwrap_or_else(|| Self::Relayed {
+        recognized.cloned().unwrap_or_else(|| Self::Relayed {
             code,
             text: text.into(),
         })
@@ -81,7 +81,7 @@ mod tests {
             let status = Status::from(error.clone());
             Error::relayed(status.code(), status.message())
         };
-        for error in NAMED {
+        for error in RECOGNIZED {
             assert_eq!(&relay(error), error);
         }
         let unnamed = [
@@ -102,7 +102,7 @@ mod tests {
     /// A server rebuilds a forwarded error from its text, also when the leader runs another release.
     #[test]
     fn forwarded_errors_keep_their_released_texts() {
-        let texts: Vec<_> = NAMED.iter().map(Error::to_string).collect();
+        let texts: Vec<_> = RECOGNIZED.iter().map(Error::to_string).collect();
         for released in include_str!("../../tests/released/6bc1a0a/forwarded-errors.txt").lines() {
             assert!(texts.iter().any(|text| text == released), "{released}");
         }

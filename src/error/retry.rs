@@ -33,7 +33,7 @@ pub(crate) struct Backoff {
 enum Limit {
     /// At this time.
     Deadline(Instant),
-    /// After it has paused for this much longer.
+    /// Once its pauses add up to a limit. Holds the time that remains, which each pause reduces.
     Paused(Duration),
 }
 
@@ -85,7 +85,7 @@ impl Backoff {
     pub(crate) fn may_retry(&self) -> bool {
         match self.limit {
             Limit::Deadline(deadline) => Instant::now() < deadline,
-            Limit::Paused(left) => !left.is_zero(),
+            Limit::Paused(remaining) => !remaining.is_zero(),
         }
     }
 
@@ -100,10 +100,10 @@ impl Backoff {
         self.pause_at_least(REQUEST_PAUSE).await;
     }
 
-    async fn pause_at_least(&mut self, least: Duration) {
-        let pause = self.pauses.next().unwrap_or_default().max(least);
-        if let Limit::Paused(left) = &mut self.limit {
-            *left = left.saturating_sub(pause);
+    async fn pause_at_least(&mut self, minimum: Duration) {
+        let pause = self.pauses.next().unwrap_or_default().max(minimum);
+        if let Limit::Paused(remaining) = &mut self.limit {
+            *remaining = remaining.saturating_sub(pause);
         }
         sleep(pause).await;
     }

@@ -64,7 +64,8 @@ impl Error {
             | Self::InstanceNotSelectable
             | Self::TenantDenied => Code::PermissionDenied,
             Self::InvalidAuthToken => Code::Unauthenticated,
-            // etcd clients retry a snapshot forever if it fails with Unavailable.
+            // The snapshot errors are in this group, because etcd clients retry a snapshot forever
+            // if it fails with Unavailable.
             Self::NoSpace
             | Self::TooManyAlarms
             | Self::TooManySnapshots
@@ -138,8 +139,8 @@ const STORE_FAILED: &str = "etcdserver: the store has failed, the server's log s
 impl From<Error> for Status {
     fn from(error: Error) -> Self {
         match error {
-            // The reason may contain local paths, so it is only logged. The member-removed reason
-            // has none.
+            // The reason may contain local paths, so it is only logged. The exception is the
+            // message that this member was removed, which contains no path.
             Error::Store(StoreError::Fatal(ref reason) | StoreError::Unreadable(ref reason))
                 if !is_removal_message(reason) =>
             {

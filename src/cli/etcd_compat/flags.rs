@@ -37,7 +37,8 @@ pub(super) enum Meaning {
     Setting(&'static str),
     /// The flag is not a setting, but affects startup. Holds its name and help text.
     Startup(&'static str, &'static str),
-    /// A discovery flag. Holds its name and default.
+    /// The flag configures member discovery, through DNS or another cluster. Holds its name and
+    /// default.
     Registry(&'static str, &'static str),
     /// The flag is ignored for this reason.
     Ignored(&'static str),
@@ -48,7 +49,7 @@ pub(super) enum Meaning {
 /// Classifies a flag, variable or config key by its flag name. Returns `None` if no etcd version
 /// has it.
 pub(super) fn meaning(name: &str) -> Option<Meaning> {
-    let name = current(name);
+    let name = current_name(name);
     if let Some((key, _)) = supported().find(|(key, _)| *key == name) {
         return Some(Meaning::Setting(key));
     }
@@ -61,7 +62,7 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
     if let Some((name, _, default)) = DISCOVERY.iter().find(|(flag, ..)| *flag == name) {
         return Some(Meaning::Registry(name, default));
     }
-    if OLD.contains(&name) {
+    if OBSOLETE_FLAGS.contains(&name) {
         return Some(Meaning::Ignored("etcd ignores it too"));
     }
     if let Some((_, _, reason)) = IGNORED_FLAGS.iter().find(|(ignored, ..)| *ignored == name) {
@@ -72,7 +73,7 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
 }
 
 /// Returns a flag's name in the current etcd version.
-fn current(name: &str) -> &str {
+fn current_name(name: &str) -> &str {
     let alias = ALIASES.iter().find(|(old, _)| *old == name);
     let name = alias.map_or(name, |(_, name)| name);
     // etcd 3.6 and older have flags with this prefix that later lost it.
@@ -83,19 +84,22 @@ fn current(name: &str) -> &str {
 pub(crate) fn supported() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
     DEFAULTS
         .iter()
-        .filter(|(key, _)| !KVTOOL_ONLY.iter().any(|own| key.starts_with(own)))
+        .filter(|(key, _)| !KVTOOL_ONLY.iter().any(|prefix| key.starts_with(prefix)))
 }
 
 /// Returns all etcd flags except the obsolete ones.
 pub(crate) fn all() -> impl Iterator<Item = &'static str> {
-    let tables = DISCOVERY
+    let discovery_and_ignored = DISCOVERY
         .iter()
         .chain(IGNORED_FLAGS)
         .map(|(name, ..)| *name);
     let refused = REFUSED.iter().map(|(name, _)| *name);
-    let taken = supported().map(|(key, _)| *key);
+    let settings = supported().map(|(key, _)| *key);
     let startup = STARTUP_FLAGS.map(|(name, _)| name);
-    taken.chain(startup).chain(tables).chain(refused)
+    settings
+        .chain(startup)
+        .chain(discovery_and_ignored)
+        .chain(refused)
 }
 
 /// A flag that affects startup but is not a setting.
@@ -156,9 +160,9 @@ pub(super) const GO_ONLY_CIPHERS: [&str; 16] = [
 /// The flag that places etcd's WAL outside its data directory.
 pub(super) const WAL_DIR: &str = "wal-dir";
 
-const DISK: &str = "kvtool does not use etcd's file formats";
+const OTHER_FILE_FORMATS: &str = "kvtool does not use etcd's file formats";
 const TRACING: &str = "distributed tracing is not supported";
-const SLOW: &str = "request latencies are available at /metrics";
+const LATENCIES_IN_METRICS: &str = "request latencies are available at /metrics";
 
 /// Ignored flags, with the value type that is still validated and the reason.
 const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
@@ -196,12 +200,20 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
         Kind::Switch,
         "a client's address is never compared with its certificate",
     ),
-    ("max-wals", Kind::Unsigned, DISK),
-    ("memory-mlock", Kind::Switch, DISK),
-    ("backend-bbolt-freelist-type", Kind::Text, DISK),
-    ("backend-batch-interval", Kind::Duration, DISK),
-    ("backend-batch-limit", Kind::Signed, DISK),
-    ("bootstrap-defrag-threshold-megabytes", Kind::Unsigned, DISK),
+    ("max-wals", Kind::Unsigned, OTHER_FILE_FORMATS),
+    ("memory-mlock", Kind::Switch, OTHER_FILE_FORMATS),
+    (
+        "backend-bbolt-freelist-type",
+        Kind::Text,
+        OTHER_FILE_FORMATS,
+    ),
+    ("backend-batch-interval", Kind::Duration, OTHER_FILE_FORMATS),
+    ("backend-batch-limit", Kind::Signed, OTHER_FILE_FORMATS),
+    (
+        "bootstrap-defrag-threshold-megabytes",
+        Kind::Unsigned,
+        OTHER_FILE_FORMATS,
+    ),
     ("pre-vote", Kind::Switch, "pre-vote is always enabled"),
     (
         "raft-read-timeout",
@@ -257,7 +269,11 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
         "pprof is specific to Go: see /metrics",
     ),
     ("metrics", Kind::Text, "all metrics are always exported"),
-    ("warning-apply-duration", Kind::Duration, SLOW),
+    (
+        "warning-apply-duration",
+        Kind::Duration,
+        LATENCIES_IN_METRICS,
+    ),
     ("enable-distributed-tracing", Kind::Switch, TRACING),
     ("distributed-tracing-address", Kind::Text, TRACING),
     ("distributed-tracing-service-name", Kind::Text, TRACING),
@@ -278,7 +294,11 @@ const IGNORED_FLAGS: &[(&str, Kind, &str)] = &[
         Kind::Switch,
         "defragmentation does not block requests",
     ),
-    ("txn-mode-write-with-shared-buffer", Kind::Switch, DISK),
+    (
+        "txn-mode-write-with-shared-buffer",
+        Kind::Switch,
+        OTHER_FILE_FORMATS,
+    ),
     (
         "wait-cluster-ready-timeout",
         Kind::Duration,
@@ -342,7 +362,7 @@ pub(super) fn is_harmless(value: &str) -> bool {
 }
 
 /// Obsolete flags that etcd accepts and ignores.
-const OLD: [&str; 13] = [
+const OBSOLETE_FLAGS: [&str; 13] = [
     "cluster-active-size",
     "cluster-remove-delay",
     "cluster-sync-interval",
@@ -380,8 +400,8 @@ const SWITCHES: [&str; 16] = [
 
 /// Returns the type of a flag's value. Most settings are plain text here and are validated later.
 pub(crate) fn kind(name: &str) -> Kind {
-    let name = current(name);
-    if OLD.contains(&name) {
+    let name = current_name(name);
+    if OBSOLETE_FLAGS.contains(&name) {
         return Kind::Ignored;
     }
     if SWITCHES.contains(&name) {
@@ -389,11 +409,12 @@ pub(crate) fn kind(name: &str) -> Kind {
     }
 
     let mut tables = IGNORED_FLAGS.iter().chain(DISCOVERY);
-    let found = tables.find(|(flag, ..)| *flag == name);
-    found.map_or(Kind::Text, |(_, kind, _)| *kind)
+    let entry = tables.find(|(flag, ..)| *flag == name);
+    entry.map_or(Kind::Text, |(_, kind, _)| *kind)
 }
 
-/// A command line error, worded as in Go.
+/// A command line error, worded as in Go. `Boolean` and `Value` hold the flag's name, its value and
+/// the problem with that value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Invalid {
     #[error("flag provided but not defined: -{0}")]
@@ -416,7 +437,7 @@ pub(crate) fn parse(
     args: impl IntoIterator<Item = String>,
 ) -> Result<Vec<(String, String)>, Invalid> {
     let mut args = args.into_iter();
-    let mut given = Vec::new();
+    let mut parsed = Vec::new();
     while let Some(arg) = args.next() {
         let Some(flag) = arg.strip_prefix('-').filter(|flag| !flag.is_empty()) else {
             return Err(Invalid::NoFlag(arg));
@@ -426,7 +447,7 @@ pub(crate) fn parse(
             // `--` ends the flags, and etcd accepts no positional arguments.
             return match args.next() {
                 Some(positional) => Err(Invalid::NoFlag(positional)),
-                None => Ok(given),
+                None => Ok(parsed),
             };
         }
         if flag.starts_with(['-', '=']) {
@@ -437,8 +458,9 @@ pub(crate) fn parse(
             Some((name, value)) => (name.to_owned(), Some(value.to_owned())),
             None => (flag.to_owned(), None),
         };
-        let is_ours = ["version", "help", "h", "config-file"].contains(&name.as_str());
-        if !is_ours && meaning(&name).is_none() {
+        // These flags are valid, but are in none of the tables that `meaning` searches.
+        let is_general_flag = ["version", "help", "h", "config-file"].contains(&name.as_str());
+        if !is_general_flag && meaning(&name).is_none() {
             return Err(Invalid::Undefined(name));
         }
 
@@ -448,20 +470,21 @@ pub(crate) fn parse(
             None if kind.stands_alone() => "true".to_owned(),
             None => args.next().ok_or_else(|| Invalid::NoValue(name.clone()))?,
         };
-        if let Err(wrong) = kind.check(&value) {
+        if let Err(problem) = kind.check(&value) {
             return Err(match kind {
-                Kind::Switch => Invalid::Boolean(name, value, wrong),
-                _ => Invalid::Value(name, value, wrong),
+                Kind::Switch => Invalid::Boolean(name, value, problem),
+                _ => Invalid::Value(name, value, problem),
             });
         }
 
         let value = as_flag(&name, value);
-        given.push((name, value));
+        parsed.push((name, value));
     }
-    Ok(given)
+    Ok(parsed)
 }
 
-/// Returns the name of a flag's environment variable.
+/// Returns the name of a flag's environment variable, such as `ETCD_DATA_DIR` for `data-dir`. An
+/// empty name gives the prefix of all such variables.
 pub(super) fn variable(name: &str) -> String {
     format!("ETCD_{}", name.replace('-', "_").to_uppercase())
 }

@@ -90,8 +90,8 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         return ExitCode::from(EXIT_USAGE);
     }
 
-    let given = match flags::parse(args) {
-        Ok(given) => given,
+    let parsed_flags = match flags::parse(args) {
+        Ok(parsed_flags) => parsed_flags,
         Err(error) => {
             eprintln!("{error}\n{USAGE}");
             return ExitCode::from(match error {
@@ -101,28 +101,28 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
         }
     };
 
-    let is_given = |name| {
-        given
+    let is_switched_on = |name| {
+        parsed_flags
             .iter()
             .any(|(flag, value)| flag == name && value == "true")
     };
-    if is_given("help") || is_given("h") {
+    if is_switched_on("help") || is_switched_on("h") {
         print!("{USAGE}{}", help());
         return ExitCode::SUCCESS;
     }
-    if is_given("version") {
+    if is_switched_on("version") {
         print!("{}", version());
         return ExitCode::SUCCESS;
     }
 
-    let (given, layers) = match prepare(given) {
+    let (config, layers) = match prepare(parsed_flags) {
         Ok(prepared) => prepared,
         Err(error) => {
             eprintln!("etcd: {error:#}");
             return ExitCode::from(EXIT_FAILURE);
         }
     };
-    match given.run(&layers) {
+    match config.run(&layers) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!(
@@ -137,15 +137,15 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
 
 /// Merges all settings and starts logging.
 fn prepare(flags: Vec<(String, String)>) -> Result<(EtcdConfig, Layers)> {
-    let mut given = EtcdConfig::collect(flags, variables(&flags::variable(""))?)?;
-    let own = variables(&variable(""))?;
-    let layers = given.layers(|name| own.get(name).cloned());
+    let mut config = EtcdConfig::collect(flags, variables(&flags::variable(""))?)?;
+    let kvtool_variables = variables(&variable(""))?;
+    let layers = config.layers(|name| kvtool_variables.get(name).cloned());
 
-    let rotation = given
+    let rotation = config
         .rotates_log
-        .then(|| given.rotation.parse::<Rotation>());
+        .then(|| config.rotation.parse::<Rotation>());
     logging::start_rotating(&Log::validate(&layers)?, rotation.transpose()?)?;
-    Ok((given, layers))
+    Ok((config, layers))
 }
 
 /// Returns the output of `etcd --version`.
@@ -212,7 +212,7 @@ impl EtcdConfig {
         const CONFIG_FILE: &str = "config-file";
         let prefix = flags::variable("");
         environment.retain(|_, text| !text.is_empty());
-        let mut given = Self::default();
+        let mut config = Self::default();
         let mut flags: BTreeMap<_, _> = flags.into_iter().collect();
 
         let path = flags.remove(CONFIG_FILE).filter(|path| !path.is_empty());
@@ -220,11 +220,11 @@ impl EtcdConfig {
         if let Some(path) = path.as_ref().or(path_variable) {
             let path = PathBuf::from(path);
             let file = file::read_etcd(&path)?;
-            given.warnings = file.warnings;
+            config.warnings = file.warnings;
             for (name, text) in file.settings {
-                given.apply(&name, text, Source::File(path.clone()), &name)?;
+                config.apply(&name, text, Source::File(path.clone()), &name)?;
             }
-            return Ok(given);
+            return Ok(config);
         }
 
         for (variable, text) in environment {
@@ -236,20 +236,20 @@ impl EtcdConfig {
                 ));
             }
             let source = Source::Environment(variable.clone());
-            given.apply(&name, text, source, &variable)?;
+            config.apply(&name, text, source, &variable)?;
         }
         for (name, text) in flags {
-            given.apply(&name, text, Source::Flag, &name)?;
+            config.apply(&name, text, Source::Flag, &name)?;
         }
 
-        if given.settings.contains_key("listen-client-urls")
-            && !given.settings.contains_key("advertise-client-urls")
+        if config.settings.contains_key("listen-client-urls")
+            && !config.settings.contains_key("advertise-client-urls")
         {
             return Err(anyhow!(
                 "--advertise-client-urls is required when --listen-client-urls is set explicitly"
             ));
         }
-        Ok(given)
+        Ok(config)
     }
 
     /// Applies one setting. `origin` names the flag, variable or key in messages.
@@ -272,10 +272,11 @@ impl EtcdConfig {
             }
             Source::File(_) => kind.check_in_file(&text),
         };
-        checked.map_err(|wrong| anyhow!("invalid value \"{text}\" for {origin}: {wrong}"))?;
+        checked.map_err(|problem| anyhow!("invalid value \"{text}\" for {origin}: {problem}"))?;
 
         let text = flags::as_flag(name, text);
         match meaning {
+            // An empty value leaves the default in effect.
             Some(Meaning::Setting(key))
                 if text.is_empty() && (is_in_file || DEFAULT_IF_EMPTY.contains(&key)) => {}
             Some(Meaning::Setting(key)) => {
@@ -391,8 +392,8 @@ impl EtcdConfig {
 
     /// Returns all settings. Those that etcd lacks are read from `environment`.
     fn layers(&mut self, environment: impl Fn(&str) -> Option<String>) -> Layers {
-        let own = |key: &str| from_environment(&environment, variable(key));
-        let store = own("store").map(|(store, _)| store);
+        let kvtool_setting = |key: &str| from_environment(&environment, variable(key));
+        let store = kvtool_setting("store").map(|(store, _)| store);
         self.ignore_inapplicable(store.as_deref().unwrap_or("raft"));
         self.prefer_certificate_files();
         self.count_retention_in_revisions();
@@ -401,7 +402,11 @@ impl EtcdConfig {
         let is_etcd_flag = |key: &str| flags::supported().any(|(flag, _)| *flag == key);
         Layers::of(|key| {
             if !is_etcd_flag(key) {
-                return self.settings.get(key).cloned().or_else(|| own(key));
+                return self
+                    .settings
+                    .get(key)
+                    .cloned()
+                    .or_else(|| kvtool_setting(key));
             }
             let default = || (self.default_of(key), Source::Default);
             Some(self.settings.get(key).cloned().unwrap_or_else(default))
@@ -411,7 +416,7 @@ impl EtcdConfig {
     /// Ignores the settings that do not apply to this store, so that an existing etcd command line
     /// works with any backend.
     fn ignore_inapplicable(&mut self, store: &str) {
-        const NO_USE: &str = "it does not apply to this store";
+        const NOT_FOR_THIS_STORE: &str = "it does not apply to this store";
         let is_ignored = |key: &str| match store {
             "raft" => false,
             "local" => CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
@@ -424,20 +429,20 @@ impl EtcdConfig {
             discovery,
             ..
         } = self;
-        let unused = match (store, discovery.is_wanted()) {
+        let why_discovery_is_unused = match (store, discovery.is_wanted()) {
             ("raft", true) => None,
             ("raft", false) => Some("neither --discovery-endpoints nor --discovery-srv is set"),
-            _ => Some(NO_USE),
+            _ => Some(NOT_FOR_THIS_STORE),
         };
-        if let Some(reason) = unused {
-            let given = std::mem::take(&mut discovery.0).into_keys();
+        if let Some(reason) = why_discovery_is_unused {
+            let names = std::mem::take(&mut discovery.0).into_keys();
             // Do not log the values, because one is a password.
-            ignored.extend(given.map(|name| (name.to_owned(), "...".to_owned(), reason)));
+            ignored.extend(names.map(|name| (name.to_owned(), "...".to_owned(), reason)));
         }
 
         settings.retain(|key, (text, _)| {
             if is_ignored(key) {
-                ignored.push(((*key).to_owned(), text.clone(), NO_USE));
+                ignored.push(((*key).to_owned(), text.clone(), NOT_FOR_THIS_STORE));
             }
             !is_ignored(key)
         });
@@ -447,8 +452,8 @@ impl EtcdConfig {
     fn prefer_certificate_files(&mut self) {
         for (key, certificate_key) in AUTO_TLS_SETTINGS {
             let text = |key: &str| {
-                let given = self.settings.get(key);
-                given.map_or("", |(text, _)| text.as_str())
+                let setting = self.settings.get(key);
+                setting.map_or("", |(text, _)| text.as_str())
             };
             if text(key) == "true" && !text(certificate_key).is_empty() {
                 self.settings.remove(key);
@@ -486,9 +491,9 @@ impl EtcdConfig {
             None => self.default_of(key),
         };
 
-        let listening = text("listen-client-urls");
-        let first = listening.split(',').next().unwrap_or_default();
-        if let Some((scheme, port)) = first.trim().split_once("://0.0.0.0:")
+        let listen_urls = text("listen-client-urls");
+        let first_url = listen_urls.split(',').next().unwrap_or_default();
+        if let Some((scheme, port)) = first_url.trim().split_once("://0.0.0.0:")
             && text(KEY) == self.default_of(KEY)
             && let Some(address) = own_address()
         {
@@ -517,8 +522,9 @@ impl EtcdConfig {
     /// Returns the data directory that etcd would use, even if this store has none.
     fn data_dir(&self) -> PathBuf {
         const KEY: &str = "data-dir";
-        let unused = self.ignored.iter().find(|(origin, ..)| origin == KEY);
-        let path = unused.map(|(_, path, _)| path.clone());
+        // On such a store, `ignore_inapplicable` has moved the setting to `ignored`.
+        let ignored_setting = self.ignored.iter().find(|(origin, ..)| origin == KEY);
+        let path = ignored_setting.map(|(_, path, _)| path.clone());
         path.unwrap_or_else(|| self.default_of(KEY)).into()
     }
 
@@ -537,8 +543,9 @@ impl EtcdConfig {
                 .trim_start_matches("ETCD_")
                 .replace('_', "-")
                 .to_lowercase();
-            let is_own = layers.all().iter().any(|setting| setting.key == key);
-            let instead = is_own.then(|| variable(&key));
+            // A setting that only kvtool has needs a `KVTOOL_` variable, so the warning names it.
+            let is_kvtool_setting = layers.all().iter().any(|setting| setting.key == key);
+            let instead = is_kvtool_setting.then(|| variable(&key));
             tracing::warn!(setting = origin, instead, "ignoring unknown etcd setting");
         }
         for warning in &self.warnings {
@@ -546,6 +553,8 @@ impl EtcdConfig {
         }
     }
 
+    /// Validates the settings, takes over the data of an etcd if there is any, applies
+    /// `--force-new-cluster`, and then runs the server.
     fn run(&self, layers: &Layers) -> Result<()> {
         self.log_warnings(layers);
 
@@ -562,7 +571,7 @@ impl EtcdConfig {
         let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.group.as_ref();
-        let alone = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
+        let single_member = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
         extras.is_named_etcd = true;
         if let Backend::Raft(path) | Backend::Local(path) = &mut settings.home {
             if let Some(cluster) = cluster {
@@ -573,16 +582,17 @@ impl EtcdConfig {
                 path,
                 self.wal_dir.as_deref(),
                 &settings.instance,
-                alone,
+                single_member,
                 self.forces_new_cluster,
                 settings.options.quota_bytes,
             ))?;
         }
 
         if let Backend::Fdb(_) = settings.home {
-            let given = self.data_dir();
-            let migrated = takeover::check_migrated(&given, &settings.home, &settings.instance);
-            runtime.block_on(migrated)?;
+            let etcd_data_dir = self.data_dir();
+            let migration_check =
+                takeover::check_migrated(&etcd_data_dir, &settings.home, &settings.instance);
+            runtime.block_on(migration_check)?;
         }
 
         let force = Force {
@@ -615,13 +625,13 @@ impl EtcdConfig {
 
 /// Removes duplicates from a comma-separated list of URLs.
 fn dedup_urls(urls: &str) -> String {
-    let mut found = Vec::new();
+    let mut distinct = Vec::new();
     for url in urls.split(',').map(str::trim) {
-        if !found.contains(&url) {
-            found.push(url);
+        if !distinct.contains(&url) {
+            distinct.push(url);
         }
     }
-    found.join(",")
+    distinct.join(",")
 }
 
 /// Returns the local address of the default route, if there is one. No packet is sent.
@@ -630,7 +640,7 @@ fn own_address() -> Option<Ipv4Addr> {
     // Any address that uses the default route will do.
     socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9)).ok()?;
     match socket.local_addr().ok()? {
-        SocketAddr::V4(own) if !own.ip().is_unspecified() => Some(*own.ip()),
+        SocketAddr::V4(address) if !address.ip().is_unspecified() => Some(*address.ip()),
         _ => None,
     }
 }

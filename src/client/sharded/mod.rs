@@ -64,6 +64,8 @@ pub fn default_args(endpoints: Vec<String>) -> ClientArgs {
 #[derive(Clone)]
 pub struct ShardClient {
     routing: Arc<Routing>,
+    /// The registration under which writes are numbered. It is `None` before the first write and
+    /// after `close`.
     session: Arc<Mutex<Option<Arc<Session>>>>,
 }
 
@@ -101,12 +103,12 @@ impl ShardClient {
     }
 
     async fn read(&self, key: Bytes, stale: bool) -> Result<Option<Bytes>, Status> {
-        let found = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let response = self.routing.call(Target::Key(key.clone()), |mut stub| {
             let key = key.clone();
             async move { stub.get(pb::GetRequest { key, stale }).await }
         });
-        let found = found.await?;
-        Ok(found.found.then_some(found.value))
+        let response = response.await?;
+        Ok(response.found.then_some(response.value))
     }
 
     /// Sets the value of a key.
@@ -119,7 +121,7 @@ impl ShardClient {
         let value = value.into();
         let ticket = self.ticket().await?;
 
-        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
             let request = pb::PutRequest {
                 key: key.clone(),
                 value: value.clone(),
@@ -127,7 +129,7 @@ impl ShardClient {
             };
             async move { stub.put(request).await }
         });
-        writing.await
+        call.await
     }
 
     /// Appends to the value of a key, or sets it if the key is missing.
@@ -140,7 +142,7 @@ impl ShardClient {
         let value = value.into();
         let ticket = self.ticket().await?;
 
-        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
             let request = pb::AppendRequest {
                 key: key.clone(),
                 value: value.clone(),
@@ -148,7 +150,7 @@ impl ShardClient {
             };
             async move { stub.append(request).await }
         });
-        writing.await
+        call.await
     }
 
     /// Deletes a key if it exists.
@@ -156,14 +158,14 @@ impl ShardClient {
         let key = key.into();
         let ticket = self.ticket().await?;
 
-        let writing = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
             let request = pb::RemoveRequest {
                 key: key.clone(),
                 id: request_id(&ticket),
             };
             async move { stub.remove(request).await }
         });
-        writing.await
+        call.await
     }
 
     /// Atomically sets keys of one partition. The keys and values may total 1 MiB.
@@ -172,14 +174,14 @@ impl ShardClient {
         let target = Target::Key(first.unwrap_or_default());
         let ticket = self.ticket().await?;
 
-        let writing = self.routing.call(target, |mut stub| {
+        let call = self.routing.call(target, |mut stub| {
             let request = pb::UpsertRequest {
                 pairs: pairs.clone(),
                 id: request_id(&ticket),
             };
             async move { stub.upsert(request).await }
         });
-        writing.await
+        call.await
     }
 
     /// Starts a scan, which continues after the last key if its connection breaks.
@@ -210,11 +212,11 @@ impl ShardClient {
             client: session.client.to_string(),
             acknowledged: session.acknowledged(),
         };
-        let closing = self.routing.call(Target::Any, |mut stub| {
+        let call = self.routing.call(Target::Any, |mut stub| {
             let request = request.clone();
             async move { stub.acknowledge(request).await }
         });
-        let _ = tokio::time::timeout(self.routing.attempt_timeout(), closing).await;
+        let _ = tokio::time::timeout(self.routing.attempt_timeout(), call).await;
     }
 
     /// Returns the number for a new write, registering first if necessary.
@@ -224,16 +226,17 @@ impl ShardClient {
             return Ok(session.ticket());
         }
 
-        let registering = self.routing.call(Target::Any, |mut stub| async move {
+        let call = self.routing.call(Target::Any, |mut stub| async move {
             stub.register(pb::RegisterRequest {}).await
         });
-        let registered = registering.await?;
-        let client: ClientId = registered.client.parse()?;
-        let session = Session::new(client, Duration::from_secs(registered.ttl_seconds));
+        let registration = call.await?;
+        let client: ClientId = registration.client.parse()?;
+        let session = Session::new(client, Duration::from_secs(registration.ttl_seconds));
         Ok(current.insert(session).clone().ticket())
     }
 }
 
+/// Returns the ID by which a group recognizes a write that is sent again.
 fn request_id(ticket: &Ticket) -> Option<pb::RequestId> {
     Some(pb::RequestId {
         client: ticket.session.client.to_string(),

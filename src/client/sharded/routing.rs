@@ -53,7 +53,9 @@ pub(super) enum Target {
 pub(super) struct Routing {
     args: ClientArgs,
     bearer: Bearer,
+    /// The last response to `Locate`, which holds the cached configuration.
     located: Mutex<Option<Arc<LocateResponse>>>,
+    /// The open connections, by URL.
     stubs: Mutex<HashMap<String, Stub>>,
     /// When each URL last failed. The one that has gone longest without a failure is used.
     failures: Mutex<HashMap<String, Instant>>,
@@ -61,6 +63,7 @@ pub(super) struct Routing {
 
 impl Routing {
     pub(super) fn new(args: ClientArgs, token: Option<&str>) -> Result<Self> {
+        // This only validates the endpoints. They are connected on first use.
         args.endpoints()?;
         let bearer = token.map(|token| format!("Bearer {token}").parse::<MetadataValue<Ascii>>());
         Ok(Self {
@@ -86,10 +89,11 @@ impl Routing {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let mut backoff = Backoff::for_request(Instant::now() + RETRY_TIMEOUT);
-        let mut owner = None;
-        let mut is_first = true;
+        // The URLs of the group that the last `BadNode` error has named as the owner.
+        let mut owner_urls = None;
+        let mut is_first_retry = true;
         loop {
-            let urls = match owner.take() {
+            let urls = match owner_urls.take() {
                 Some(urls) => urls,
                 None => self.urls(&target),
             };
@@ -104,32 +108,33 @@ impl Routing {
                 return Err(status);
             }
 
-            if is_first {
+            if is_first_retry {
                 // Another server is likely to respond, so the first retry is immediate.
-                is_first = false;
+                is_first_retry = false;
             } else if redirect.is_some() {
                 backoff.pause().await;
             } else {
                 backoff.pause_after_failure().await;
             }
 
-            // An unresponsive group may have lost the key, or have new URLs.
-            let known = self.number();
+            // Reload the configuration if a node has a newer one. Also reload it after a failure,
+            // because an unresponsive group may have lost the key, or have new URLs.
+            let cached_number = self.configuration_number();
             let is_outdated = match &redirect {
-                Some(redirect) => Some(redirect.configuration) > known,
-                None => known.is_some(),
+                Some(redirect) => Some(redirect.configuration) > cached_number,
+                None => cached_number.is_some(),
             };
             if is_outdated {
                 let _ = self.locate_once().await;
             }
-            owner = redirect
+            owner_urls = redirect
                 .and_then(|redirect| redirect.owner)
                 .map(|owner| owner.urls);
         }
     }
 
     /// Returns the number of the cached configuration.
-    fn number(&self) -> Option<u64> {
+    fn configuration_number(&self) -> Option<u64> {
         let located = self.located.lock().clone()?;
         located
             .configuration
@@ -144,6 +149,7 @@ impl Routing {
         Ok(located)
     }
 
+    /// Like [`Routing::locate`], but makes a single attempt.
     async fn locate_once(&self) -> Result<(), Status> {
         let urls = self.urls(&Target::Any);
         let located = self.attempt(&urls, &send_locate).await?;
@@ -151,18 +157,23 @@ impl Routing {
         Ok(())
     }
 
-    /// Returns the URLs for a call. The configuration is first loaded after a `BadNode`, which a
-    /// gateway never sends.
+    /// Returns the URLs for a call:
+    ///
+    /// - Without a configuration from a shard node, these are the given endpoints. The
+    ///   configuration is first loaded after a `BadNode`, which a gateway never sends.
+    /// - For a key whose owner is known, they are the URLs of that group.
+    /// - Otherwise they are the given endpoints and the URLs of all groups.
     fn urls(&self, target: &Target) -> Vec<String> {
         let located = self.located.lock().clone();
         let from_node = located.as_ref().filter(|located| !located.group.is_empty());
-        let Some(known) = from_node.and_then(|located| located.configuration.as_ref()) else {
+        let Some(configuration) = from_node.and_then(|located| located.configuration.as_ref())
+        else {
             return self.args.endpoints.clone();
         };
 
-        let groups = known.groups.iter();
+        let groups = configuration.groups.iter();
         if let Target::Key(key) = target
-            && let Some(partition) = known
+            && let Some(partition) = configuration
                 .partitions
                 .iter()
                 .rfind(|partition| partition.start <= key)
@@ -171,8 +182,13 @@ impl Routing {
             return owner.urls.clone();
         }
 
-        let others = groups.flat_map(|group| &group.urls);
-        self.args.endpoints.iter().chain(others).cloned().collect()
+        let group_urls = groups.flat_map(|group| &group.urls);
+        self.args
+            .endpoints
+            .iter()
+            .chain(group_urls)
+            .cloned()
+            .collect()
     }
 
     /// Sends a call once, to the most reliable of `urls`.
@@ -181,6 +197,7 @@ impl Routing {
         F: Future<Output = Result<Response<T>, Status>>,
     {
         let refused = |url: Unprotected| Status::failed_precondition(url.to_string());
+        // A token must not go to a URL that is less protected than the given endpoints.
         let urls: &[String] = match self.bearer.0 {
             Some(_) => &self.args.protected(urls, true).map_err(refused)?,
             None => urls,
@@ -193,11 +210,11 @@ impl Routing {
         let url = url.ok_or_else(|| Status::unavailable("the group has no URLs"))?;
 
         let stub = self.stub(url).await;
-        let sent = match stub {
+        let result = match stub {
             Ok(stub) => timeout(self.args.command_timeout, send(stub)).await,
             Err(status) => Ok(Err(status)),
         };
-        let status = match sent {
+        let status = match result {
             Ok(Ok(response)) => return Ok(response.into_inner()),
             Ok(Err(status)) if status.code() == Code::Unimplemented => {
                 Status::unimplemented(format!(
@@ -206,7 +223,7 @@ impl Routing {
                 ))
             }
             Ok(Err(status)) => status,
-            Err(_) => Status::deadline_exceeded(format!("{url} did not respond in time")),
+            Err(_elapsed) => Status::deadline_exceeded(format!("{url} did not respond in time")),
         };
 
         if is_transient(&status) || status.code() == Code::Unimplemented {
@@ -216,6 +233,7 @@ impl Routing {
         Err(status)
     }
 
+    /// Returns the connection to `url`, and opens it if there is none.
     async fn stub(&self, url: &str) -> Result<Stub, Status> {
         if let Some(stub) = self.stubs.lock().get(url) {
             return Ok(stub.clone());

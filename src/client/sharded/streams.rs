@@ -46,11 +46,11 @@ impl Scan {
                 Some(responses) => responses,
                 None => {
                     let start = request.start.clone().max(request.prefix.clone());
-                    let opening = self.routing.call(Target::Key(start), |mut stub| {
+                    let call = self.routing.call(Target::Key(start), |mut stub| {
                         let request = request.clone();
                         async move { stub.scan(request).await }
                     });
-                    opening.await?
+                    call.await?
                 }
             };
 
@@ -104,10 +104,10 @@ impl Changes {
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
                 None => {
-                    let opening = self.routing.call(Target::Any, |mut stub| async move {
+                    let call = self.routing.call(Target::Any, |mut stub| async move {
                         stub.changes(pb::ChangesRequest { after }).await
                     });
-                    opening.await?
+                    call.await?
                 }
             };
 
