@@ -26,11 +26,12 @@ pub(crate) fn ascii(file: &[u8]) -> Vec<u8> {
 
 /// Returns the certificates in a file, of which there must be at least one.
 pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
-    let found = CertificateDer::pem_slice_iter(&ascii(file)).collect::<Result<Vec<_>, _>>()?;
-    if found.is_empty() {
+    let certificates =
+        CertificateDer::pem_slice_iter(&ascii(file)).collect::<Result<Vec<_>, _>>()?;
+    if certificates.is_empty() {
         return Err(pem::Error::NoItemsFound);
     }
-    Ok(found)
+    Ok(certificates)
 }
 
 /// Returns the first private key in a file.
@@ -51,10 +52,13 @@ pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
     })
 }
 
+/// Returns the public key of a certificate, as a `SubjectPublicKeyInfo` in DER.
 fn key_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
     // webpki reads a certificate of version 1 only as a trust anchor, whose key lacks its header.
     let anchor = webpki::anchor_from_trusted_cert(certificate).ok()?;
     let key = &anchor.subject_public_key_info[..];
+    // DER writes a length below 128 as one byte. A larger one follows 0x81 or 0x82, which says
+    // whether it takes one byte or two.
     let header: &[u8] = match u16::try_from(key.len()).ok()?.to_be_bytes() {
         [0, length @ ..0x80] => &[DER_SEQUENCE, length],
         [0, length] => &[DER_SEQUENCE, 0x81, length],

@@ -45,8 +45,8 @@ fn try_restrict(path: &Path) -> io::Result<bool> {
 /// A data directory that belongs to another user, as a Kubernetes volume often does, keeps its mode
 /// because this process may depend on it. The subdirectories protect the data then.
 pub(crate) fn restrict_data_dir(path: &Path, holds_data: impl Fn(&str) -> bool) {
-    let is_own = fs::metadata(path).is_ok_and(|metadata| metadata.uid() == geteuid().as_raw());
-    if is_own && restrict(path) {
+    let is_owner = fs::metadata(path).is_ok_and(|metadata| metadata.uid() == geteuid().as_raw());
+    if is_owner && restrict(path) {
         let directory = path.display();
         tracing::info!(%directory, "made the data directory private to its owner");
     }

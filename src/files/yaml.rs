@@ -91,8 +91,8 @@ impl Document {
             return Err(Error::TooManyBrackets);
         }
 
-        let mut found = Vec::new();
-        let mut used = Used::default();
+        let mut documents = Vec::new();
+        let mut used = Usage::default();
         for (index, document) in serde_yaml::Deserializer::from_str(&text).enumerate() {
             let shape = Shape {
                 used: &mut used,
@@ -101,12 +101,12 @@ impl Document {
             let root = shape.deserialize(document);
             match root.map_err(|error| Error::Syntax(explain(&error, &text)))? {
                 Node::Null => {}
-                root => found.push((index, root)),
+                root => documents.push((index, root)),
             }
         }
 
-        let has_more = found.len() > 1;
-        let (index, mut root) = found.into_iter().next().unwrap_or((0, Node::Null));
+        let has_more = documents.len() > 1;
+        let (index, mut root) = documents.into_iter().next().unwrap_or((0, Node::Null));
         let mut document = Self {
             text,
             index,
@@ -155,7 +155,7 @@ fn decode(bytes: &[u8]) -> String {
 
 /// Describes a syntax error, and adds its likely cause if that is hard to see in an editor.
 fn explain(error: &serde_yaml::Error, text: &str) -> String {
-    let cause = |line: &str| {
+    let likely_cause = |line: &str| {
         let content = line.split('#').next().unwrap_or_default();
         if content.contains('\u{a0}') {
             Some("contains a no-break space: replace it with a plain space")
@@ -170,9 +170,9 @@ fn explain(error: &serde_yaml::Error, text: &str) -> String {
     };
 
     // The parser may notice a mistake only in a later line.
-    let last = error.location().map_or(0, |location| location.line());
-    let lines = (1..=last).zip(text.lines());
-    let causes = lines.filter_map(|(number, line)| Some((number, cause(line)?)));
+    let error_line = error.location().map_or(0, |location| location.line());
+    let lines = (1..=error_line).zip(text.lines());
+    let causes = lines.filter_map(|(number, line)| Some((number, likely_cause(line)?)));
     match causes.last() {
         Some((number, cause)) => format!("{error}; line {number} {cause}"),
         None => error.to_string(),
@@ -181,12 +181,12 @@ fn explain(error: &serde_yaml::Error, text: &str) -> String {
 
 /// How much of the limits a file has used so far.
 #[derive(Default)]
-struct Used {
+struct Usage {
     values: usize,
     bytes: usize,
 }
 
-impl Used {
+impl Usage {
     /// Counts and checks the text of a key or a value.
     fn text<E: de::Error>(&mut self, text: String) -> Result<String, E> {
         self.bytes += text.len();
@@ -205,7 +205,7 @@ impl Used {
 /// The first pass, which builds the tree. serde reveals either the kind of a value or the original
 /// text of a scalar, so this pass leaves numbers and booleans empty for [`Fill`].
 struct Shape<'a> {
-    used: &'a mut Used,
+    used: &'a mut Usage,
     depth: usize,
 }
 
@@ -296,7 +296,7 @@ impl<'de> Visitor<'de> for Shape<'_> {
 
 /// The second pass, which reads the original text of the scalars that [`Shape`] left empty.
 struct Fill<'a> {
-    used: &'a mut Used,
+    used: &'a mut Usage,
     node: &'a mut Node,
 }
 

@@ -62,20 +62,20 @@ pub fn hpack(input: &[u8]) -> bool {
     let sent = [PREFACE, frames].concat();
     let rewrite = |chunk_bytes| {
         let mut rewriter = AuthorityRewriter::default();
-        let mut passed = Vec::new();
+        let mut output = Vec::new();
         for chunk in sent.chunks(chunk_bytes) {
             rewriter.feed(chunk);
-            passed.extend(rewriter.take(chunk_bytes));
+            output.extend(rewriter.take(chunk_bytes));
         }
         rewriter.end();
-        passed.extend(rewriter.take(usize::MAX));
-        passed
+        output.extend(rewriter.take(usize::MAX));
+        output
     };
 
-    let passed = rewrite(chunk_bytes);
-    assert_eq!(passed.len(), sent.len());
-    assert_eq!(passed, rewrite(sent.len()));
-    passed != sent
+    let output = rewrite(chunk_bytes);
+    assert_eq!(output.len(), sent.len());
+    assert_eq!(output, rewrite(sent.len()));
+    output != sent
 }
 
 pub(super) fn hpack_seeds() -> Vec<Vec<u8>> {
@@ -94,6 +94,7 @@ pub(super) fn hpack_seeds() -> Vec<Vec<u8>> {
         (0x2c, b"\x02\0\0\0\0\x09\x01\x02%a\0\0"),
     ];
     let seed = |(flags, block): (u8, &[u8])| {
+        // The header of a HEADERS frame (type 1) on stream 1.
         let header = [0, 0, block.len() as u8, 1, flags, 0, 0, 0, 1];
         [&[6][..], &SETTINGS, &header, block, &header, block].concat()
     };

@@ -20,6 +20,7 @@ const CORRUPT: &str = "the compressed value is corrupt";
 
 /// Returns the value in a frame, or the reason why it cannot be read.
 pub(super) fn expand(frame: &[u8]) -> Result<Cow<'_, [u8]>, &'static str> {
+    // The head is the magic number and the algorithm.
     let (head, rest) = frame.split_first_chunk::<5>().ok_or(CORRUPT)?;
     let (checksum, mut body) = rest.split_first_chunk().ok_or(CORRUPT)?;
     if u32::from_le_bytes(*checksum) != crc32c::crc32c_append(crc32c::crc32c(head), body) {

@@ -44,6 +44,8 @@ const CIPHERS: [(&str, Cipher); 3] = [
     ("secretbox", Cipher::Secretbox),
 ];
 
+/// An encryption key from the configuration. In this file, a parameter named `key` is not such a
+/// key, but the key in etcd under which a value is stored.
 #[derive(Clone)]
 pub(crate) struct Key {
     /// What precedes the ciphertext in a stored value.
@@ -94,6 +96,7 @@ impl Keys {
 
     /// Returns the providers of a resource. kube-apiserver writes with the first one.
     pub(crate) fn providers(&self, plural: &str, group: &str) -> Vec<Provider> {
+        // The most specific pattern that any rule has decides.
         for pattern in [(plural, group), ("*", group), ("*", "*")] {
             let matches = |name: &String| name.split_once('.').unwrap_or((name, "")) == pattern;
             let rules = self
@@ -146,6 +149,7 @@ pub(crate) fn label(value: &[u8]) -> String {
         return "identity (no encryption)".to_owned();
     };
 
+    // The value continues with `PROVIDER:VERSION:NAME:DATA`, as in `aescbc:v1:key1:...`.
     let mut parts = rest.splitn(4, |byte| *byte == b':');
     let name = Vec::from_iter(parts.by_ref().take(3)).join(&b':');
     let key_id = match parts.next() {
@@ -236,6 +240,7 @@ impl Key {
         })
     }
 
+    /// Returns the AES algorithms for CBC and for GCM that fit the length of the secret.
     fn algorithms(&self) -> (&'static cipher::Algorithm, &'static aead::Algorithm) {
         match self.secret.len() {
             16 => (&cipher::AES_128, &aead::AES_128_GCM),

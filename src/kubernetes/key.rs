@@ -4,7 +4,8 @@
 /// The default `--etcd-prefix` of kube-apiserver.
 pub(crate) const DEFAULT_PREFIX: &str = "/registry";
 
-/// The resources that are stored under another name than the one that kubectl uses.
+/// The resources that are stored under another name than the one that kubectl uses. Each pair has
+/// the directory in the key, and kubectl's name.
 pub(super) const RENAMED: [(&str, &str); 5] = [
     ("controllers/", "replicationcontrollers"),
     ("ingress/", "ingresses"),
@@ -13,7 +14,9 @@ pub(super) const RENAMED: [(&str, &str); 5] = [
     ("services/specs/", "services"),
 ];
 
-/// The parts of an object's key.
+/// The parts of an object's key. For example, `/registry/example.com/widgets/default/a` has the
+/// prefix `/registry`, the directory `example.com/widgets`, the group `example.com`, the plural
+/// `widgets`, the namespace `default` and the name `a`.
 pub(crate) struct Parts<'k> {
     pub(crate) prefix: &'k str,
     /// Everything between the prefix and the namespace or name.
@@ -34,14 +37,15 @@ pub(crate) fn parts<'k>(key: &'k [u8], prefix: &str) -> Option<Parts<'k>> {
 
     let mut renamed = RENAMED.iter();
     let renamed = renamed.find_map(|(stored, name)| Some((*name, path.strip_prefix(stored)?)));
-    let (first, rest) = renamed.or_else(|| path.split_once('/'))?;
+    let (first_segment, rest) = renamed.or_else(|| path.split_once('/'))?;
 
     // Only the name of a group contains a dot.
     let (group, plural, rest) = match rest.split_once('/') {
-        Some((plural, rest)) if first.contains('.') => (Some(first), plural, rest),
-        _ => (None, first, rest),
+        Some((plural, rest)) if first_segment.contains('.') => (Some(first_segment), plural, rest),
+        _ => (None, first_segment, rest),
     };
 
+    // What remains is `NAMESPACE/NAME`, or only `NAME` for an object without a namespace.
     let (namespace, name) = rest.split_once('/').unzip();
     Some(Parts {
         prefix: &key[..prefix.len()],
@@ -66,7 +70,7 @@ pub(crate) fn resource<'k>(key: &'k [u8], prefix: &str) -> Option<(String, Optio
 /// Returns whether a key is that of a namespace or of an object in it.
 pub(crate) fn belongs_to(key: &[u8], prefix: &str, namespace: &str) -> bool {
     match resource(key, prefix) {
-        Some((_, Some(found))) => found == namespace,
+        Some((_, Some(key_namespace))) => key_namespace == namespace,
         Some((resource, None)) if resource == "namespaces" => {
             key.rsplit(|byte| *byte == b'/').next() == Some(namespace.as_bytes())
         }

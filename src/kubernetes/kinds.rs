@@ -41,18 +41,19 @@ impl Kind {
     fn of_built_in(api_version: &str, kind: &str) -> Self {
         let (group, _) = api_version.split_once('/').unwrap_or_default();
         let kind = kind.to_lowercase();
+        // For example, `networkpolicies`, `ingresses`, `pods` and the unchanged `endpoints`.
         let plural = match kind.strip_suffix('y') {
             Some(stem) => format!("{stem}ies"),
             None if kind.ends_with("ss") => format!("{kind}es"),
             None => format!("{}s", kind.trim_end_matches('s')),
         };
 
-        let has_group = EXTENSIONS
+        let has_group_in_key = EXTENSIONS
             .iter()
             .any(|(version, _)| *version == api_version);
         let directory = match RENAMED.iter().find(|(_, name)| *name == plural) {
             Some((stored, _)) => stored.trim_end_matches('/').to_owned(),
-            None if has_group => format!("{group}/{plural}"),
+            None if has_group_in_key => format!("{group}/{plural}"),
             None => plural.clone(),
         };
 
@@ -72,10 +73,11 @@ impl Kind {
     pub(crate) fn custom(definition: &Value) -> Option<Self> {
         let group = definition["spec"]["group"].as_str()?;
         let names = &definition["spec"]["names"];
-        let short = names["shortNames"].as_array().into_iter().flatten();
-        let all = short.chain(["kind", "singular", "plural"].map(|field| &names[field]));
+        let short_names = names["shortNames"].as_array().into_iter().flatten();
+        let all_names =
+            short_names.chain(["kind", "singular", "plural"].map(|field| &names[field]));
         Some(Self {
-            names: Vec::from_iter(all.filter_map(Value::as_str).map(str::to_lowercase)),
+            names: Vec::from_iter(all_names.filter_map(Value::as_str).map(str::to_lowercase)),
             group: group.to_owned(),
             directory: format!("{group}/{}", names["plural"].as_str()?),
         })
@@ -144,6 +146,7 @@ impl Definition {
         })
     }
 
+    /// Returns whether an object has this kind, and has a namespace exactly if the kind needs one.
     pub(crate) fn has_kind_and_scope_of(&self, form: &Form) -> bool {
         form.kind == self.kind && form.namespace.is_empty() != self.is_namespaced
     }

@@ -25,6 +25,7 @@ mod served;
 use serde::Serialize;
 use serde_json::Value;
 
+/// The prefix of an encrypted value, which continues with `PROVIDER:VERSION:KEY:DATA`.
 const ENCRYPTED: &[u8] = b"k8s:enc:";
 
 /// A value that kube-apiserver has written.
@@ -98,6 +99,7 @@ fn decode_frame(frame: &[u8]) -> Decoded {
     })
 }
 
+/// Decodes a value that is not compressed: protobuf, an encrypted value, JSON or CBOR.
 fn decode_stored(value: &[u8]) -> Option<Decoded> {
     if let Some(envelope) = value.strip_prefix(protobuf::MAGIC) {
         return Some(protobuf::decode(envelope));
@@ -105,11 +107,11 @@ fn decode_stored(value: &[u8]) -> Option<Decoded> {
 
     if let Some(rest) = value.strip_prefix(ENCRYPTED) {
         let mut parts = rest.splitn(4, |byte| *byte == b':');
-        let mut part = || Some(String::from_utf8_lossy(parts.next()?).into_owned());
+        let mut next_part = || Some(String::from_utf8_lossy(parts.next()?).into_owned());
         let encrypted = Encryption {
-            provider: part()?,
-            version: part()?,
-            key: part()?,
+            provider: next_part()?,
+            version: next_part()?,
+            key: next_part()?,
         };
         return Some(Decoded::Encrypted(encrypted));
     }

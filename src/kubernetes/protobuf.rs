@@ -34,7 +34,8 @@ impl<'a> Fields<'a> {
         let mut fields = Vec::new();
         while !message.is_empty() {
             let tag = decode_varint(&mut message).ok()?;
-            // The low three bits are the wire type, and the others are the field's number.
+            // The low three bits are the wire type, and the others are the field's number. Type 0
+            // is a varint, 1 has 64 bits, 2 starts with its length, and 5 has 32 bits.
             let length = match tag & 7 {
                 0 => {
                     fields.push((tag >> 3, Wire::Number(decode_varint(&mut message).ok()?)));
@@ -59,11 +60,13 @@ impl<'a> Fields<'a> {
 
     /// Returns every occurrence of a field.
     fn get(&self, number: u64) -> Vec<Wire<'a>> {
-        let found = self.0.iter().filter(|(other, _)| *other == number);
-        found.map(|(_, wire)| *wire).collect()
+        let occurrences = self.0.iter().filter(|(other, _)| *other == number);
+        occurrences.map(|(_, wire)| *wire).collect()
     }
 }
 
+/// Returns the bytes of a field, given all of its occurrences. As protobuf requires, the last one
+/// counts, and an absent field is empty. [`text`] and [`integer`] follow the same rules.
 fn bytes<'a>(field: &[Wire<'a>]) -> Option<&'a [u8]> {
     match field.last() {
         None => Some(&[]),
@@ -122,9 +125,9 @@ pub(super) fn decode(encoded: &[u8]) -> Decoded {
 /// Returns the API version, the kind and the encoded object.
 fn open_envelope(encoded: &[u8]) -> Option<(String, String, &[u8])> {
     let envelope = Fields::parse(encoded)?;
-    let names = Fields::of(&envelope.get(1))?;
+    let type_meta = Fields::of(&envelope.get(1))?;
     let body = bytes(&envelope.get(2))?;
-    Some((text(&names.get(1))?, text(&names.get(2))?, body))
+    Some((text(&type_meta.get(1))?, text(&type_meta.get(2))?, body))
 }
 
 /// Returns a string field of any message.
@@ -156,8 +159,10 @@ impl Decoder {
         let mut object = Map::new();
         for field in known {
             match self.value(field.kind, &fields.get(field.number))? {
+                // A field without a name is embedded: its own fields appear in its place.
                 Value::Object(inline) if field.name.is_empty() => object.extend(inline),
                 _ if field.name.is_empty() => {}
+                // Decoding no occurrences gives the empty value to compare with.
                 value if field.omits_empty && value == self.value(field.kind, &[])? => {}
                 value => {
                     object.insert(field.name.to_owned(), value);
@@ -169,7 +174,8 @@ impl Decoder {
         Some(object)
     }
 
-    /// Decodes the occurrences of a field. Without any, returns the empty value of its type.
+    /// Decodes the occurrences of a field. Without any, returns the empty value of its type. `kind`
+    /// is that type in the notation of [`schema`], such as `*int`, `[]string` or `{}bytes`.
     fn value(&mut self, kind: &str, field: &[Wire<'_>]) -> Option<Value> {
         if field.is_empty() && kind.starts_with(['*', '[', '{']) {
             return Some(Value::Null);
@@ -196,6 +202,8 @@ impl Decoder {
             "quantity" => text(&Fields::of(field)?.get(1))?.into(),
             "intorstring" => {
                 let parts = Fields::of(field)?;
+                // Field 1 says whether the value is the integer in field 2 or the string in field
+                // 3.
                 match integer(&parts.get(1))? {
                     0 => integer(&parts.get(2))?.into(),
                     _ => text(&parts.get(3))?.into(),

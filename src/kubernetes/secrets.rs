@@ -35,9 +35,9 @@ pub(crate) fn redact(document: &mut Value) -> bool {
                 redact_secret(fields) | redact_list(fields) | redact_each(fields.values_mut());
             if has_secret
                 && let Some(metadata) = fields.get_mut("metadata")
-                && let Some(Value::Object(all)) = metadata.get_mut("annotations")
+                && let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
             {
-                hide_except(all, &PUBLIC_ANNOTATIONS);
+                hide_except(annotations, &PUBLIC_ANNOTATIONS);
             }
             has_secret
         }
@@ -74,9 +74,9 @@ fn hide_copies_in_labels(fields: &mut Map<String, Value>) {
         values.flat_map(Map::values).filter_map(Value::as_str)
     };
     let decode = |text| String::from_utf8(STANDARD.decode(text).ok()?).ok();
-    let plain = stored("data").filter_map(decode);
-    let written = stored("data").chain(stored("stringData"));
-    let mut values: Vec<String> = written.map(str::to_owned).chain(plain).collect();
+    let decoded = stored("data").filter_map(decode);
+    let as_stored = stored("data").chain(stored("stringData"));
+    let mut values: Vec<String> = as_stored.map(str::to_owned).chain(decoded).collect();
     values.retain(|value| value.len() >= SEARCHED_BYTES_MIN);
 
     let metadata = fields.get_mut("metadata");
@@ -137,13 +137,15 @@ fn has_encoded_manifest(text: &str) -> bool {
 /// Returns the text that follows each occurrence of a field in JSON or YAML.
 fn values_of<'a>(text: &'a str, field: &'a str) -> impl Iterator<Item = &'a str> {
     let is_filler = |c: char| c.is_whitespace() || matches!(c, '"' | '\'' | '\\');
-    text.match_indices(field).filter_map(move |(at, _)| {
-        let before = &text[..at];
+    text.match_indices(field).filter_map(move |(start, _)| {
+        let before = &text[..start];
+        // The name must start a word. In a quoted manifest, it may follow an escaped line break,
+        // which ends with the letter `n`.
         let is_word = !before.ends_with(char::is_alphanumeric) || before.ends_with("\\n");
         if !is_word {
             return None;
         }
-        let rest = text[at + field.len()..].trim_start_matches(is_filler);
+        let rest = text[start + field.len()..].trim_start_matches(is_filler);
         let value = rest.strip_prefix(':')?;
         Some(value.trim_start_matches(is_filler))
     })

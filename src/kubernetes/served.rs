@@ -4,18 +4,18 @@ use serde_json::{Map, Value, json};
 
 /// Changes a stored object as kube-apiserver does when it reads it.
 pub(super) fn convert(object: &mut Value) {
-    let is = |api_version: &str, kind: &str| {
+    let has_type = |api_version: &str, kind: &str| {
         object["apiVersion"] == api_version && object["kind"] == kind
     };
-    if is("apiextensions.k8s.io/v1beta1", "CustomResourceDefinition") {
+    if has_type("apiextensions.k8s.io/v1beta1", "CustomResourceDefinition") {
         // Definitions are still stored in a version that is no longer served.
         object["apiVersion"] = "apiextensions.k8s.io/v1".into();
         if let Some(Value::Object(spec)) = object.get_mut("spec") {
             convert_definition(spec);
         }
-    } else if is("apiregistration.k8s.io/v1beta1", "APIService") {
+    } else if has_type("apiregistration.k8s.io/v1beta1", "APIService") {
         object["apiVersion"] = "apiregistration.k8s.io/v1".into();
-    } else if is("apps/v1", "StatefulSet") {
+    } else if has_type("apps/v1", "StatefulSet") {
         for claim in objects_in(object.pointer_mut("/spec/volumeClaimTemplates")) {
             claim.insert("apiVersion".to_owned(), "v1".into());
             claim.insert("kind".to_owned(), "PersistentVolumeClaim".into());
@@ -34,15 +34,15 @@ fn convert_definition(spec: &mut Map<String, Value>) {
     spec.remove("version");
     spec.retain(|name, value| name != "preserveUnknownFields" || *value == true);
 
-    for (old, new) in [
+    for (name_in_spec, name_in_version) in [
         ("validation", "schema"),
         ("subresources", "subresources"),
         ("additionalPrinterColumns", "additionalPrinterColumns"),
         ("selectableFields", "selectableFields"),
     ] {
-        if let Some(shared) = spec.remove(old) {
+        if let Some(shared) = spec.remove(name_in_spec) {
             for version in objects_in(spec.get_mut("versions")) {
-                version.insert(new.to_owned(), shared.clone());
+                version.insert(name_in_version.to_owned(), shared.clone());
             }
         }
     }

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-/// The pause after each write, in which further lines gather.
+/// The pause after each write, so that further lines accumulate and are written together.
 const WRITE_PAUSE: Duration = Duration::from_millis(10);
 
 /// Opens or creates the file and starts the thread that writes to it.
@@ -26,6 +26,7 @@ pub(crate) fn start(path: &Path) -> io::Result<Arc<LineQueue>> {
     let mut has_failed = false;
     LineQueue::start("kvtool-audit", WRITE_PAUSE, move |lines, dropped| {
         let written = writer.write(lines, dropped);
+        // Only the first of consecutive failures is logged.
         if !has_failed && let Err(error) = &written {
             let file = writer.path.display();
             tracing::error!(%error, %file, "cannot write the audit log; dropping its lines");
@@ -70,7 +71,7 @@ struct Writer {
 impl Writer {
     /// Writes `lines`, after a notice of the `dropped` ones.
     fn write(&mut self, lines: &[u8], dropped: u64) -> io::Result<()> {
-        let before = self.reopen_if_rotated()?;
+        let length_before = self.reopen_if_rotated()?;
         let mut notice = String::new();
         if dropped > 0 {
             notice =
@@ -84,9 +85,9 @@ impl Writer {
             if self
                 .file
                 .metadata()
-                .is_ok_and(|metadata| metadata.len() > before)
+                .is_ok_and(|metadata| metadata.len() > length_before)
             {
-                let _ = self.file.set_len(before);
+                let _ = self.file.set_len(length_before);
             }
             return Err(error);
         }
@@ -95,10 +96,11 @@ impl Writer {
 
     /// Opens the path again if the file was renamed or deleted. Returns the length of the file.
     fn reopen_if_rotated(&mut self) -> io::Result<u64> {
-        let own = self.file.metadata()?;
-        let is_own = |file: fs::Metadata| (file.dev(), file.ino()) == (own.dev(), own.ino());
-        if fs::metadata(&self.path).is_ok_and(is_own) {
-            return Ok(own.len());
+        let open_file = self.file.metadata()?;
+        let is_open_file =
+            |file: fs::Metadata| (file.dev(), file.ino()) == (open_file.dev(), open_file.ino());
+        if fs::metadata(&self.path).is_ok_and(is_open_file) {
+            return Ok(open_file.len());
         }
         self.file = open(&self.path)?;
         Ok(self.file.metadata()?.len())

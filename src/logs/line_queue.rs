@@ -20,23 +20,31 @@ pub(crate) struct LineQueue {
 
 #[derive(Debug, Default)]
 struct State {
-    /// The waiting lines, and their number.
+    /// The lines that the thread has not taken yet, each with its line break.
     waiting: Vec<u8>,
+    /// The number of lines in `waiting`.
     waiting_count: u64,
-    /// The numbers of all lines that have entered the queue, and that have left it.
+    /// The number of lines that have ever entered the queue.
     queued: u64,
+    /// The number of queued lines that the thread is done with, whether their write succeeded or
+    /// not.
     finished: u64,
+    /// The number of lines that were written successfully.
     written: u64,
+    /// The number of lines that were lost, because the queue was full or their write failed.
     dropped: u64,
     /// Whether a flush has timed out, and the thread has not caught up since.
     is_stalled: bool,
+    /// Whether the thread has been asked to end.
     is_closing: bool,
+    /// Whether the thread has made its last write.
     is_closed: bool,
 }
 
 impl LineQueue {
     /// Starts a thread that calls `write` with the waiting lines, and with the number of lines that
-    /// were dropped since its last successful call. Further lines gather for `pause` after each call.
+    /// were dropped since its last successful call. The thread sleeps for `pause` after each call,
+    /// so that further lines accumulate.
     pub(crate) fn start(
         name: &str,
         pause: Duration,
@@ -64,14 +72,16 @@ impl LineQueue {
         self.changed.notify_all();
     }
 
-    /// Waits until the queued lines have been written. Once that has taken longer than `timeout`, no
-    /// call waits until the thread has caught up.
+    /// Waits up to `timeout` until the lines that are queued now have been written.
+    ///
+    /// After a timeout, further calls return at once until the thread has caught up. Otherwise a
+    /// blocked destination would delay every caller by the whole timeout.
     pub(crate) fn flush(&self, timeout: Duration) {
         let mut state = self.state.lock();
-        let wanted = state.queued;
-        let is_pending = |state: &mut State| state.finished < wanted && !state.is_stalled;
-        let waited = self.changed.wait_while_for(&mut state, is_pending, timeout);
-        state.is_stalled |= waited.timed_out() && state.finished < wanted;
+        let queued_at_start = state.queued;
+        let is_pending = |state: &mut State| state.finished < queued_at_start && !state.is_stalled;
+        let wait = self.changed.wait_while_for(&mut state, is_pending, timeout);
+        state.is_stalled |= wait.timed_out() && state.finished < queued_at_start;
     }
 
     /// Returns the numbers of written and of dropped lines.
@@ -90,8 +100,9 @@ impl LineQueue {
             .wait_while_for(&mut state, is_open, CLOSE_TIMEOUT);
     }
 
+    /// The loop of the writing thread.
     fn run(&self, pause: Duration, mut write: impl FnMut(&[u8], u64) -> io::Result<()>) {
-        let mut reported = 0;
+        let mut reported_dropped = 0;
         loop {
             let mut state = self.state.lock();
             let is_idle = |state: &mut State| state.waiting_count == 0 && !state.is_closing;
@@ -102,13 +113,13 @@ impl LineQueue {
             let is_last = state.is_closing;
             drop(state);
 
-            let written = write(&lines, dropped - reported);
+            let result = write(&lines, dropped - reported_dropped);
 
             let mut state = self.state.lock();
-            match written {
+            match result {
                 Ok(()) => {
                     state.written += count;
-                    reported = dropped;
+                    reported_dropped = dropped;
                 }
                 Err(_) => state.dropped += count,
             }

@@ -17,7 +17,9 @@ const SMALL_BYTES: usize = 32 << 10;
 #[derive(Debug)]
 pub(crate) struct Account {
     memory: Arc<Memory>,
+    /// The bytes that the connection holds of each share, indexed by [`Share`].
     held_bytes: [AtomicUsize; Share::ALL.len()],
+    /// The limit on the sum of `held_bytes`.
     bytes_max: usize,
 }
 
@@ -69,23 +71,25 @@ impl Account {
         })
     }
 
+    /// Counts `bytes` against the connection and the share, and undoes that if a limit is exceeded.
     fn take(&self, share: Share, bytes: usize) -> Result<(), Refusal> {
         let held = self.held_bytes[share as usize].fetch_add(bytes, Relaxed) + bytes;
         let held_in_all: usize = self.held_bytes.iter().map(|held| held.load(Relaxed)).sum();
 
-        // One request may exceed the share, so that the share does not limit the size of a request.
-        let used = self.memory.tally(share).fetch_add(bytes, Relaxed);
+        // The check uses the level before this request. One request may thus exceed the share, so
+        // that the share does not limit the size of a request.
+        let used_before = self.memory.tally(share).fetch_add(bytes, Relaxed);
         // A large reservation counts the share as fuller than it is, which leaves the last eighth
         // to the small ones.
-        let needed = if bytes <= SMALL_BYTES {
-            used
+        let effective_use = if bytes <= SMALL_BYTES {
+            used_before
         } else {
-            used / 7 * 8
+            used_before / 7 * 8
         };
 
         let refusal = if held_in_all > self.bytes_max {
             Refusal::Connection
-        } else if held > GUARANTEED_BYTES && !self.memory.fits(share, needed) {
+        } else if held > GUARANTEED_BYTES && !self.memory.fits(share, effective_use) {
             Refusal::Server(share)
         } else {
             return Ok(());

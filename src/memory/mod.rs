@@ -102,8 +102,8 @@ impl Memory {
         self.pool_bytes.store(bytes.min(UNLIMITED_BYTES), Relaxed);
     }
 
-    /// Returns whether further connections could get the server killed. Each may hold a little
-    /// memory even if its shares are used up.
+    /// Returns whether further connections could make the process run out of memory. The shares do
+    /// not prevent that, because each connection may hold a little even if they are used up.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.is_exhausted.load(Relaxed)
     }
@@ -153,7 +153,7 @@ impl Memory {
         );
     }
 
-    /// Returns what a share may hold however much the others do.
+    /// Returns what a share may always hold, however much the other shares hold.
     fn guaranteed_bytes(&self) -> usize {
         self.usable_bytes() / 8
     }
@@ -161,9 +161,9 @@ impl Memory {
     /// Returns what a share may hold at present.
     fn limit_bytes(&self, share: Share) -> usize {
         let others = Share::ALL.into_iter().filter(|other| *other != share);
-        let taken = others.map(|other| self.used_bytes(other)).sum();
-        let left = self.usable_bytes().saturating_sub(taken);
-        left.max(self.guaranteed_bytes())
+        let used_by_others = others.map(|other| self.used_bytes(other)).sum();
+        let available = self.usable_bytes().saturating_sub(used_by_others);
+        available.max(self.guaranteed_bytes())
     }
 
     /// Returns whether a share may hold `bytes`. The guarantee is tested first, because that
@@ -178,7 +178,8 @@ impl Memory {
         !self.fits(Share::Queues, 2 * self.used_bytes(Share::Queues))
     }
 
-    /// Returns whether `bytes` more may be queued. With 0, it returns whether any room is left.
+    /// Returns whether `bytes` more may be queued. With 0, it returns whether the share is still
+    /// below its limit.
     pub(crate) fn can_queue(&self, bytes: usize) -> bool {
         self.fits(Share::Queues, self.used_bytes(Share::Queues) + bytes)
     }

@@ -71,9 +71,10 @@ impl Memory {
         tally.fetch_update(Relaxed, Relaxed, take).is_ok()
     }
 
-    /// Waits in line for `wanted` bytes. If the share cannot hold as many even without other reads,
-    /// it settles for all of the share, but for no less than `needed`. Returns the bytes taken.
+    /// Waits in line for `wanted` bytes, and returns the bytes taken. If `wanted` exceeds the limit
+    /// of the share, this takes the whole share instead, but never less than `needed`.
     async fn take_for_read(&self, needed: usize, wanted: usize) -> usize {
+        /// Removes this read from the count of waiters, also if its future is dropped.
         struct Waiter<'a>(&'a AtomicUsize);
         impl Drop for Waiter<'_> {
             fn drop(&mut self) {
@@ -83,7 +84,7 @@ impl Memory {
 
         self.reads.waiters.fetch_add(1, Relaxed);
         let _waiter = Waiter(&self.reads.waiters);
-        let _first = self.reads.line.lock().await;
+        let _first_in_line = self.reads.line.lock().await;
         loop {
             let bytes = wanted.min(self.limit_bytes(Share::Reads)).max(needed);
             if self.try_take_for_read(bytes) {
@@ -114,15 +115,21 @@ pub(crate) type Held<T> = (T, Option<Arc<Reservation>>);
 pub(crate) struct Reservation {
     /// `None` for a read that only has a size limit.
     memory: Option<Arc<Memory>>,
+    /// The slots of the read's connection, if it has one.
     slots: Option<ReadSlots>,
+    /// The slot that the read occupies once it is large.
     slot: Option<OwnedSemaphorePermit>,
+    /// The bytes that have been taken from the share for reads.
     held_bytes: usize,
+    /// The bytes that the read has added so far, apart from those in the cache.
     own_bytes: usize,
+    /// The limit on `own_bytes`, beyond which the read fails with `ReadTooLarge`.
     own_bytes_max: usize,
     /// The bytes that the read shares with the cache.
     cached_bytes: usize,
     /// How long the read has waited for memory.
     waited: Duration,
+    /// Kept only to be dropped, which makes idle threads release the memory of a large response.
     _builders: Option<Builders>,
 }
 
@@ -215,7 +222,7 @@ impl Reservation {
 
         let lacking = self.needed_bytes().saturating_sub(self.held_bytes);
         if lacking > 0 {
-            // Reads that wait already go first.
+            // This read must not overtake those that are already waiting.
             let more = lacking.next_multiple_of(UNIT_BYTES);
             if memory.reads.has_waiters() || !memory.try_take_for_read(more) {
                 return false;
@@ -248,6 +255,7 @@ impl Reservation {
         self.wait_within(0, bytes).await
     }
 
+    /// Releases the memory, and waits for a slot and then for `needed` to `wanted` bytes.
     async fn wait_within(&mut self, needed: usize, wanted: usize) -> Result<()> {
         self.shrink_to(0);
         let memory = self.memory.as_ref().ok_or(Error::MemoryLimit)?;

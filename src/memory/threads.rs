@@ -10,7 +10,7 @@ use mimalloc as _;
 use std::time::Duration;
 use tokio::runtime::Handle;
 
-/// A response is worth the work if it has taken more than 1/N of the pool.
+/// Memory is collected only after a response that is larger than the pool divided by this number.
 const POOL_DIVISOR: usize = 16;
 /// How long each task blocks its thread, so that the other tasks go to other threads.
 const PAUSE: Duration = Duration::from_millis(1);
@@ -37,6 +37,8 @@ impl Memory {
 
 impl Drop for Builders {
     fn drop(&mut self) {
+        // Tokio cannot run a task on a chosen thread. So this spawns one task per thread, and each
+        // sleeps to keep its thread from taking a second one.
         for _ in 0..self.0.metrics().num_workers() {
             self.0.spawn(async {
                 mi_collect(true);

@@ -15,6 +15,7 @@ pub(super) enum Format {
 }
 
 impl Format {
+    /// Recognizes the format by the magic number in the first bytes of a stream.
     pub(super) fn of(head: &[u8]) -> Option<Self> {
         match head {
             [0x1f, 0x8b, ..] => Some(Self::Gzip),
@@ -25,6 +26,7 @@ impl Format {
     }
 }
 
+/// The decoder of one gzip member or zstd frame. Concatenated files have several of them.
 enum Member {
     Gzip(Box<GzDecoder<BufReader<Input>>>),
     Zstd(zstd::Decoder<'static, BufReader<Input>>),
@@ -61,7 +63,7 @@ impl Member {
     }
 }
 
-/// The contents of all members.
+/// Reads the contents of all members. Holds the current one, or `None` after the last.
 pub(super) struct Decoder(Option<Member>);
 
 impl Decoder {

@@ -80,17 +80,20 @@ pub(crate) fn unsupported(what: &str) -> io::Error {
 
 /// Fails if the first bytes are those of an archive, of an encrypted file or of another database.
 pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
-    let has = |at: usize, signature| {
-        head.get(at..)
+    let has_signature = |offset: usize, signature| {
+        head.get(offset..)
             .is_some_and(|rest| rest.starts_with(signature))
     };
     let mut signatures = SIGNATURES.iter();
-    if let Some((_, _, what)) = signatures.find(|(at, signature, _)| has(*at, *signature)) {
+    if let Some((_, _, what)) =
+        signatures.find(|(offset, signature, _)| has_signature(*offset, *signature))
+    {
         return Err(unsupported(what));
     }
 
     match head {
-        // These are the tag, the length and the version of a packet with a session key.
+        // Binary OpenPGP has no signature. It starts with a packet that holds a session key, and
+        // these are the tag, the length and the version of such a packet.
         [0x84 | 0x8c | 0xc1 | 0xc3, _, 3..=6, ..] | [0x85 | 0xc1, _, _, 3 | 6, ..] => {
             Err(unsupported(OPENPGP))
         }

@@ -41,6 +41,7 @@ pub(crate) fn name(path: &Path) -> String {
 pub(crate) struct Input {
     /// The first bytes, which were read ahead.
     head: Cursor<Vec<u8>>,
+    /// The bytes that follow `head`.
     rest: Box<dyn Read + Send>,
     /// The regular file that has exactly these contents, if there is one.
     file: Option<File>,
@@ -70,6 +71,7 @@ impl Input {
         Self::raw(stream)?.decompressed()
     }
 
+    /// Wraps a stream without decompressing it, and reads its first bytes ahead.
     fn raw(stream: impl Read + Send + 'static) -> io::Result<Self> {
         let mut input = Self {
             head: Cursor::default(),
@@ -106,7 +108,7 @@ impl Input {
         let (mark_bytes, utf16) = text::encoding(self.head());
         self.head.set_position(mark_bytes as u64);
         match utf16 {
-            Some(unit) => Self::raw(text::Utf16::new(self, unit)),
+            Some(decode_unit) => Self::raw(text::Utf16::new(self, decode_unit)),
             None => Self::raw(self),
         }
     }

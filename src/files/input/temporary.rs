@@ -17,27 +17,31 @@ pub(crate) fn temp_dir() -> PathBuf {
     temp_dir_or(Path::new("."))
 }
 
+/// Like [`temp_dir`], with another last resort than the working directory.
 fn temp_dir_or(last_resort: &Path) -> PathBuf {
     static WARNING: Once = Once::new();
-    let given = env::var_os("TMPDIR").filter(|path| !path.is_empty());
-    let enough = if given.is_some() { 0 } else { RESERVED_BYTES };
-    let usual = match given {
+    let tmpdir = env::var_os("TMPDIR").filter(|path| !path.is_empty());
+    // A directory that the user has chosen only has to be writable.
+    let required_bytes = if tmpdir.is_some() { 0 } else { RESERVED_BYTES };
+    let preferred = match tmpdir {
         Some(path) => PathBuf::from(path),
         None => cmp::max_by_key("/var/tmp".into(), "/tmp".into(), |path: &PathBuf| {
-            space(path)
+            free_bytes(path)
         }),
     };
-    let free = space(&usual);
-    if free >= Some(enough) || free >= space(last_resort) {
-        return usual;
+
+    // `None`, for a directory that is not writable, is less than any number of bytes.
+    let free = free_bytes(&preferred);
+    if free >= Some(required_bytes) || free >= free_bytes(last_resort) {
+        return preferred;
     }
 
-    let shown = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
+    let absolute_path = path::absolute(last_resort).unwrap_or_else(|_| last_resort.to_owned());
     let warning = format!(
         "{} is {}, so temporary files go to {}: set TMPDIR to choose their directory",
-        usual.display(),
+        preferred.display(),
         free.map_or("not a writable directory", |_| "short of space"),
-        shown.display()
+        absolute_path.display()
     );
     WARNING.call_once(|| {
         tracing::warn!("{warning}");
@@ -51,7 +55,7 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
 
 /// Returns the free bytes of a writable directory. They are rounded down to a multiple of 16 MiB,
 /// so that two directories on one disk usually compare as equal.
-fn space(directory: &Path) -> Option<u64> {
+fn free_bytes(directory: &Path) -> Option<u64> {
     let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
     Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24 << 24)
 }
@@ -61,6 +65,7 @@ pub(crate) struct TemporaryFile {
     pub(crate) file: File,
     /// The number of bytes written.
     pub(crate) bytes: u64,
+    /// The size beyond which writes fail, so that the disk does not fill up.
     limit: u64,
 }
 
@@ -75,6 +80,7 @@ impl TemporaryFile {
 
         let disk = fstatvfs(&file)?;
         let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+        // A file system that reports no size has no known limit.
         let limit = match disk.f_blocks {
             0 => u64::MAX,
             _ => free - RESERVED_BYTES.min(free / 2),

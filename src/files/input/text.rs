@@ -7,7 +7,7 @@ use std::io::{self, Cursor, ErrorKind, Read};
 /// The number of bytes that are converted at a time.
 const CHUNK_BYTES: u64 = 64 << 10;
 
-/// Makes a UTF-16 code unit from two bytes.
+/// Makes a UTF-16 code unit from two bytes. The function thus stands for a byte order.
 type Unit = fn([u8; 2]) -> u16;
 
 /// Returns the length of the byte-order mark, and the byte order if the text is UTF-16. Without a
@@ -44,16 +44,16 @@ impl Utf16 {
         (&mut self.input)
             .take(CHUNK_BYTES)
             .read_to_end(&mut bytes)?;
-        let last = bytes.last_chunk().copied().map(self.unit);
+        let last_unit = bytes.last_chunk().copied().map(self.unit);
         // The second half of a surrogate pair belongs to the same chunk.
-        if matches!(last, Some(0xd800..0xdc00)) {
+        if matches!(last_unit, Some(0xd800..0xdc00)) {
             (&mut self.input).take(2).read_to_end(&mut bytes)?;
         }
 
-        let (pairs, odd) = bytes.as_chunks();
+        let (pairs, odd_byte) = bytes.as_chunks();
         let units = Vec::from_iter(pairs.iter().copied().map(self.unit));
         match String::from_utf16(&units) {
-            Ok(text) if odd.is_empty() => Ok(text),
+            Ok(text) if odd_byte.is_empty() => Ok(text),
             _ => {
                 let cause = "the UTF-16 text is truncated or malformed";
                 Err(io::Error::new(ErrorKind::InvalidData, cause))
