@@ -61,48 +61,53 @@ impl Rules {
     /// Returns the least number of changes to users and roles that lead from `previous` to these
     /// rules.
     pub(crate) fn changes_since(&self, previous: &Self) -> u64 {
-        let users = previous
+        let deleted_users = previous
             .users
             .keys()
             .filter(|name| !self.users.contains_key(*name));
-        let roles = previous
+        let deleted_roles = previous
             .roles
             .keys()
             .filter(|name| !self.roles.contains_key(*name));
 
         // Deleting a user or a role and adding it again revokes much in few changes. All revocations
         // together therefore count as one change.
-        let mut changes = users.count() + roles.count();
+        let mut changes = deleted_users.count() + deleted_roles.count();
         let mut has_revoked = false;
 
         for (name, user) in &self.users {
             let before = previous.users.get(name);
-            let had = before.map_or(&[][..], |before| &before.roles);
+            let old_roles = before.map_or(&[][..], |before| &before.roles);
             changes += usize::from(before.is_none_or(|before| before.password != user.password));
-            changes += user.roles.iter().filter(|role| !had.contains(role)).count();
-            let mut revoked = had.iter().filter(|role| !user.roles.contains(role));
+            changes += user
+                .roles
+                .iter()
+                .filter(|role| !old_roles.contains(role))
+                .count();
+            // Deleting a role also takes it from its users, and that has been counted above.
+            let mut revoked = old_roles.iter().filter(|role| !user.roles.contains(role));
             has_revoked |= revoked.any(|role| self.roles.contains_key(role));
         }
 
         for (name, role) in &self.roles {
             let before = previous.roles.get(name);
-            let had = before.map_or(&[][..], |before| &before.key_permission);
-            let has = &role.key_permission;
+            let old_permissions = before.map_or(&[][..], |before| &before.key_permission);
+            let new_permissions = &role.key_permission;
             let range =
                 |permission: &Permission| (permission.key.clone(), permission.range_end.clone());
-            let ranges: HashSet<_> = has.iter().map(range).collect();
-            let kept: HashSet<_> = had
+            let new_ranges: HashSet<_> = new_permissions.iter().map(range).collect();
+            let old_grants: HashSet<_> = old_permissions
                 .iter()
                 .map(|permission| (range(permission), permission.perm_type))
                 .collect();
             changes += usize::from(before.is_none());
-            changes += (has
-                .iter()
-                .filter(|permission| !kept.contains(&(range(permission), permission.perm_type))))
+            changes += (new_permissions.iter().filter(|permission| {
+                !old_grants.contains(&(range(permission), permission.perm_type))
+            }))
             .count();
-            has_revoked |= had
+            has_revoked |= old_permissions
                 .iter()
-                .any(|permission| !ranges.contains(&range(permission)));
+                .any(|permission| !new_ranges.contains(&range(permission)));
         }
 
         (changes + usize::from(has_revoked)) as u64
@@ -162,9 +167,9 @@ impl Rules {
     }
 
     fn grant_role(&mut self, grant: &AuthUserGrantRoleRequest) -> Result<bool> {
-        let is_role = grant.role == ROOT || self.roles.contains_key(&grant.role);
+        let role_exists = grant.role == ROOT || self.roles.contains_key(&grant.role);
         let user = self.user(&grant.user)?;
-        if !is_role {
+        if !role_exists {
             return Err(Error::RoleNotFound);
         }
         match user.roles.binary_search(&grant.role) {
@@ -194,8 +199,8 @@ impl Rules {
 
     fn delete_role(&mut self, delete: &AuthRoleDeleteRequest) -> Result<()> {
         self.protect_root(delete.role == ROOT)?;
-        let gone = self.roles.remove(&delete.role);
-        gone.ok_or(Error::RoleNotFound)?;
+        let removed = self.roles.remove(&delete.role);
+        removed.ok_or(Error::RoleNotFound)?;
 
         for user in self.users.values_mut() {
             if has_role(user, &delete.role) {
@@ -208,10 +213,10 @@ impl Rules {
     }
 
     fn grant_permission(&mut self, grant: &AuthRoleGrantPermissionRequest) -> Result<()> {
-        let given = grant.perm.as_ref().ok_or(Error::PermissionNotGiven)?;
-        let Permission { key, range_end, .. } = given;
-        let is_range = range_end.is_empty() || range_end.as_ref() == [0] || key < range_end;
-        if key.is_empty() || !is_range {
+        let permission = grant.perm.as_ref().ok_or(Error::PermissionNotGiven)?;
+        let Permission { key, range_end, .. } = permission;
+        let is_valid_range = range_end.is_empty() || range_end.as_ref() == [0] || key < range_end;
+        if key.is_empty() || !is_valid_range {
             return Err(Error::InvalidAuthMgmt);
         }
 
@@ -220,11 +225,11 @@ impl Rules {
         let index = permissions.partition_point(|existing| existing.key < *key);
         match permissions.get_mut(index) {
             Some(existing) if existing.key == *key && existing.range_end == *range_end => {
-                existing.perm_type = given.perm_type;
+                existing.perm_type = permission.perm_type;
             }
             _ => {
                 let index = permissions.partition_point(|existing| existing.key <= *key);
-                permissions.insert(index, given.clone());
+                permissions.insert(index, permission.clone());
             }
         }
         Ok(())

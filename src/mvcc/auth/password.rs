@@ -70,8 +70,8 @@ impl Passwords {
     pub async fn hash(&self, user: &str, password: String) -> Result<String> {
         self.check(&password)?;
         let cost = self.cost;
-        let hashing = self.work(user, move || bcrypt::hash(password, cost));
-        let hash = hashing.await?;
+        let job = self.work(user, move || bcrypt::hash(password, cost));
+        let hash = job.await?;
         hash.map(|hash| STANDARD.encode(hash))
             .map_err(|_| Error::AuthFailed)
     }
@@ -100,12 +100,14 @@ impl Passwords {
         &self.queues[self.hasher.hash_one(user) as usize % QUEUES]
     }
 
+    /// Runs `work` on a blocking thread, once it has passed the user's queue and a worker is free.
     async fn work<T: Send + 'static>(
         &self,
         user: &str,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T> {
         let queue = self.queue(user);
+        // Each queued hash holds a reference, so the reference count gives the queue's length.
         if Arc::strong_count(queue) > QUEUED_MAX {
             return Err(Error::TooManyRequests);
         }
@@ -115,13 +117,13 @@ impl Passwords {
         let worker_permit = self.workers.clone().acquire_owned().await;
         let worker_permit = worker_permit.map_err(|_| Error::Stopped)?;
 
-        let working = crate::runtime::task::spawn_blocking(move || {
-            let done = work();
+        let task = crate::runtime::task::spawn_blocking(move || {
+            let result = work();
             // Hold the permits until the hash finishes, even if the request was cancelled.
             drop((worker_permit, queue_permit));
-            done
+            result
         });
-        working.await.map_err(|_| Error::Stopped)
+        task.await.map_err(|_| Error::Stopped)
     }
 }
 

@@ -27,9 +27,12 @@ impl FromIterator<Range> for Ranges {
         let mut merged: Vec<Range> = Vec::with_capacity(sorted.len());
         for (start, end) in sorted {
             match merged.last_mut() {
-                Some((_, last)) if last.as_ref().is_none_or(|last| start <= *last) => {
-                    if !is_up_to(end.as_deref(), last.as_deref()) {
-                        *last = end;
+                // The range overlaps or touches the previous one, which is extended if necessary.
+                Some((_, last_end))
+                    if last_end.as_ref().is_none_or(|last_end| start <= *last_end) =>
+                {
+                    if !is_up_to(end.as_deref(), last_end.as_deref()) {
+                        *last_end = end;
                     }
                 }
                 _ => merged.push((start, end)),
@@ -57,30 +60,33 @@ impl Ranges {
         })
     }
 
-    /// Returns the gaps around the ranges. If there are more than `count_max`, neighbors are joined
-    /// across the ranges between them.
+    /// Returns the gaps around the ranges, that is, the keys that are not in the set. If there are
+    /// more than `count_max`, neighboring gaps are joined across the ranges between them. The
+    /// result then also covers some keys of the set.
     pub fn gaps(&self, count_max: usize) -> Vec<Range> {
         let step = (self.0.len() + 1).div_ceil(count_max);
         let mut gaps = Vec::new();
-        let mut from = Some(Bytes::new());
+        let mut gap_start = Some(Bytes::new());
         for (start, end) in self.0.iter().skip(step - 1).step_by(step) {
-            let gap = std::mem::replace(&mut from, end.clone()).filter(|from| from < start);
-            gaps.extend(gap.map(|from| (from, Some(start.clone()))));
+            let gap = std::mem::replace(&mut gap_start, end.clone())
+                .filter(|gap_start| gap_start < start);
+            gaps.extend(gap.map(|gap_start| (gap_start, Some(start.clone()))));
         }
-        gaps.extend(from.map(|from| (from, None)));
+        gaps.extend(gap_start.map(|gap_start| (gap_start, None)));
         gaps
     }
 
-    /// Returns the end of the range that contains `key`, if there is one.
+    /// Returns the end of the range that contains `key`, or `None` if no range does. `Some(None)`
+    /// means that the range is unbounded.
     pub fn end(&self, key: &[u8]) -> Option<&Option<Bytes>> {
         let before = self.0.partition_point(|(start, _)| start <= key);
         let (_, end) = &self.0[before.checked_sub(1)?];
-        let holds = end.as_ref().is_none_or(|end| key < end.as_ref());
-        holds.then_some(end)
+        let contains_key = end.as_ref().is_none_or(|end| key < end.as_ref());
+        contains_key.then_some(end)
     }
 }
 
-/// Returns whether `end` is at or before `other`.
+/// Returns whether `end` is at or before `other`. `None` is unbounded, and so after every key.
 fn is_up_to(end: Option<&[u8]>, other: Option<&[u8]>) -> bool {
     match (end, other) {
         (_, None) => true,

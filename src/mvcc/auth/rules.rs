@@ -18,7 +18,8 @@ use std::sync::{Arc, OnceLock};
 
 /// The name of the role with all permissions, and of the user that must have it.
 pub const ROOT: &str = "root";
-/// The most ranges in which a permission check searches the keys of a lease. Each takes a read.
+/// The limit on the ranges that [`Rules::write_gaps`] returns. A permission check searches each of
+/// them for keys of a lease, which takes one read per range.
 const GAPS_MAX: usize = 16;
 /// The size of one store read.
 const PAGE: PageLimit = PageLimit {
@@ -37,6 +38,7 @@ pub struct Rules {
     pub roles: BTreeMap<String, Arc<Role>>,
     /// The signing secret for simple tokens. It is regenerated each time authentication is enabled.
     pub secret: Bytes,
+    /// Each user's permissions by name. They are derived from `users` and `roles`.
     access: Arc<HashMap<String, Access>>,
 }
 
@@ -70,13 +72,13 @@ pub enum Need {
 impl Access {
     /// Returns whether the user has the needed access to the whole range.
     fn allows(&self, need: Need, key: &[u8], range_end: &[u8]) -> bool {
-        let holds = |granted: &Granted| granted.to(need).contains(key, range_end);
-        if self.roles.iter().any(|role| holds(role)) {
+        let covers_range = |granted: &Granted| granted.to(need).contains(key, range_end);
+        if self.roles.iter().any(|role| covers_range(role)) {
             return true;
         }
         // A range of several keys can start in one role's permissions and end in another's.
         let may_be_split = self.roles.len() > 1 && !range_end.is_empty();
-        may_be_split && holds(self.all())
+        may_be_split && covers_range(self.all())
     }
 
     /// Returns the permissions of all roles together.
@@ -89,6 +91,7 @@ impl Access {
 }
 
 impl Granted {
+    /// Returns the keys to which this kind of access is granted.
     fn to(&self, need: Need) -> &Ranges {
         match need {
             Need::Read => &self.read,
@@ -138,7 +141,8 @@ impl Rules {
         Ok(rules)
     }
 
-    /// Adds a record, given its key within the subspace.
+    /// Adds a record, given its key within the subspace. That key is `u` and a user's name, `r` and
+    /// a role's name, or `s` for the secret.
     pub(crate) fn add_record(&mut self, key: &[u8], record: &Bytes) -> Result<()> {
         let corrupt = || Error::CorruptRecord {
             subspace: 'u',
@@ -164,8 +168,8 @@ impl Rules {
 
     /// Returns the store operations that turn `previous` into these rules.
     pub fn ops(&self, previous: &Self, layout: &Layout) -> Vec<Op> {
-        let mut ops = changed(&previous.users, &self.users, |name| layout.user(name));
-        ops.extend(changed(&previous.roles, &self.roles, |name| {
+        let mut ops = changed_records(&previous.users, &self.users, |name| layout.user(name));
+        ops.extend(changed_records(&previous.roles, &self.roles, |name| {
             layout.role(name)
         }));
         if self.secret != previous.secret {
@@ -176,25 +180,29 @@ impl Rules {
 
     /// Rebuilds each user's permissions after users or roles have changed.
     pub(crate) fn rebuild_access(&mut self) {
-        let ranges = |role: &Role, wanted: Type| {
+        let ranges_of = |role: &Role, wanted: Type| {
             let permissions = role.key_permission.iter();
             // An unknown type grants nothing.
-            let granting = [wanted.into(), Type::Readwrite.into()];
-            let granted = permissions.filter(|permission| granting.contains(&permission.perm_type));
+            let granting_types = [wanted.into(), Type::Readwrite.into()];
+            let granted =
+                permissions.filter(|permission| granting_types.contains(&permission.perm_type));
             granted
                 .map(|permission| range(&permission.key, &permission.range_end))
                 .collect()
         };
         let granted = |role: &Role| Granted {
-            read: ranges(role, Type::Read),
-            write: ranges(role, Type::Write),
+            read: ranges_of(role, Type::Read),
+            write: ranges_of(role, Type::Write),
         };
         let roles = self.roles.iter();
         let roles = roles.map(|(name, role)| (name, Arc::new(granted(role))));
-        let roles: HashMap<_, _> = roles.collect();
+        let granted_by_role: HashMap<_, _> = roles.collect();
 
-        let access = |user: &User| {
-            let roles = user.roles.iter().filter_map(|role| roles.get(role));
+        let access_of = |user: &User| {
+            let roles = user
+                .roles
+                .iter()
+                .filter_map(|role| granted_by_role.get(role));
             Access {
                 is_root: has_role(user, ROOT),
                 roles: roles.cloned().collect(),
@@ -202,7 +210,7 @@ impl Rules {
             }
         };
         let users = self.users.iter();
-        let access = users.map(|(name, user)| (name.clone(), access(user)));
+        let access = users.map(|(name, user)| (name.clone(), access_of(user)));
         self.access = Arc::new(access.collect());
     }
 
@@ -253,8 +261,8 @@ impl Rules {
         let Some(access) = self.access(caller)? else {
             return Ok(None);
         };
-        let end = |role: &Arc<Granted>| role.to(need).end(key).cloned();
-        let end = access.roles.iter().find_map(end);
+        let end_in_role = |role: &Arc<Granted>| role.to(need).end(key).cloned();
+        let end = access.roles.iter().find_map(end_in_role);
         end.ok_or(Error::PermissionDenied)
     }
 
@@ -262,7 +270,9 @@ impl Rules {
     pub(crate) fn write_gaps(&self, caller: &Caller) -> Vec<Range> {
         let granted = match self.access(caller) {
             Ok(Some(access)) => access.all(),
+            // The caller is unrestricted.
             Ok(None) => return Vec::new(),
+            // The caller has no valid identity, and may write nothing.
             Err(_) => return vec![(Bytes::new(), None)],
         };
         granted.write.gaps(GAPS_MAX)
@@ -320,17 +330,19 @@ impl Rules {
 
 /// Returns whether a user has a role.
 pub fn has_role(user: &User, role: &str) -> bool {
-    user.roles.iter().any(|has| has == role)
+    user.roles.iter().any(|name| name == role)
 }
 
-fn changed<T: Message + PartialEq>(
+/// Returns the operations that turn the `previous` users or roles into the `current` ones. `key`
+/// gives the store key for a name.
+fn changed_records<T: Message + PartialEq>(
     previous: &BTreeMap<String, Arc<T>>,
-    now: &BTreeMap<String, Arc<T>>,
+    current: &BTreeMap<String, Arc<T>>,
     key: impl Fn(&str) -> Bytes,
 ) -> Vec<Op> {
-    let gone = previous.keys().filter(|name| !now.contains_key(*name));
-    let mut ops: Vec<_> = gone.map(|name| Op::Clear(key(name))).collect();
-    for (name, record) in now {
+    let removed = previous.keys().filter(|name| !current.contains_key(*name));
+    let mut ops: Vec<_> = removed.map(|name| Op::Clear(key(name))).collect();
+    for (name, record) in current {
         if previous.get(name) != Some(record) {
             ops.push(Op::Set(key(name), record.encode_to_vec().into()));
         }
@@ -369,7 +381,7 @@ impl RulesCache {
                 return Ok(rules);
             }
 
-            let (loading, is_own) = self.loading(state, view, layout);
+            let (loading, was_started_here) = self.loading(state, view, layout);
             let loaded = loading.clone().await;
             self.loading
                 .lock()
@@ -379,7 +391,7 @@ impl RulesCache {
                     self.put(&rules);
                     return Ok(rules);
                 }
-                Err(error) if is_own => return Err(error),
+                Err(error) if was_started_here => return Err(error),
                 // The shared load may have used an older view, so retry with this one.
                 Err(_) => {}
             }
@@ -389,8 +401,8 @@ impl RulesCache {
     /// Returns the shared load for `state` and whether this call started it.
     fn loading(&self, state: AuthState, view: &View, layout: &Layout) -> (Loading, bool) {
         let mut slot = self.loading.lock();
-        if let Some((of, loading)) = &*slot
-            && *of == state
+        if let Some((loading_state, loading)) = &*slot
+            && *loading_state == state
         {
             return (loading.clone(), false);
         }
@@ -403,6 +415,7 @@ impl RulesCache {
         (loading, true)
     }
 
+    /// Caches `rules`, unless the cached ones are at least as new.
     fn put(&self, rules: &Arc<Rules>) {
         let mut newest = self.newest.write();
         if rules.state.is_after(newest.state) {

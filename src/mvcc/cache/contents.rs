@@ -29,7 +29,9 @@ pub(super) struct Contents {
     pub bytes: usize,
     /// The part of `bytes` that cached blobs use.
     pub blob_bytes: usize,
+    /// The buffers of the active fills, by fill ID.
     pub fills: HashMap<u64, FillBuffer>,
+    /// The ID of the next fill.
     pub next_fill: u64,
     /// The CLOCK hand: the key at which eviction resumes.
     pub hand: Bytes,
@@ -43,7 +45,9 @@ pub(super) struct Contents {
 /// The changes to a range since its fill began, in order.
 pub(super) struct FillBuffer {
     pub range: KeyRange,
+    /// The cache's revision when the fill began.
     pub since: i64,
+    /// The revision, the key and the new version of each change. `None` is a deletion.
     pub changes: Vec<(i64, Bytes, Option<Current>)>,
     /// The approximate size of `changes`.
     pub bytes: usize,
@@ -61,6 +65,7 @@ impl FillBuffer {
 }
 
 impl Contents {
+    /// Fails with `ViewExpired` unless the cache is at `revision`.
     pub fn check_at(&self, revision: i64) -> Result<()> {
         if self.revision != revision {
             return Err(StoreError::ViewExpired.into());
@@ -104,20 +109,23 @@ impl Contents {
     }
 
     /// Splits the count bucket of `key` at its median, if the items up to the median are cached.
+    /// Returns whether it did.
     pub fn split_bucket(&mut self, key: &[u8]) -> bool {
         let (start, _, Some(keys)) = self.counts.bucket_of(key) else {
             return false;
         };
 
+        // Walk the segments from the bucket's start until half of its keys have been passed. Each
+        // segment must start where the previous one ends, or the keys between them are unknown.
         let mut remaining = keys / 2;
-        let mut expected = start;
-        let Some((first, _)) = self.segment_of(start) else {
+        let mut expected_start = start;
+        let Some((first_start, _)) = self.segment_of(start) else {
             return false;
         };
 
-        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
+        for (segment_start, segment) in self.segments.range::<Bytes, _>(first_start..) {
             let from = segment.lower_bound(start);
-            if begin > expected {
+            if segment_start > expected_start {
                 return false;
             }
             if let Some((middle, _)) = segment.items.get(from + remaining) {
@@ -127,7 +135,7 @@ impl Contents {
             }
             remaining -= segment.count - from;
             match &segment.end {
-                Some(end) => expected = end,
+                Some(end) => expected_start = end,
                 None => return false,
             }
         }
@@ -136,18 +144,18 @@ impl Contents {
 
     /// Returns the number of items in a range, if it is fully cached.
     pub fn count_items(&self, start: &Bytes, end: &Bytes) -> Option<usize> {
-        let (first, _) = self.segment_of(start)?;
+        let (first_start, _) = self.segment_of(start)?;
 
         let mut count = 0;
-        let mut expected = first;
-        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
-            if !is_same(begin, expected) {
+        let mut expected_start = first_start;
+        for (segment_start, segment) in self.segments.range::<Bytes, _>(first_start..) {
+            if !is_same(segment_start, expected_start) {
                 return None;
             }
             segment.mark_used();
             count += segment.lower_bound(end) - segment.lower_bound(start);
             match &segment.end {
-                Some(segment_end) if segment_end < end => expected = segment_end,
+                Some(segment_end) if segment_end < end => expected_start = segment_end,
                 _ => return Some(count),
             }
         }
@@ -164,6 +172,7 @@ impl Contents {
         Some(sum.whole + cut)
     }
 
+    /// Like [`count`](Self::count), but at `revision`, which may be slightly older than the cache.
     pub fn count_at(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
         // Cached items are valid only for the latest revision.
         if revision == self.revision
@@ -203,6 +212,7 @@ impl Contents {
         last.filter(|(_, segment)| segment.reaches_beyond(key))
     }
 
+    /// Looks up a key. `None` is a cache miss, and `Some(None)` means that the key does not exist.
     pub fn get(&self, key: &[u8]) -> Option<Option<Current>> {
         let (_, segment) = self.segment_of(key)?;
         segment.mark_used();
@@ -216,6 +226,7 @@ impl Contents {
         let last = self.segments.range_mut::<[u8], _>(up_to).next_back();
         let Some((start, segment)) = last.filter(|(_, segment)| segment.reaches_beyond(&key))
         else {
+            // No segment covers the key, so a new version gets a segment of its own.
             if let Some(current) = current {
                 let end = Some(successor(&key));
                 let start = Bytes::copy_from_slice(&key);
@@ -294,10 +305,10 @@ impl Contents {
 
         let start = start.clone();
         if let Some(segment) = self.remove(&start) {
-            let at = segment.lower_bound(key);
+            let index = segment.lower_bound(key);
             let used = segment.used.load(Ordering::Relaxed);
-            let lower = Segment::new(Some(key.clone()), segment.items[..at].to_vec());
-            let upper = Segment::new(segment.end, segment.items[at..].to_vec());
+            let lower = Segment::new(Some(key.clone()), segment.items[..index].to_vec());
+            let upper = Segment::new(segment.end, segment.items[index..].to_vec());
             self.insert(start, lower.with_used(used));
             self.insert(key.clone(), upper.with_used(used));
         }
@@ -345,22 +356,23 @@ impl Contents {
             self.remove(&start);
         }
 
-        let mut from = start;
-        let mut rest = items;
+        // New segments are only half full, so that they can grow before they must be split.
+        let mut segment_start = start;
+        let mut remaining = items;
         loop {
-            let (chunk, after) = rest.split_at(rest.len().min(SEGMENT_ITEMS_MAX / 2));
-            let next = after.first().map(|(key, _)| Bytes::copy_from_slice(key));
+            let (chunk, after) = remaining.split_at(remaining.len().min(SEGMENT_ITEMS_MAX / 2));
+            let next_start = after.first().map(|(key, _)| Bytes::copy_from_slice(key));
             let detach = |(key, current): &Item| stored(key, current.clone());
             let segment = Segment::new(
-                next.clone().or_else(|| end.clone()),
+                next_start.clone().or_else(|| end.clone()),
                 chunk.iter().map(detach).collect(),
             );
-            self.insert(from, segment.with_used(true));
-            match next {
-                Some(next) => from = next,
+            self.insert(segment_start, segment.with_used(true));
+            match next_start {
+                Some(next_start) => segment_start = next_start,
                 None => return,
             }
-            rest = after;
+            remaining = after;
         }
     }
 
@@ -420,10 +432,10 @@ impl Contents {
     fn span_snapshot(&self, start: &Bytes, end: Option<&Bytes>, limit: usize) -> Option<Snapshot> {
         let mut snapshot = self.empty_snapshot();
         let mut may_use_counts = true;
-        let (first, _) = self.segment_of(start)?;
-        let mut expected = first;
-        for (begin, segment) in self.segments.range::<Bytes, _>(first..) {
-            if !is_same(begin, expected) {
+        let (first_start, _) = self.segment_of(start)?;
+        let mut expected_start = first_start;
+        for (segment_start, segment) in self.segments.range::<Bytes, _>(first_start..) {
+            if !is_same(segment_start, expected_start) {
                 return None;
             }
             segment.mark_used();
@@ -432,7 +444,7 @@ impl Contents {
                 (Some(end), Some(segment_end)) => end <= segment_end,
                 (_, segment_end) => segment_end.is_none(),
             };
-            let from = if begin < start {
+            let from = if segment_start < start {
                 segment.lower_bound(start)
             } else {
                 0
@@ -448,10 +460,10 @@ impl Contents {
                 && !is_last
                 && may_use_counts
                 && let Some(segment_end) = &segment.end
-                && let Some(boundary) = self.counts.boundary(begin.max(start), segment_end)
+                && let Some(boundary) = self.counts.boundary(segment_start.max(start), segment_end)
             {
-                if let Some(rest) = self.count(boundary, end) {
-                    snapshot.count += segment.lower_bound(boundary) - from + rest;
+                if let Some(after_boundary) = self.count(boundary, end) {
+                    snapshot.count += segment.lower_bound(boundary) - from + after_boundary;
                     return Some(snapshot);
                 }
                 may_use_counts = false;
@@ -469,16 +481,16 @@ impl Contents {
                 return Some(snapshot);
             }
 
-            expected = segment.end.as_ref()?;
-            // A bucket boundary may lie within the requested items, and nothing but counts may be
-            // cached after them.
+            expected_start = segment.end.as_ref()?;
+            // This segment has completed the requested items, and the next one may not be cached.
+            // If a bucket boundary lies among the items so far, the buckets can count the rest.
             if !had_enough
                 && snapshot.count >= limit
-                && let Some(boundary) = self.counts.boundary(start, expected)
-                && let Some(before) = self.count_items(start, boundary)
-                && let Some(rest) = self.count(boundary, end)
+                && let Some(boundary) = self.counts.boundary(start, expected_start)
+                && let Some(before_boundary) = self.count_items(start, boundary)
+                && let Some(after_boundary) = self.count(boundary, end)
             {
-                snapshot.count = before + rest;
+                snapshot.count = before_boundary + after_boundary;
                 return Some(snapshot);
             }
         }
@@ -526,6 +538,7 @@ fn is_same(one: &Bytes, other: &Bytes) -> bool {
     (one.as_ptr() == other.as_ptr() && one.len() == other.len()) || one == other
 }
 
+/// Returns the start and the exclusive end of a range. `None` is unbounded.
 pub(super) fn bounds(range: &KeyRange) -> (Bytes, Option<Bytes>) {
     match range {
         KeyRange::Point(key) => (key.clone(), Some(successor(key))),

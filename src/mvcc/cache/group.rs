@@ -26,14 +26,16 @@ impl Caches {
     pub(crate) fn divide(&self, each_bytes: usize, total_bytes: usize) -> usize {
         let caches = Vec::from_iter(self.0.lock().iter().filter_map(Weak::upgrade));
         let used = || caches.iter().map(|cache| cache.used_bytes()).sum::<usize>();
-        let before = used();
+        let used_before = used();
         let count = caches.len();
 
         for cache in &caches {
-            let own = cache.used_bytes();
-            let bytes = match total_bytes.checked_sub(before) {
-                Some(free) => own + free / count.min(GROWING_MAX),
-                None => (own as u128 * total_bytes as u128 / before as u128) as usize,
+            let cache_bytes = cache.used_bytes();
+            let bytes = match total_bytes.checked_sub(used_before) {
+                // Memory is free, so each cache may grow by a part of it.
+                Some(free) => cache_bytes + free / count.min(GROWING_MAX),
+                // The caches exceed the total, so each shrinks in proportion.
+                None => (cache_bytes as u128 * total_bytes as u128 / used_before as u128) as usize,
             };
             cache.resize(bytes.max(total_bytes / count).min(each_bytes));
         }

@@ -97,6 +97,7 @@ pub struct Fill {
     cache: Arc<Cache>,
     /// `None` if the fill updates only the counts.
     id: Option<u64>,
+    /// The bytes offered so far, by which the fill is limited to half the cache's capacity.
     added_bytes: AtomicUsize,
 }
 
@@ -273,34 +274,34 @@ impl Cache {
     pub fn get(&self, key: &[u8], revision: i64) -> Result<Option<Option<Current>>> {
         let inner = self.inner.read();
         inner.check_at(revision)?;
-        let known = inner.get(key);
-        self.record_lookups(known.is_some().into(), known.is_none().into());
-        Ok(known)
+        let lookup = inner.get(key);
+        self.record_lookups(lookup.is_some().into(), lookup.is_none().into());
+        Ok(lookup)
     }
 
     /// Returns the cache's revision and the version of `key`, unless the key or its value is not
     /// cached.
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
-        let found = inner.get(key)?;
-        if found
+        let version = inner.get(key)?;
+        if version
             .as_ref()
             .is_some_and(|current| current.value.held().is_none())
         {
             return None;
         }
         self.record_lookups(1, 0);
-        Some((inner.revision, found))
+        Some((inner.revision, version))
     }
 
     /// Looks up several keys, like [`get`](Self::get).
     pub fn get_many(&self, keys: &[Bytes], revision: i64) -> Result<Vec<Option<Option<Current>>>> {
         let inner = self.inner.read();
         inner.check_at(revision)?;
-        let known: Vec<_> = keys.iter().map(|key| inner.get(key)).collect();
-        let hits = known.iter().flatten().count();
-        self.record_lookups(hits, known.len() - hits);
-        Ok(known)
+        let lookups: Vec<_> = keys.iter().map(|key| inner.get(key)).collect();
+        let hits = lookups.iter().flatten().count();
+        self.record_lookups(hits, lookups.len() - hits);
+        Ok(lookups)
     }
 
     /// Returns a snapshot with at least the first `limit` items of a range, if the range is cached
@@ -330,9 +331,9 @@ impl Cache {
     }
 
     fn record_lookups(&self, hits: usize, misses: usize) {
-        for (counter, more) in [(&self.hits, hits), (&self.misses, misses)] {
-            if more > 0 {
-                counter.add(more as u64);
+        for (counter, count) in [(&self.hits, hits), (&self.misses, misses)] {
+            if count > 0 {
+                counter.add(count as u64);
             }
         }
     }
@@ -435,14 +436,14 @@ impl Fill {
         }
 
         // The changes since the view's revision bring the items up to the cache's revision.
-        let later: Vec<_> = buffer
+        let later_changes: Vec<_> = buffer
             .changes
             .iter()
-            .filter(|(at, key, _)| *at > revision && range.contains(key))
+            .filter(|(change_revision, key, _)| *change_revision > revision && range.contains(key))
             .map(|(_, key, current)| (key.clone(), current.clone()))
             .collect();
         inner.cover(range, items);
-        for (key, current) in later {
+        for (key, current) in later_changes {
             inner.set(key, current);
         }
         inner.shrink(capacity_bytes);

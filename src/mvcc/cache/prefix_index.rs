@@ -6,7 +6,8 @@
 
 use crate::mvcc::keyspace::lookup::Item;
 
-/// The length of a head: the bytes of a key that follow the common prefix.
+/// The length of a head: the first bytes of a key after the common prefix. For `/pods/a1` and
+/// `/pods/b2`, the heads are `a1` and `b2`, padded with zeros.
 const HEAD_BYTES: usize = size_of::<u64>();
 
 /// The common prefix of a sorted list of items, and the head of each key.
@@ -38,17 +39,20 @@ impl PrefixIndex {
 
     /// Returns the index of `key`, or its insertion point as the error.
     pub(super) fn find(&self, items: &[Item], key: &[u8]) -> Result<usize, usize> {
-        let Some(rest) = key.strip_prefix(&*self.common) else {
+        let Some(suffix) = key.strip_prefix(&*self.common) else {
             // Without the common prefix, the key sorts before or after all items.
             return Err(if key < &*self.common { 0 } else { items.len() });
         };
 
-        let head = head(rest);
-        let from = self.heads.partition_point(|at| *at < head);
-        let same = self.heads[from..].iter().take_while(|at| **at == head);
-        let to = from + same.count();
-        let found = items[from..to].binary_search_by(|(at, _)| at.as_ref().cmp(key));
-        found
+        let head = head(suffix);
+        // Only the keys with an equal head need a full comparison.
+        let from = self.heads.partition_point(|other| *other < head);
+        let equal_heads = self.heads[from..]
+            .iter()
+            .take_while(|other| **other == head);
+        let to = from + equal_heads.count();
+        let position = items[from..to].binary_search_by(|(other, _)| other.as_ref().cmp(key));
+        position
             .map(|index| from + index)
             .map_err(|index| from + index)
     }
@@ -56,7 +60,7 @@ impl PrefixIndex {
     /// Updates the index after a key was inserted into `items` at `index`.
     pub(super) fn insert(&mut self, index: usize, items: &[Item]) {
         match items[index].0.strip_prefix(&*self.common) {
-            Some(rest) if self.heads.len() > 1 => self.heads.insert(index, head(rest)),
+            Some(suffix) if self.heads.len() > 1 => self.heads.insert(index, head(suffix)),
             _ => *self = Self::of(items),
         }
     }

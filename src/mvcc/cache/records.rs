@@ -6,7 +6,7 @@ use foldhash::HashMap;
 use parking_lot::Mutex;
 use std::hash::Hash;
 
-/// With more records than this, the next batch keeps only its own.
+/// If the cache has more records than this, the next batch drops them and keeps only its own.
 pub(crate) const RECORDS_MAX: usize = 256;
 
 /// Lease records by ID. `None` means that the lease does not exist.
@@ -23,7 +23,9 @@ impl<K: Hash + Eq, V: Clone> RecordCache<K, V> {
     /// Looks up a record at `state`.
     pub(crate) fn get(&self, state: &State, id: K) -> Option<V> {
         let cached = self.0.lock();
-        let (_, records) = cached.as_ref().filter(|(at, _)| at == state)?;
+        let (_, records) = cached
+            .as_ref()
+            .filter(|(cached_state, _)| cached_state == state)?;
         records.get(&id).cloned()
     }
 
@@ -39,9 +41,9 @@ impl<K: Hash + Eq, V: Clone> RecordCache<K, V> {
     /// The batch need not be committed yet, because no other batch leads to the same state.
     pub(crate) fn advance(&self, before: &State, after: State, changed: HashMap<K, V>) {
         let mut cached = self.0.lock();
-        let kept = cached
-            .take()
-            .filter(|(at, records)| at == before && records.len() <= RECORDS_MAX);
+        let kept = cached.take().filter(|(cached_state, records)| {
+            cached_state == before && records.len() <= RECORDS_MAX
+        });
         let mut records = kept.map(|(_, records)| records).unwrap_or_default();
         records.extend(changed);
         *cached = Some((after, records));

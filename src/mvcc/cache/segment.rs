@@ -177,6 +177,7 @@ pub(super) fn overhead_bytes(end: Option<&Bytes>) -> usize {
     SEGMENT_OVERHEAD_BYTES + 2 * end.map_or(0, Bytes::len)
 }
 
+/// Returns whether the value is a blob that is too long to be cached.
 pub(super) fn is_long_blob(current: &Current) -> bool {
     current.value.blob().is_some_and(|blob| !blob.is_short())
 }
@@ -189,6 +190,7 @@ pub(super) fn blob_bytes(current: &Current) -> usize {
     }
 }
 
+/// Returns the memory that one item uses in the cache.
 pub(super) fn size_bytes(key: &[u8], current: &Current) -> usize {
     let inline = current.value.inline().map_or(0, Bytes::len);
     key.len() + inline + blob_bytes(current) + ITEM_OVERHEAD_BYTES
@@ -199,8 +201,8 @@ pub(super) fn size_bytes(key: &[u8], current: &Current) -> usize {
 pub(super) fn stored(key: &[u8], current: Current) -> Item {
     let (key, value) = match &current.value {
         Value::Inline(inline) => {
-            let mut own = Bytes::from([key, inline].concat());
-            (own.split_to(key.len()), Value::Inline(own))
+            let mut buffer = Bytes::from([key, inline].concat());
+            (buffer.split_to(key.len()), Value::Inline(buffer))
         }
         blob => (Bytes::copy_from_slice(key), blob.detached()),
     };

@@ -64,9 +64,9 @@ impl Snapshot {
     /// blobs, and whether the range has more. Returns `None` if the snapshot lacks the next item.
     pub(crate) fn headers_from(&mut self, start: &[u8], limit: usize) -> Option<(Vec<Item>, bool)> {
         while let Some(part) = self.parts.front_mut() {
-            let passed = part.items().partition_point(|(key, _)| &key[..] < start);
-            part.from += passed;
-            self.count = self.count.saturating_sub(passed);
+            let skipped = part.items().partition_point(|(key, _)| &key[..] < start);
+            part.from += skipped;
+            self.count = self.count.saturating_sub(skipped);
             if part.from < part.to {
                 break;
             }

@@ -45,8 +45,8 @@ pub(crate) async fn check(
         unused_blobs: BTreeSet::new(),
     };
 
-    // The blobs are listed first. The history must then refer to each of them, unless compaction
-    // has removed both the blob and its change in the meantime.
+    // The blobs (`b`) are listed first. The history must then refer to each of them, unless
+    // compaction has removed both the blob and its change in the meantime.
     let mut subspaces = SUBSPACES.to_vec();
     subspaces.sort_by_key(|(letter, _)| *letter != b'b');
     for (letter, name) in subspaces {
@@ -115,7 +115,7 @@ struct Checker<'a> {
     unused_blobs: BTreeSet<u128>,
 }
 
-/// What the check of one record has found.
+/// What the check of one record has found: a problem, a stored blob, or a change that uses a blob.
 enum Found {
     Problem(Kind, String),
     Blob(u128),
@@ -123,6 +123,7 @@ enum Found {
 }
 
 impl Checker<'_> {
+    /// Checks all records of the subspace with this letter, page by page.
     async fn subspace(&mut self, letter: u8) -> Result<()> {
         let (mut from, mut end) = self.reader.layout.subspace(letter);
         if letter == b'h' {
@@ -131,17 +132,19 @@ impl Checker<'_> {
             end = changes::after(&self.reader.layout, last_written(&state));
         }
 
-        let mut expired = 0;
+        let mut expired_views = 0;
         loop {
-            // Large values can make a whole page outlast its view.
-            let items = (PAGE.items >> expired).max(1);
+            // Large values can make a page outlast its view, so each expiry halves the page size.
+            let items = (PAGE.items >> expired_views).max(1);
             match self.page(letter, &from, &end, items).await {
                 Ok(Some(next)) => {
                     from = next;
-                    expired = 0;
+                    expired_views = 0;
                 }
                 Ok(None) => return Ok(()),
-                Err(Error::Store(StoreError::ViewExpired)) if expired < EXPIRED_MAX => expired += 1,
+                Err(Error::Store(StoreError::ViewExpired)) if expired_views < EXPIRED_MAX => {
+                    expired_views += 1
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -166,8 +169,8 @@ impl Checker<'_> {
             state,
         };
         let records = page.items.iter();
-        let found = try_join_all(records.map(|(key, value)| rules.record(letter, key, value)));
-        for found in found.await?.into_iter().flatten() {
+        let checks = try_join_all(records.map(|(key, value)| rules.record(letter, key, value)));
+        for found in checks.await?.into_iter().flatten() {
             match found {
                 Found::Problem(kind, message) => self.findings.add(kind, message),
                 Found::Blob(id) => _ = self.unused_blobs.insert(id),
@@ -175,13 +178,13 @@ impl Checker<'_> {
             }
         }
 
-        let what = match letter {
+        let label = match letter {
             b'c' => "keys",
             b'h' => "changes",
             b'l' => "leases",
             _ => "other_records",
         };
-        self.findings.count(what, page.items.len());
+        self.findings.count(label, page.items.len());
         let sizes = page
             .items
             .iter()
@@ -220,6 +223,7 @@ struct Rules<'a> {
 }
 
 impl Rules<'_> {
+    /// Checks one record by the rule of its subspace. A corrupt record is reported as a problem.
     async fn record(&self, letter: u8, store_key: &Bytes, value: &Bytes) -> Result<Vec<Found>> {
         let value = value.clone();
         let found = match letter {
@@ -254,28 +258,33 @@ impl Rules<'_> {
         Ok(change.filter(|change| change.key == *key))
     }
 
+    /// Checks that the current version of a key matches its change in the history, and that it is
+    /// attached to its lease.
     async fn current(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let key = self.layout.user_key(store_key);
         let current = Current::decode(value)?;
-        let main = current.mod_revision;
+        let mod_revision = current.mod_revision;
         let lease = current.lease;
         let mut found = Vec::new();
         let mut problem = |kind: Kind, text: String| {
             found.push(Found::Problem(kind, format!("key {} {text}", quoted(&key))));
         };
 
-        if main > last_written(&self.state) {
-            problem(Kind::History, format!("has the future revision {main}"));
+        if mod_revision > last_written(&self.state) {
+            problem(
+                Kind::History,
+                format!("has the future revision {mod_revision}"),
+            );
         }
         match self.change_of(&key, current.revision()).await? {
             Some(change) if change.put.as_ref() == Some(&current) => {}
             Some(_) => problem(
                 Kind::History,
-                format!("differs from its change at revision {main}"),
+                format!("differs from its change at revision {mod_revision}"),
             ),
             None => problem(
                 Kind::History,
-                format!("has no change at its revision {main}"),
+                format!("has no change at its revision {mod_revision}"),
             ),
         }
 
@@ -294,6 +303,8 @@ impl Rules<'_> {
         Ok(found)
     }
 
+    /// Checks a change in the history against its blob, the key's current version, the index and
+    /// the version that it replaces.
     async fn change(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let (at, change) = changes::decode(self.layout, store_key, value)?;
         let key = &change.key;
@@ -363,9 +374,11 @@ impl Rules<'_> {
             .view
             .scan(&start, &end, ONE, Direction::Backward)
             .await?;
+        // An index entry holds 0 for a deletion, and 1 for a put.
         Ok(last.items.iter().any(|(_, kind)| kind[..] == [0]))
     }
 
+    /// Checks that the history has the put or deletion that an index entry lists.
     async fn index_entry(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let (key, at) = self.layout.index_entry(store_key)?;
         let is_put = value[..] == [1];
@@ -387,6 +400,7 @@ impl Rules<'_> {
         Ok(vec![Found::Problem(Kind::Index, message)])
     }
 
+    /// Checks that a key that is attached to a lease exists and has that lease.
     async fn attachment(&self, store_key: &Bytes) -> Result<Vec<Found>> {
         let mut key = store_key.slice(self.layout.head_bytes()..);
         let lease = key.try_get_i64().map_err(|_| malformed('a'))?;
@@ -403,6 +417,7 @@ impl Rules<'_> {
         Ok(vec![Found::Problem(Kind::Lease, message)])
     }
 
+    /// Checks that a lease is scheduled to expire.
     async fn lease(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let lease = self.layout.lease_id(store_key)?;
         let due_ms = LeaseRecord::decode(value)?.due_ms;
@@ -415,6 +430,7 @@ impl Rules<'_> {
         Ok(vec![Found::Problem(Kind::Lease, message)])
     }
 
+    /// Reports the blob that a chunk belongs to, so that it can be matched with a reference.
     async fn chunk(&self, store_key: &Bytes) -> Result<Vec<Found>> {
         let mut name = store_key.slice(self.layout.head_bytes()..);
         let id = name.try_get_u128().map_err(|_| malformed('b'))?;

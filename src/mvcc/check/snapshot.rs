@@ -35,7 +35,7 @@ pub(crate) fn check(
                     findings.add(Kind::History, message);
                 }
                 newest = newest.max(main);
-                if let Some(message) = follow(&change, &mut live, reader.compacted) {
+                if let Some(message) = apply_and_verify(&change, &mut live, reader.compacted) {
                     findings.add(Kind::History, message);
                 }
             }
@@ -64,7 +64,7 @@ pub(crate) fn check(
 }
 
 /// Applies a change to `live`. Returns a description if it does not follow from the previous one.
-fn follow(
+fn apply_and_verify(
     change: &StoredChange<'_>,
     live: &mut BTreeMap<Box<[u8]>, Live>,
     compacted: i64,
@@ -85,6 +85,7 @@ fn follow(
     } else {
         live.insert(Box::from(&kv.key[..]), latest)
     };
+    // A key that did not exist is created by this change, and had version 0.
     let (created, version) = before.map_or((main, 0), |previous| {
         (previous.create_revision, previous.version)
     });
@@ -92,7 +93,7 @@ fn follow(
     let problem = if !change.is_deletion && kv.mod_revision != main {
         format!("claims to be modified at revision {}", kv.mod_revision)
     } else if main <= compacted {
-        // The previous version may have been deleted.
+        // Compaction may have removed the previous version, so there is nothing to compare with.
         return None;
     } else if change.is_deletion {
         if version != 0 {

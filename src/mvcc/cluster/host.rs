@@ -13,7 +13,7 @@ use tokio::sync::{Mutex, Semaphore, watch};
 use tokio::time::Instant;
 
 /// How long the result of a check serves all tenants.
-const CHECK_LASTS: Duration = Duration::from_millis(250);
+const CHECK_TTL: Duration = Duration::from_millis(250);
 
 /// The server's own instance, as its tenants see it.
 #[derive(Debug)]
@@ -27,7 +27,9 @@ pub(crate) struct Host {
     /// Counts the batches and the forwarded writes of all instances.
     pub(crate) stats: Arc<Stats>,
     pub(crate) pacer: parking_lot::Mutex<Pacer>,
+    /// The state record of the server's own instance.
     states: watch::Receiver<State>,
+    /// The time and the result of the last availability check.
     checked: Mutex<Option<(Instant, Result<()>)>>,
 }
 
@@ -57,11 +59,11 @@ impl Host {
         self.states.borrow().compresses()
     }
 
-    /// Fails if a linearizable read of the store has just failed.
+    /// Checks that a linearizable read of the store succeeds. A recent result is reused.
     pub(crate) async fn check_available(&self, store: &Store) -> Result<()> {
         let mut checked = self.checked.lock().await;
-        if let Some((at, result)) = &*checked
-            && at.elapsed() < CHECK_LASTS
+        if let Some((checked_at, result)) = &*checked
+            && checked_at.elapsed() < CHECK_TTL
         {
             return result.clone();
         }

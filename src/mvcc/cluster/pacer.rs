@@ -28,7 +28,8 @@ pub(crate) struct Pacer {
 }
 
 impl Pacer {
-    /// Returns the time until which a commit should wait, if its instance has been `idle` that long.
+    /// Returns the time until which a commit should wait, or `None` if it should be sent at once.
+    /// `idle` is the time since the previous commit of its instance ended.
     pub(crate) fn wait_until(&mut self, now: Instant, idle: Duration) -> Option<Instant> {
         if idle < IDLE_MIN {
             return None;
@@ -40,6 +41,7 @@ impl Pacer {
         });
         self.arrivals = Some((now, average));
 
+        // Join the group that is already waiting, if there is one.
         if self.group.is_some_and(|send_at| send_at > now) {
             return self.group;
         }

@@ -46,20 +46,20 @@ impl Registration {
         self.job.layout.peer(self.member_id)
     }
 
-    /// Writes the record, replacing any left by an earlier open. `found` is a result of [`stored`],
-    /// which may be out of date.
-    pub async fn write(&self, mut found: Option<Bytes>) -> Result<()> {
+    /// Writes the record, replacing any left by an earlier open. `existing` is a result of
+    /// [`stored`], which may be out of date.
+    pub async fn write(&self, mut existing: Option<Bytes>) -> Result<()> {
         let key = self.key();
         for _ in 0..MAX_ATTEMPTS {
-            match replace(&self.job, &key, found, Some(&self.record)).await {
+            match replace(&self.job, &key, existing, Some(&self.record)).await {
                 Ok(()) => return Ok(()),
                 // The guard prevents a delayed attempt from overwriting a later one.
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
             }
 
-            found = get(&self.job, &key).await?;
-            if found.as_ref() == Some(&encode(&self.record)) {
+            existing = get(&self.job, &key).await?;
+            if existing.as_ref() == Some(&encode(&self.record)) {
                 return Ok(());
             }
         }
@@ -89,9 +89,9 @@ impl Registration {
 
     async fn renew(&self) -> Result<()> {
         let key = self.key();
-        let found = get(&self.job, &key).await?;
-        if self.is_own(found.as_ref()) != Some(false) {
-            replace(&self.job, &key, found, Some(&self.record)).await?;
+        let existing = get(&self.job, &key).await?;
+        if self.is_own(existing.as_ref()) != Some(false) {
+            replace(&self.job, &key, existing, Some(&self.record)).await?;
         }
         Ok(())
     }
@@ -101,22 +101,22 @@ impl Registration {
         const RETRY_PAUSE: Duration = Duration::from_millis(10);
         let key = self.key();
         let attempt = async || {
-            let found = get(&self.job, &key).await?;
-            if self.is_own(found.as_ref()) == Some(true) {
-                replace(&self.job, &key, found, None).await?;
+            let existing = get(&self.job, &key).await?;
+            if self.is_own(existing.as_ref()) == Some(true) {
+                replace(&self.job, &key, existing, None).await?;
             }
             Ok::<_, Error>(())
         };
-        let withdrawn = async {
+        let removal = async {
             loop {
                 match attempt().await {
                     Err(error) if error.is_transient() => tokio::time::sleep(RETRY_PAUSE).await,
-                    done => return done,
+                    result => return result,
                 }
             }
         };
 
-        if let Err(error) = with_shutdown_timeout(withdrawn).await {
+        if let Err(error) = with_shutdown_timeout(removal).await {
             tracing::debug!(%error, "could not remove this server's registry record; leaving it to garbage \
                  collection");
         }
@@ -146,8 +146,8 @@ pub async fn server_older_than(
     let now_ms = clock::now_ms();
     for (_, stored) in records(view, layout).await? {
         let record = PeerRecord::decode(stored.clone())?;
-        let mut rest = stored.get(record.encode().len()..).unwrap_or_default();
-        let supported = rest.try_get_u32().unwrap_or(UNANNOUNCED);
+        let mut version_bytes = stored.get(record.encode().len()..).unwrap_or_default();
+        let supported = version_bytes.try_get_u32().unwrap_or(UNANNOUNCED);
         if supported < version && !is_stale(&record, now_ms) {
             return Ok(Some(record.name));
         }
@@ -224,8 +224,8 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
 /// Removes the record of another server. If that server still runs, its next renewal restores it.
 pub async fn remove(job: &Job, member_id: u64) -> Result<()> {
     let key = job.layout.peer(member_id);
-    let found = get(job, &key).await?.ok_or(Error::MemberNotFound)?;
-    Ok(replace(job, &key, Some(found), None).await?)
+    let existing = get(job, &key).await?.ok_or(Error::MemberNotFound)?;
+    Ok(replace(job, &key, Some(existing), None).await?)
 }
 
 async fn get(job: &Job, key: &Bytes) -> Result<Option<Bytes>> {
@@ -233,11 +233,11 @@ async fn get(job: &Job, key: &Bytes) -> Result<Option<Bytes>> {
     Ok(view.get(key).await?)
 }
 
-/// Writes or removes a record, provided that it still equals `found`.
+/// Writes or removes a record, provided that the stored one still equals `expected`.
 async fn replace(
     job: &Job,
     key: &Bytes,
-    found: Option<Bytes>,
+    expected: Option<Bytes>,
     record: Option<&PeerRecord>,
 ) -> Result<(), ApplyError> {
     let op = match record {
@@ -248,7 +248,7 @@ async fn replace(
         id: job.batch_id(),
         guard: Some(Guard {
             key: key.clone(),
-            expected: found,
+            expected,
         }),
         ops: vec![op],
     };

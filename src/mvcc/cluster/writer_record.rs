@@ -27,16 +27,16 @@ pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64
     // The highest IDs are reserved; see `keyspace::partial`.
     let writer = crate::runtime::random::random::<u64>() >> 1;
     let key = layout.writer(writer);
-    let first = || vec![mark(layout, writer, &unwritten(0, now_ms))];
+    let initial_ops = || vec![mark(layout, writer, &initial_stamp(0, now_ms))];
     // The ID is new, but only a guard keeps a delayed attempt from overwriting a later stamp.
-    if !try_create(store, &key, first()).await? {
-        get_or_create(store, &key, first).await?;
+    if !try_create(store, &key, initial_ops()).await? {
+        get_or_create(store, &key, initial_ops).await?;
     }
     Ok(writer)
 }
 
 /// Returns a stamp with all clocks at `now_ms`, for a state that no sequencer has written.
-fn unwritten(sequence: u64, now_ms: i64) -> Stamp {
+fn initial_stamp(sequence: u64, now_ms: i64) -> Stamp {
     let record = WriterRecord {
         sequence,
         written_ms: now_ms,
@@ -56,8 +56,13 @@ pub async fn start_clock(
     now_ms: i64,
 ) -> Result<i64> {
     let key = layout.meta(META_CLOCK);
-    let first = || vec![Op::Set(key.clone(), unwritten(sequence, now_ms).encode())];
-    let (_, record) = get_or_create(store, &key, first).await?;
+    let initial_ops = || {
+        vec![Op::Set(
+            key.clone(),
+            initial_stamp(sequence, now_ms).encode(),
+        )]
+    };
+    let (_, record) = get_or_create(store, &key, initial_ops).await?;
     Ok(Stamp::decode(record)?.lease_ms.unwrap_or(now_ms))
 }
 
@@ -118,7 +123,7 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(S
 /// Removes other writers' records that are older than [`STALE_AGE_MS`], except that of the last
 /// writer, from which servers resume the clocks. Returns how many were removed.
 pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
-    let own = job.layout.writer(job.writer);
+    let own_key = job.layout.writer(job.writer);
     let (mut from, end) = job.layout.subspace(b'w');
     let mut collected = 0;
     loop {
@@ -133,7 +138,7 @@ pub async fn collect_stale(job: &Job, now_ms: i64) -> Result<usize> {
 
         for (key, record) in &page.items {
             let written_ms = WriterRecord::decode(record.clone())?.written_ms;
-            let is_needed = *key == own || Some(key) == last_writer.as_ref();
+            let is_needed = *key == own_key || Some(key) == last_writer.as_ref();
             if is_needed || now_ms - written_ms < STALE_AGE_MS {
                 continue;
             }

@@ -58,8 +58,8 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
     }
 
     let is_ascending = buckets.is_sorted_by(|(one, _), (next, _)| one < next);
-    let is_whole = buckets.first().is_some_and(|(start, _)| start.is_empty());
-    if chunks != record.pieces as usize || !is_ascending || !is_whole {
+    let starts_at_empty_key = buckets.first().is_some_and(|(start, _)| start.is_empty());
+    if chunks != record.pieces as usize || !is_ascending || !starts_at_empty_key {
         return Err(Error::CorruptRecord {
             subspace: 'n',
             detail: "the key count checkpoint is missing a chunk",
@@ -73,7 +73,7 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
 /// Replaces the checkpoint seen in `view`. Returns whether the new checkpoint took effect.
 pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool> {
     let layout = &job.layout;
-    let before = view.get(&layout.counts()).await?;
+    let previous_record = view.get(&layout.counts()).await?;
     let token = crate::runtime::random::random();
 
     let mut ops = Vec::new();
@@ -83,7 +83,7 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
         let bytes: usize = ops.iter().map(Op::size_bytes).sum();
         let is_batch_full =
             bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2);
-        if is_batch_full && !apply(job, &before, std::mem::take(&mut ops)).await? {
+        if is_batch_full && !apply(job, &previous_record, std::mem::take(&mut ops)).await? {
             return Ok(false);
         }
         ops.push(Op::Set(layout.counts_piece(token, chunks), record));
@@ -101,17 +101,17 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     let (own_start, own_end) = layout.counts_pieces(token);
     ops.push(Op::ClearRange(start, own_start));
     ops.push(Op::ClearRange(own_end, end));
-    apply(job, &before, ops).await
+    apply(job, &previous_record, ops).await
 }
 
 /// Applies `ops` only if the checkpoint record is unchanged, so that a late write leaves no
 /// garbage.
-async fn apply(job: &Job, before: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> {
+async fn apply(job: &Job, previous_record: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> {
     let batch = Batch {
         id: job.batch_id(),
         guard: Some(Guard {
             key: job.layout.counts(),
-            expected: before.clone(),
+            expected: previous_record.clone(),
         }),
         ops,
     };

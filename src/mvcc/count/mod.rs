@@ -49,6 +49,7 @@ pub struct Counts {
     /// All key creations and deletions after `since`, in revision order.
     recent: VecDeque<KeyTransition>,
     recent_bytes: usize,
+    /// The oldest revision that `recent` allows to be counted.
     since: i64,
     /// Neighbours can be merged if they have at most this many keys together.
     grain: usize,
@@ -114,21 +115,21 @@ impl Counts {
         self.keys.iter().copied().sum()
     }
 
-    /// Takes over the buckets of `others`, which are complete at a recent revision. Returns `false`
+    /// Takes over the buckets of `loaded`, which are complete at a recent revision. Returns `false`
     /// if that revision is too old.
-    pub fn adopt(&mut self, others: &mut Self) -> bool {
-        if !(self.since..=self.revision).contains(&others.revision) {
+    pub fn adopt(&mut self, loaded: &mut Self) -> bool {
+        if !(self.since..=self.revision).contains(&loaded.revision) {
             return false;
         }
 
-        let is_included = |transition: &KeyTransition| transition.revision <= others.revision;
-        let later = self.recent.partition_point(is_included);
-        for transition in self.recent.range(later..) {
-            others.record(transition.clone());
+        let is_included = |transition: &KeyTransition| transition.revision <= loaded.revision;
+        let first_later = self.recent.partition_point(is_included);
+        for transition in self.recent.range(first_later..) {
+            loaded.record(transition.clone());
         }
 
-        std::mem::swap(&mut self.starts, &mut others.starts);
-        std::mem::swap(&mut self.keys, &mut others.keys);
+        std::mem::swap(&mut self.starts, &mut loaded.starts);
+        std::mem::swap(&mut self.keys, &mut loaded.keys);
         self.starts_bytes = self.starts.iter().map(Bytes::len).sum();
         self.merge();
         true
@@ -167,7 +168,8 @@ impl Counts {
             ..transition
         });
 
-        // Ask again every `grain` keys in case an earlier split did not happen.
+        // A split is requested when the bucket exceeds twice the grain, and again after every
+        // `grain` further keys, in case the earlier split did not happen.
         let excess = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
         created && excess.is_some_and(|excess| excess % self.grain == 0)
     }
@@ -287,11 +289,13 @@ impl Counts {
             return;
         }
 
-        // Counts the keys of a subrange at the latest revision.
+        // Counts the keys of a subrange at the latest revision: those in `items`, plus the net
+        // change since `revision`.
         let count_latest = |counts: &Self, from: &[u8], to: Option<&[u8]>| {
-            let position = |key: &[u8]| items.partition_point(|(at, _)| at.as_ref() < key);
-            let found = to.map_or(items.len(), position) - position(from);
-            found.checked_add_signed(counts.delta_since(revision, from, to))
+            let position =
+                |key: &[u8]| items.partition_point(|(item_key, _)| item_key.as_ref() < key);
+            let in_items = to.map_or(items.len(), position) - position(from);
+            in_items.checked_add_signed(counts.delta_since(revision, from, to))
         };
 
         // Make `start` a boundary. A bucket with a known count can be split there only if the range
@@ -337,7 +341,7 @@ impl Counts {
             self.keys[bucket] = found;
 
             if found.is_some_and(|found| found > 2 * self.grain) {
-                let first = items.partition_point(|(at, _)| *at < from);
+                let first = items.partition_point(|(item_key, _)| *item_key < from);
                 if let Some((middle, _)) = items.get(first + self.grain)
                     && to.as_ref().is_none_or(|to| middle < to)
                 {
@@ -359,6 +363,8 @@ impl Counts {
         }
     }
 
+    /// Splits `bucket` at `key`, with `below` keys in the lower part. If either count is unknown,
+    /// both parts become unknown.
     fn split(&mut self, bucket: usize, key: &[u8], below: Option<usize>) {
         let keys = self.keys[bucket];
         let above = keys.zip(below).and_then(|(keys, below)| {
@@ -408,9 +414,13 @@ impl Counts {
         }
     }
 
+    /// Joins neighboring buckets that have at most `grain` keys together, or are both unknown.
     fn merge_up_to(&mut self, grain: usize) {
+        // The buckets are compacted in place. `last` is the last one that is kept so far.
         let mut last = 0;
         for bucket in 1..self.starts.len() {
+            // `Some` holds the count of the joined bucket, and `None` means that they stay
+            // separate.
             let joined = match (self.keys[last], self.keys[bucket]) {
                 (Some(one), Some(other)) if one + other <= grain => Some(Some(one + other)),
                 (None, None) => Some(None),
@@ -446,11 +456,13 @@ impl Counts {
         bound.len() <= START_BYTES_MAX || self.starts[self.bucket(bound)] == bound
     }
 
+    /// Returns the index of the bucket that contains `key`.
     fn bucket(&self, key: &[u8]) -> usize {
         // The first bucket starts at or before every key.
         self.starts.partition_point(|start| start <= key).max(1) - 1
     }
 
+    /// Returns the exclusive end of a bucket, or `None` for the last one.
     fn end(&self, bucket: usize) -> Option<&Bytes> {
         self.starts.get(bucket + 1)
     }
@@ -471,13 +483,13 @@ impl Counts {
 
     /// Returns the net change in a range's key count since `revision`.
     fn delta_since(&self, revision: i64, from: &[u8], end: Option<&[u8]>) -> isize {
-        let later = self
+        let first_later = self
             .recent
             .partition_point(|transition| transition.revision <= revision);
-        let within = |transition: &&KeyTransition| {
+        let is_in_range = |transition: &&KeyTransition| {
             transition.key.as_ref() >= from && end.is_none_or(|end| transition.key.as_ref() < end)
         };
-        let transitions = self.recent.range(later..).filter(within);
+        let transitions = self.recent.range(first_later..).filter(is_in_range);
         transitions
             .map(|transition| if transition.came { 1 } else { -1 })
             .sum()

@@ -53,8 +53,9 @@ impl Scan {
 
     /// Adds the next keys of the range.
     pub(crate) fn extend(&mut self, page: &[Item]) {
-        let first = self.step - 1 - self.keys % self.step;
-        for (key, _) in page.iter().skip(first).step_by(self.step) {
+        // The index in `page` of the next key whose position is a multiple of `step`.
+        let first_sample = self.step - 1 - self.keys % self.step;
+        for (key, _) in page.iter().skip(first_sample).step_by(self.step) {
             self.samples_bytes += sample_bytes(key);
             self.samples.push(Bytes::copy_from_slice(key));
         }
@@ -72,8 +73,10 @@ impl Scan {
         let (first, _) = page.first()?;
         let index = self.samples.partition_point(|sample| sample < first);
         let sample = self.samples.get(index)?;
-        let before = page.binary_search_by_key(&sample, |(key, _)| key).ok()?;
-        Some(before + 1 + self.keys - (index + 1) * self.step)
+        let before_sample = page.binary_search_by_key(&sample, |(key, _)| key).ok()?;
+        // The sample is key number `(index + 1) * step` of the range. The result counts the keys of
+        // the page before it, the sample itself, and all keys after it.
+        Some(before_sample + 1 + self.keys - (index + 1) * self.step)
     }
 
     fn bytes(&self) -> usize {

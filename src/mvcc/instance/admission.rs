@@ -35,8 +35,9 @@ impl Instance {
         &self,
         request: Request,
     ) -> impl Future<Output = Result<Response>> + Send + use<'_> {
-        let entry = self.entry_of(&request);
+        let audit_entry = self.entry_of(&request);
         let call = Call::new(self.caller.clone(), request);
+        // The cost is what the request counts against the quotas. A cost of 0 always fits.
         let cost = call.request.cost();
         let response = match self.check(&call, cost) {
             Ok(()) if self.standby().is_none() && self.has_space(cost) => {
@@ -60,8 +61,8 @@ impl Instance {
             })),
         };
         response.inspect(|result| {
-            if let Some(mut entry) = entry {
-                entry.finish(result);
+            if let Some(mut audit_entry) = audit_entry {
+                audit_entry.finish(result);
             }
         })
     }
@@ -198,7 +199,7 @@ impl Instance {
             // A full disk raises no alarm, so writes resume by themselves once there is space.
             Ok(()) if cost > 0 && self.inner.store.is_full() => Err(Error::NoSpace),
             Ok(()) => self.check_quota(cost).await,
-            refused => refused,
+            error => error,
         };
         if checked == Err(Error::NoSpace) {
             self.inner.stats.refused_space.add(1);
@@ -227,7 +228,7 @@ impl Instance {
             .await?
         {
             Some(used) if used.saturating_add(cost) < limit => Ok(()),
-            Some(used) => self.reject_no_space(&exceeded(used)).await,
+            Some(used) => self.reject_no_space(&quota_exceeded(used)).await,
             // Another request measured the size while this one was waiting.
             None if self.fits(cost, limit) => Ok(()),
             None => Err(Error::NoSpace),
@@ -245,7 +246,8 @@ impl Instance {
         }
     }
 
-    /// Measures the store's usage and checks it against the quota.
+    /// Measures the store's usage and checks it against the quota. If the write does not seem to
+    /// fit, the usage is measured again exactly before the write is rejected.
     async fn measure(&self, quota: &Quota, cost: u64) -> Result<()> {
         let Inner { store, layout, .. } = &*self.inner;
         quota.prolong();
@@ -265,7 +267,9 @@ impl Instance {
                 return Ok(());
             }
             if is_exact {
-                return self.reject_no_space(&exceeded(usage.live_bytes)).await;
+                return self
+                    .reject_no_space(&quota_exceeded(usage.live_bytes))
+                    .await;
             }
 
             if store.has_other_members() && !self.state().no_space {
@@ -293,13 +297,13 @@ impl Instance {
 
     /// Checks the quota as writes arrive from other members, until the instance is closed.
     pub(super) async fn watch_space(self) {
-        let watching = async {
+        let checks = async {
             let mut states = self.inner.hub.states();
-            let mut seen = states.borrow_and_update().revision;
+            let mut last_revision = states.borrow_and_update().revision;
             while states.changed().await.is_ok() {
                 // Check only after a write, or a cleared alarm would be raised again immediately.
                 let revision = states.borrow_and_update().revision;
-                if revision > seen
+                if revision > last_revision
                     && let Some(quota) = &self.inner.quota
                     && self.inner.registration.job.has_peers()
                 {
@@ -307,22 +311,23 @@ impl Instance {
                     // next write repeats the check.
                     let _ = self.measure(quota, 0).await;
                 }
-                seen = revision;
+                last_revision = revision;
                 sleep(QUOTA_CHECK_INTERVAL).await;
             }
         };
 
         let mut closing = self.inner.closing.subscribe();
         tokio::select! {
-            () = watching => {}
+            () = checks => {}
             _ = closing.wait_for(|closing| *closing) => {}
         }
     }
 
     /// Disarms a tenant's NOSPACE alarm once its cause is gone, until the instance is closed. A
-    /// tenant's clients cannot be expected to, and one quota can raise the alarms of all tenants.
+    /// tenant's clients cannot be expected to do that, since one quota can raise the alarms of all
+    /// tenants.
     pub(super) async fn disarm_when_freed(self) {
-        let disarming = async {
+        let checks = async {
             let mut states = self.inner.hub.states();
             loop {
                 if states.borrow_and_update().no_space {
@@ -338,7 +343,7 @@ impl Instance {
         };
 
         tokio::select! {
-            () = disarming => {}
+            () = checks => {}
             () = self.closing() => {}
         }
     }
@@ -354,18 +359,18 @@ impl Instance {
             ..
         } = &*self.inner;
 
-        let has_room = |used: u64, limit: u64| used <= limit - limit / 10;
+        let has_free_tenth = |used: u64, limit: u64| used <= limit - limit / 10;
         if let Some(limit) = self.allowance().size_bytes {
             let used = publisher
                 .size
                 .measured(store, layout, self.deleted_revision());
-            if !used.await?.is_some_and(|used| has_room(used, limit)) {
+            if !used.await?.is_some_and(|used| has_free_tenth(used, limit)) {
                 return Ok(());
             }
         }
 
         if let Some(limit) = options.quota_bytes
-            && !has_room(store.usage(layout.prefix()).await?.live_bytes, limit)
+            && !has_free_tenth(store.usage(layout.prefix()).await?.live_bytes, limit)
         {
             return Ok(());
         }
@@ -412,6 +417,7 @@ impl Instance {
         self.disk().as_ref().and_then(spare_bytes)
     }
 
+    /// Raises the NOSPACE alarm unless it is raised already, and then fails with `NoSpace`.
     async fn reject_no_space(&self, reason: &str) -> Result<()> {
         if !self.state().no_space {
             tracing::warn!(
@@ -426,7 +432,7 @@ impl Instance {
     }
 }
 
-fn exceeded(used_bytes: u64) -> String {
+fn quota_exceeded(used_bytes: u64) -> String {
     format!("quota exceeded: {used_bytes} bytes in use")
 }
 

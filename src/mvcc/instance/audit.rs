@@ -38,6 +38,7 @@ pub(super) struct Entry {
     line: Option<Value>,
     /// The request, if it is a transaction. Only the response tells which of its branches ran.
     txn: Option<TxnRequest>,
+    /// The error to log. It starts as [`ABANDONED`], which remains if no outcome is recorded.
     error: Option<String>,
 }
 
@@ -131,8 +132,9 @@ impl Entry {
             Ok(Response::Txn(response)) => {
                 let mut ops = Vec::new();
                 if let Some(txn) = self.txn.take() {
-                    executed(&txn, response, &mut ops);
+                    append_executed_writes(&txn, response, &mut ops);
                 }
+                // A transaction that has written nothing gets no line.
                 if ops.is_empty() {
                     self.line = None;
                 }
@@ -140,7 +142,7 @@ impl Entry {
                 revision_of(&response.header)
             }
             Ok(Response::LeaseGrant(grant)) => {
-                self.set("lease", lease(grant.id));
+                self.set("lease", lease_text(grant.id));
                 revision_of(&grant.header)
             }
             Ok(
@@ -157,9 +159,10 @@ impl Entry {
 
 impl Drop for Entry {
     fn drop(&mut self) {
+        // Without a response it is unknown which branch ran, so the line lists the writes of all.
         if let Some(txn) = self.txn.take() {
             let mut ops = Vec::new();
-            possible(&txn, &mut ops);
+            append_possible_writes(&txn, &mut ops);
             self.set("ops", ops);
         }
         if let Some(error) = self.error.take() {
@@ -181,7 +184,7 @@ fn describe(request: &Request) -> Option<Value> {
         Request::Txn(_) => json!({"action": "txn"}),
         Request::Compact(revision) => json!({"action": "compact", "compacted": revision}),
         Request::LeaseGrant(grant) => json!({"action": "lease_grant", "ttl": grant.ttl}),
-        Request::LeaseRevoke(id) => json!({"action": "lease_revoke", "lease": lease(*id)}),
+        Request::LeaseRevoke(id) => json!({"action": "lease_revoke", "lease": lease_text(*id)}),
         Request::Alarm(alarm) => json!({
             "action": format!("alarm_{}", alarm.action().as_str_name().to_lowercase()),
             "alarm": alarm.alarm().as_str_name(),
@@ -199,7 +202,7 @@ fn describe(request: &Request) -> Option<Value> {
 fn describe_put(put: &PutRequest) -> Value {
     let mut fields = with_names("put", [("key", &put.key[..])]);
     if put.lease != 0 {
-        fields["lease"] = lease(put.lease).into();
+        fields["lease"] = lease_text(put.lease).into();
     }
     fields
 }
@@ -210,33 +213,44 @@ fn describe_delete(delete: &DeleteRangeRequest) -> Value {
 }
 
 fn describe_change(change: &Change) -> Value {
-    let of = |action, user: &str, role: &str| {
+    let about_user_or_role = |action, user: &str, role: &str| {
         let names = [("target_user", user.as_bytes()), ("role", role.as_bytes())];
         with_names(action, names)
     };
-    let of_range = |action, role: &str, key: &[u8], end: &[u8]| {
+    let about_permission = |action, role: &str, key: &[u8], end: &[u8]| {
         let names = [("role", role.as_bytes()), ("key", key), ("range_end", end)];
         with_names(action, names)
     };
 
     match change {
-        Change::Enable(_) => of("auth_enable", "", ""),
-        Change::Disable(_) => of("auth_disable", "", ""),
-        Change::UserAdd(request) => of("user_add", &request.name, ""),
-        Change::UserDelete(request) => of("user_delete", &request.name, ""),
-        Change::UserChangePassword(request) => of("user_change_password", &request.name, ""),
-        Change::UserGrantRole(request) => of("user_grant_role", &request.user, &request.role),
-        Change::UserRevokeRole(request) => of("user_revoke_role", &request.name, &request.role),
-        Change::RoleAdd(request) => of("role_add", "", &request.name),
-        Change::RoleDelete(request) => of("role_delete", "", &request.role),
+        Change::Enable(_) => about_user_or_role("auth_enable", "", ""),
+        Change::Disable(_) => about_user_or_role("auth_disable", "", ""),
+        Change::UserAdd(request) => about_user_or_role("user_add", &request.name, ""),
+        Change::UserDelete(request) => about_user_or_role("user_delete", &request.name, ""),
+        Change::UserChangePassword(request) => {
+            about_user_or_role("user_change_password", &request.name, "")
+        }
+        Change::UserGrantRole(request) => {
+            about_user_or_role("user_grant_role", &request.user, &request.role)
+        }
+        Change::UserRevokeRole(request) => {
+            about_user_or_role("user_revoke_role", &request.name, &request.role)
+        }
+        Change::RoleAdd(request) => about_user_or_role("role_add", "", &request.name),
+        Change::RoleDelete(request) => about_user_or_role("role_delete", "", &request.role),
         Change::RoleGrantPermission(request) => {
-            let given = request.perm.clone().unwrap_or_default();
+            let permission = request.perm.clone().unwrap_or_default();
             let action = "role_grant_permission";
-            let mut fields = of_range(action, &request.name, &given.key, &given.range_end);
-            fields["permission"] = given.perm_type().as_str_name().into();
+            let mut fields = about_permission(
+                action,
+                &request.name,
+                &permission.key,
+                &permission.range_end,
+            );
+            fields["permission"] = permission.perm_type().as_str_name().into();
             fields
         }
-        Change::RoleRevokePermission(request) => of_range(
+        Change::RoleRevokePermission(request) => about_permission(
             "role_revoke_permission",
             &request.role,
             &request.key,
@@ -263,12 +277,12 @@ fn with_names<const N: usize>(action: &str, names: [(&str, &[u8]); N]) -> Value 
 }
 
 /// Formats a lease ID as etcdctl does.
-fn lease(id: i64) -> String {
+fn lease_text(id: i64) -> String {
     format!("{id:016x}")
 }
 
 /// Appends the writes of a transaction that its response shows to have run.
-fn executed(txn: &TxnRequest, response: &TxnResponse, ops: &mut Vec<Value>) {
+fn append_executed_writes(txn: &TxnRequest, response: &TxnResponse, ops: &mut Vec<Value>) {
     use request_op::Request::{RequestDeleteRange, RequestPut, RequestTxn};
     use response_op::Response::{ResponseDeleteRange, ResponseTxn};
     let branch = if response.succeeded {
@@ -284,14 +298,16 @@ fn executed(txn: &TxnRequest, response: &TxnResponse, ops: &mut Vec<Value>) {
                 fields["deleted"] = result.deleted.into();
                 ops.push(fields);
             }
-            (Some(RequestTxn(txn)), Some(ResponseTxn(result))) => executed(txn, result, ops),
+            (Some(RequestTxn(txn)), Some(ResponseTxn(result))) => {
+                append_executed_writes(txn, result, ops)
+            }
             _ => {}
         }
     }
 }
 
 /// Appends the writes of all branches of a transaction.
-fn possible(txn: &TxnRequest, ops: &mut Vec<Value>) {
+fn append_possible_writes(txn: &TxnRequest, ops: &mut Vec<Value>) {
     /// A rejected transaction can have any number of operations.
     const OPS_MAX: usize = 1024;
     for RequestOp { request } in txn.success.iter().chain(&txn.failure) {
@@ -301,7 +317,7 @@ fn possible(txn: &TxnRequest, ops: &mut Vec<Value>) {
             Some(request_op::Request::RequestDeleteRange(delete)) => {
                 ops.push(describe_delete(delete))
             }
-            Some(request_op::Request::RequestTxn(txn)) => possible(txn, ops),
+            Some(request_op::Request::RequestTxn(txn)) => append_possible_writes(txn, ops),
             _ => {}
         }
     }

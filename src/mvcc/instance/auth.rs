@@ -113,6 +113,7 @@ impl Instance {
         handle
     }
 
+    /// Returns the caller that `credentials` identify.
     async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
         if self.is_for_operators {
             return Ok(Caller::Server);
@@ -252,9 +253,10 @@ impl Instance {
         };
         self.wait_to_watch().await;
 
-        let first = Bytes::from_static(&[0]);
+        // An empty key stands for the smallest possible key.
+        let smallest_key = Bytes::from_static(&[0]);
         let key = if create.key.is_empty() {
-            &first
+            &smallest_key
         } else {
             &create.key
         };
@@ -274,13 +276,13 @@ impl Instance {
     /// long as the stream lasts, because clients treat a rejection as the end of the watch.
     async fn identify_with_retry(&self, credentials: &Credentials) -> (Caller, Option<Arc<Rules>>) {
         loop {
-            let known = async {
+            let identify = async {
                 let caller = self.caller(credentials).await?;
                 let rules = self.binding_rules(&caller).await?;
                 Ok::<_, Error>((caller, rules))
             };
-            match known.await {
-                Ok(known) => return known,
+            match identify.await {
+                Ok(caller_and_rules) => return caller_and_rules,
                 Err(error) => {
                     tracing::debug!(%error, "could not authenticate a watch request; retrying")
                 }
@@ -296,10 +298,10 @@ impl Instance {
     /// Fails if the caller lacks permission, the change is invalid, a limit is exceeded or the
     /// commit fails.
     pub async fn change_auth(&self, change: Change) -> Result<ResponseHeader> {
-        let entry = self.entry_of_change(&change);
+        let audit_entry = self.entry_of_change(&change);
         let result = self.submit_change(change).await;
-        if let Some(mut entry) = entry {
-            entry.finish_change(&result);
+        if let Some(mut audit_entry) = audit_entry {
+            audit_entry.finish_change(&result);
         }
         result
     }
@@ -403,11 +405,16 @@ impl Instance {
                 return Err(Error::NoPasswordUser);
             }
             Some(user) => {
-                let given = Passwords::truncate(password.clone());
-                let stored = user.password.clone();
+                let truncated = Passwords::truncate(password.clone());
+                let stored_hash = user.password.clone();
                 // Change the password only if it differs, because a change ends the sessions of all
                 // of root's clients.
-                if !self.inner.passwords.verify(ROOT, given, stored).await? {
+                if !self
+                    .inner
+                    .passwords
+                    .verify(ROOT, truncated, stored_hash)
+                    .await?
+                {
                     let request = AuthUserChangePasswordRequest {
                         name: name.clone(),
                         password,
@@ -430,6 +437,7 @@ impl Instance {
         }
 
         for change in changes {
+            // A user or role that exists already is fine: another server may have just added it.
             match self.change_auth(change).await {
                 Ok(_) | Err(Error::UserExists | Error::RoleExists) => {}
                 Err(error) => return Err(error),

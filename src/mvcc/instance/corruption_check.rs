@@ -42,6 +42,7 @@ pub struct CorruptionCheck {
 /// The hashes of several members at the same revision and compacted revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Comparison {
+    /// The ID and the hash of each member.
     hashes: Vec<(u64, u32)>,
     /// Whether every member is included.
     is_complete: bool,
@@ -51,13 +52,13 @@ impl Comparison {
     /// Combines the hash of member `id` with those of `others` that have the same revision and
     /// compacted revision.
     pub fn new(id: u64, own: KvHash, others: &[(u64, Option<KvHash>)]) -> Self {
-        let is_same = |reported: &KvHash| {
+        let is_comparable = |reported: &KvHash| {
             (reported.revision, reported.compacted) == (own.revision, own.compacted)
         };
-        let same = others
+        let comparable = others
             .iter()
-            .filter_map(|(id, reported)| Some((*id, reported.filter(is_same)?.hash)));
-        let hashes: Vec<_> = [(id, own.hash)].into_iter().chain(same).collect();
+            .filter_map(|(id, reported)| Some((*id, reported.filter(is_comparable)?.hash)));
+        let hashes: Vec<_> = [(id, own.hash)].into_iter().chain(comparable).collect();
         Self {
             is_complete: hashes.len() == others.len() + 1,
             hashes,
@@ -104,25 +105,26 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
     loop {
         tokio::time::sleep(pause).await;
         let state = instance.state();
-        let is_time = check
+        let is_period_over = check
             .every
             .is_some_and(|every| checked_at.elapsed() >= every);
         let was_compacted =
             check.after_compactions.is_some() && state.compacted != checked_compaction;
-        let is_due = is_time || was_compacted;
+        let is_due = is_period_over || was_compacted;
         if state.corrupt || !instance.leadership().borrow().leads() || !is_due {
             continue;
         }
 
         checked_at = Instant::now();
         attempts = if was_compacted { attempts + 1 } else { 0 };
-        let compared = compare_and_raise(&instance, &*check.others).await;
-        if let Err(error) = &compared {
+        let outcome = compare_and_raise(&instance, &*check.others).await;
+        if let Err(error) = &outcome {
             tracing::warn!(%error, "failed to run the corruption check");
         }
 
-        // A member may be down or lagging, so the check after a compaction is retried.
-        if matches!(compared, Ok(true)) || attempts >= ATTEMPTS_MAX {
+        // A member may be down or lagging, so the check after a compaction is retried until every
+        // member has taken part (`Ok(true)`), or the attempts are used up.
+        if matches!(outcome, Ok(true)) || attempts >= ATTEMPTS_MAX {
             checked_compaction = state.compacted;
             attempts = 0;
         }
@@ -144,8 +146,11 @@ async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Resu
 
     tracing::warn!(hashes = ?first.hashes, "member hashes differ; checking again");
     // Real corruption persists, so confirm it with a second comparison.
-    let second = instance.compare(others).await?.outliers();
-    for id in outliers.into_iter().filter(|id| second.contains(id)) {
+    let confirmed_outliers = instance.compare(others).await?.outliers();
+    for id in outliers
+        .into_iter()
+        .filter(|id| confirmed_outliers.contains(id))
+    {
         tracing::error!(
             member = format!("{id:x}"),
             "a member's keyspace is corrupt; raising the CORRUPT alarm, which blocks writes"

@@ -50,7 +50,9 @@ impl Instance {
 
 /// The two signs that a server is cut off. Either one is enough.
 struct Signs {
+    /// Whether the store itself reports that it is cut off.
     is_store_cut_off: watch::Receiver<bool>,
+    /// Whether the store's own copy lags and gets no newer data. [`check_forever`] sets this.
     is_stuck: watch::Receiver<bool>,
 }
 
@@ -67,11 +69,13 @@ impl Signs {
             tokio::select! {
                 Ok(()) = self.is_store_cut_off.changed() => {}
                 Ok(()) = self.is_stuck.changed() => {}
+                // Both senders are gone, so nothing can change any more.
                 else => pending().await,
             }
         }
     }
 
+    /// Completes when the server has been cut off for `duration` without interruption.
     async fn cut_off_for(mut self, duration: Duration) {
         loop {
             self.wait_for(|is_cut_off| is_cut_off).await;
@@ -111,10 +115,10 @@ pub(super) async fn check_forever(
 
 /// Completes when the server has published newer data, or has found that there is none.
 async fn wait_for_progress(read_index: &ReadIndex, publisher: &Publisher) {
-    let before = publisher.state().batch.sequence;
+    let sequence_before = publisher.state().batch.sequence;
     let mut states = publisher.states();
-    let advanced = states.wait_for(|state| state.batch.sequence > before);
-    let is_current = async {
+    let advanced = states.wait_for(|state| state.batch.sequence > sequence_before);
+    let confirmed_current = async {
         while read_index.newest().await.is_err() {
             sleep(CHECK_INTERVAL).await;
         }
@@ -122,7 +126,7 @@ async fn wait_for_progress(read_index: &ReadIndex, publisher: &Publisher) {
 
     tokio::select! {
         () = advanced.map(drop) => {}
-        () = is_current => {}
+        () = confirmed_current => {}
     }
 }
 

@@ -45,8 +45,9 @@ struct Attempts {
     memory: Reservation,
     /// The number of attempts whose revision was compacted.
     compacted: usize,
-    /// How often the read may still start again because a disk or a peer was given up.
-    moves_left: usize,
+    /// How often the read may still start again because its view has expired. On a Raft member,
+    /// that happens when the store gives up on the disk or the peer that served the view.
+    view_restarts_left: usize,
 }
 
 impl Attempts {
@@ -60,8 +61,8 @@ impl Attempts {
                 self.memory.restart();
                 Ok(())
             }
-            Error::Store(StoreError::ViewExpired) if self.moves_left > 0 => {
-                self.moves_left -= 1;
+            Error::Store(StoreError::ViewExpired) if self.view_restarts_left > 0 => {
+                self.view_restarts_left -= 1;
                 self.memory.restart();
                 Ok(())
             }
@@ -90,12 +91,12 @@ impl Instance {
         request: RangeRequest,
     ) -> impl Future<Output = Result<Held<RangeResponse>>> + Send + use<'_> {
         let admitted = self.admit_read(&request);
-        let known = admitted.as_ref().ok().and_then(|admitted| match admitted {
+        let cached_result = admitted.as_ref().ok().and_then(|admitted| match admitted {
             Admitted::Cached(state) => self.cached_get(&request, state.as_ref()?.auth),
             Admitted::Stored | Admitted::Standby => None,
         });
 
-        match known {
+        match cached_result {
             Some(result) => Either::Left(ready(result.map(|response| (response, None)))),
             // Box the slow path, or its state would enlarge the future of every read.
             None => Either::Right(Box::pin(async move {
@@ -155,8 +156,8 @@ impl Instance {
         loop {
             let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
             let memory = &mut attempts.memory;
-            let listed = self.list_from(cursor, &request, newest, memory, may_defer);
-            match listed.await {
+            let attempt = self.list_from(cursor, &request, newest, memory, may_defer);
+            match attempt.await {
                 Ok(RangeOutput::Listing(range)) => {
                     return Ok(RangeOutput::Listing(range.holding(attempts.memory)));
                 }
@@ -183,9 +184,12 @@ impl Instance {
             ..
         } = &*self.inner;
 
+        // The cheapest case: the response can be encoded directly from the cache.
         let header = self.header_at(newest);
-        let known = cursor.cached_snapshot();
-        if let Some(encoded) = known.and_then(|known| EncodedRange::new(request, header, known)) {
+        let snapshot = cursor.cached_snapshot();
+        if let Some(encoded) =
+            snapshot.and_then(|snapshot| EncodedRange::new(request, header, snapshot))
+        {
             memory.add_cached(encoded.held_bytes())?;
             let encoded = encoded.expanding_on(&resources.long, memory)?;
             return Ok(RangeOutput::Listing(encoded));
@@ -194,8 +198,8 @@ impl Instance {
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;
         self.complete(&mut selection.response.header);
 
-        let at_once_max = resources.memory.pool_bytes() / 24;
-        let deferred = deferred::memory_if_worthwhile(&selection.items, at_once_max);
+        let loaded_at_once_bytes_max = resources.memory.pool_bytes() / 24;
+        let deferred = deferred::memory_if_worthwhile(&selection.items, loaded_at_once_bytes_max);
         if may_defer && let Some(bytes) = deferred {
             memory.add(bytes)?;
             let revision = cursor.revision();
@@ -235,8 +239,8 @@ impl Instance {
                 Ok(response) => break response,
                 Err(error) => Box::pin(attempts.retry(error, request.revision > 0)).await?,
             }
-            let again = self.admitted_cursor(self.source_of(request), request);
-            (cursor, newest) = Box::pin(again).await?;
+            let next_cursor = self.admitted_cursor(self.source_of(request), request);
+            (cursor, newest) = Box::pin(next_cursor).await?;
         };
 
         self.complete(&mut response.header);
@@ -247,7 +251,7 @@ impl Instance {
         Attempts {
             memory: Reservation::new(&self.inner.resources.memory, slots),
             compacted: 0,
-            moves_left: RESTARTS_MAX * usize::from(self.inner.store.member().is_some()),
+            view_restarts_left: RESTARTS_MAX * usize::from(self.inner.store.member().is_some()),
         }
     }
 
@@ -263,6 +267,7 @@ impl Instance {
         })
     }
 
+    /// Decides whether the cache or the store serves a read.
     fn source_of(&self, request: &RangeRequest) -> Admitted {
         // Counts are kept even if the cache holds no items.
         let cache = &self.inner.publisher.cache;
@@ -284,8 +289,8 @@ impl Instance {
             self.wait_for_source(consistency_of(request)).await?;
             admitted = self.source_of(request);
         }
-        let rules = self.authorize_cached_read(admitted, request).await?;
-        self.cursor(request, rules).await
+        let auth_state = self.authorize_cached_read(admitted, request).await?;
+        self.cursor(request, auth_state).await
     }
 
     /// Waits until the cache is recent enough for the read and authorizes the caller. Returns the
@@ -304,8 +309,8 @@ impl Instance {
             },
             Admitted::Stored | Admitted::Standby => return Ok(None),
         };
-        let rules = state.auth;
-        Ok(self.may_read(rules, request)?.then_some(rules))
+        let auth_state = state.auth;
+        Ok(self.may_read(auth_state, request)?.then_some(auth_state))
     }
 
     /// Brings the cache up to the newest state and returns it. Returns `None` if catching up takes
@@ -317,40 +322,42 @@ impl Instance {
         }
     }
 
+    /// Returns whether the request reads at the newest published revision.
     fn is_newest(&self, request: &RangeRequest) -> bool {
         request.revision <= 0 || request.revision == self.inner.publisher.state().revision
     }
 
-    /// Returns whether `rules` is the auth state for the cache at `revision`. The cache receives a
+    /// Returns whether `auth_state` applies to the cache at `revision`. The cache receives a
     /// batch before its state is published, and that batch may change the rules.
-    fn rules_apply_at(&self, rules: AuthState, revision: i64) -> bool {
+    fn rules_apply_at(&self, auth_state: AuthState, revision: i64) -> bool {
         let published = self.inner.publisher.state();
-        published.auth == rules && published.revision >= revision
+        published.auth == auth_state && published.revision >= revision
     }
 
     /// Serves a single-key read from the cache, if the key is cached.
     fn cached_get(
         &self,
         request: &RangeRequest,
-        rules: AuthState,
+        auth_state: AuthState,
     ) -> Option<Result<RangeResponse>> {
         let Inner { publisher, .. } = &*self.inner;
         if !read::is_get(request) {
             return None;
         }
-        match self.may_read(rules, request) {
+        match self.may_read(auth_state, request) {
             Ok(true) => {}
+            // The rules are not cached, so the slow path has to load them.
             Ok(false) => return None,
             Err(error) => return Some(Err(error)),
         }
 
-        let (revision, found) = publisher.cache.newest(&request.key)?;
-        if !self.rules_apply_at(rules, revision) {
+        let (revision, version) = publisher.cache.newest(&request.key)?;
+        if !self.rules_apply_at(auth_state, revision) {
             return None;
         }
 
         let mut kvs = Vec::new();
-        if let Some(current) = found {
+        if let Some(current) = version {
             // The slow path reports a value that does not expand.
             let value = current.value.expanded()?.ok()?;
             kvs.push(current.to_key_value(request.key.clone(), value));
@@ -363,11 +370,12 @@ impl Instance {
         }))
     }
 
-    /// Returns a cursor for the range, and the current revision of its source.
+    /// Returns a cursor for the range, and the current revision of its source. The cache is tried
+    /// only with the `auth_state` under which the caller has been authorized.
     async fn cursor(
         &self,
         request: &RangeRequest,
-        rules: Option<AuthState>,
+        auth_state: Option<AuthState>,
     ) -> Result<(Cursor<'static>, i64)> {
         let Inner {
             layout, publisher, ..
@@ -375,7 +383,7 @@ impl Instance {
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let wanted = read::items_wanted(request);
 
-        if let Some(rules) = rules {
+        if let Some(auth_state) = auth_state {
             let snapshot = match request.revision {
                 ..=0 => publisher.cache.snapshot(&range, wanted),
                 // This fails if the cache has advanced.
@@ -386,7 +394,7 @@ impl Instance {
             };
             // Use the cache only if the caller was authorized under the rules of the same state.
             if let Some(snapshot) =
-                snapshot.filter(|snapshot| self.rules_apply_at(rules, snapshot.revision))
+                snapshot.filter(|snapshot| self.rules_apply_at(auth_state, snapshot.revision))
             {
                 let revision = snapshot.revision;
                 let store = self.inner.store.clone();
@@ -413,9 +421,11 @@ impl Instance {
         let fill = self
             .is_newest(request)
             .then(|| publisher.cache.fill(&range));
-        // The snapshot is taken first, because it must not be newer than the view.
+        // A list at an older revision can start from the cached keys, and then reads only the
+        // history of those that have changed. The snapshot is taken first, because it must not be
+        // newer than the view.
         let is_older_list = fill.is_none() && !request.range_end.is_empty() && wanted > 0;
-        let later = if is_older_list && publisher.cache.is_enabled() {
+        let cached_keys = if is_older_list && publisher.cache.is_enabled() {
             publisher.cache.snapshot(&range, wanted)
         } else {
             None
@@ -435,7 +445,7 @@ impl Instance {
         let store = self.inner.store.clone();
         let cursor = Cursor::open(store, layout.clone(), view, &state, range, request.revision);
         let count_loader = self.inner.count_loader.clone();
-        let cursor = cursor.starting_from(later);
+        let cursor = cursor.starting_from(cached_keys);
         let cursor = cursor.sharing_blobs(publisher.cache.fill_counts());
         Ok((
             cursor.filling(fill).counted_by(count_loader, wanted),
@@ -565,6 +575,8 @@ impl Instance {
         })
     }
 
+    /// Executes a read-only transaction. It is tried on the cache a few times, and then on views of
+    /// the store.
     async fn read_txn(
         &self,
         request: TxnRequest,
@@ -588,16 +600,16 @@ impl Instance {
         };
         self.wait_for_source(consistency).await?;
         let has_revision = txn::max_read_revision(&request) > 0;
-        let mut is_cached = publisher.cache.is_enabled();
+        let mut may_use_cache = publisher.cache.is_enabled();
         if is_serializable {
             self.catch_up().await?;
-        } else if is_cached {
-            is_cached = self.newest().await?.is_some();
+        } else if may_use_cache {
+            may_use_cache = self.newest().await?.is_some();
         }
 
         let mut attempts = self.attempts(slots);
         for _ in 0..CACHED_ATTEMPTS {
-            if !is_cached {
+            if !may_use_cache {
                 break;
             }
 
@@ -638,6 +650,7 @@ impl Instance {
         overlay.options.count_loader = Some(self.inner.count_loader.clone());
         authorize::check_reads(&mut overlay, &self.caller, request).await?;
 
+        // The overlay owns the reservation while the transaction runs, and an empty one stands in.
         attempts.memory.restart();
         let memory = std::mem::replace(&mut attempts.memory, Reservation::up_to(0));
         overlay.memory = Some(memory);
@@ -647,6 +660,7 @@ impl Instance {
         }
 
         let result = result.and_then(|response| overlay.check_response_size().map(|()| response));
+        // An attempt that may be repeated is not counted, or its operations would count twice.
         let may_be_repeated = matches!(
             result,
             Err(Error::Store(StoreError::ViewExpired) | Error::Compacted | Error::MemoryLimit)

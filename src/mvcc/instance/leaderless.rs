@@ -13,8 +13,8 @@ use crate::store::{Store, StoreError};
 use std::sync::Arc;
 
 impl Instance {
-    /// Opens this member's copy of the instance `name`, for its status and for snapshots. The result has
-    /// no tasks and counts as closed, so it neither writes nor follows later changes.
+    /// Opens this member's copy of the instance `name`, for its status and for snapshots. The
+    /// result has no tasks and counts as closed, so it neither writes nor follows later changes.
     ///
     /// Returns `None` if a leader is known, or if the copy lacks the instance.
     pub(crate) async fn open_leaderless(

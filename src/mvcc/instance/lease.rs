@@ -16,8 +16,9 @@ use std::time::Duration;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout};
 
-/// If a renewal in memory takes this long to fail, its write gets only the rest of the request timeout.
-/// Any other write of a renewal has its own timeout, which a large transaction extends.
+/// A renewal is first tried in memory, and otherwise written. If the first step has taken at least
+/// this long, the write gets only the rest of the request timeout. Otherwise the write has its own
+/// timeout, which a large transaction extends.
 const SLOW_RENEWAL: Duration = Duration::from_secs(1);
 
 /// Page size for scanning the attached keys of all leases.
@@ -101,19 +102,20 @@ impl Instance {
         self.check_token()?;
 
         let renewer = &self.inner.renewer;
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let limit = self.inner.options.request_timeout;
         // The timer ignores tokio's cooperative budget for the same reason as `renew` does.
         let in_memory = unconstrained(timeout(limit, renewer.renew(&self.caller, request.id)));
         let mut response = match in_memory.await.map_err(|_| Error::Timeout)? {
             Some(response) => response,
             None => {
-                let left = match begin.elapsed() {
+                // The lease could not be renewed in memory, so the renewal is written.
+                let write_timeout = match started_at.elapsed() {
                     spent if spent < SLOW_RENEWAL => Duration::MAX,
                     spent => limit.saturating_sub(spent),
                 };
                 let submit = || self.submit(Request::LeaseKeepAlive(request));
-                let written = timeout(left, renewer.in_turn(submit)).await;
+                let written = timeout(write_timeout, renewer.in_turn(submit)).await;
                 match written.map_err(|_| Error::Timeout)?? {
                     Response::LeaseKeepAlive(response) => response,
                     other => return unexpected_response(&other),
@@ -138,10 +140,10 @@ impl Instance {
         self.check_rate(0)?;
 
         // Only the source knows how much time is left.
-        let mut of_source = None;
+        let mut source_response = None;
         if let Some(source) = self.proxy() {
             self.wait_for_source(Consistency::Linearizable).await?;
-            of_source = Some(source.lease(request.id).await);
+            source_response = Some(source.lease(request.id).await);
         }
 
         let (view, state) = if request.keys {
@@ -181,17 +183,19 @@ impl Instance {
                     .await?;
             }
 
+            // If another server counts the lease down in its memory, ask the leader. The `ttl` of
+            // its response is in milliseconds: see `report_time_left`.
             if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
-                let asked = self
+                let leader_response = self
                     .inner
                     .sequencer
                     .ask_leader(Call::ask_time_left(request.id));
-                if let Some(Response::LeaseGrant(left)) = asked.await {
-                    left_ms = left.ttl;
+                if let Some(Response::LeaseGrant(time_left)) = leader_response.await {
+                    left_ms = time_left.ttl;
                 }
             }
 
-            if of_source.is_none()
+            if source_response.is_none()
                 && let Some(seconds) = self.left_at_source(request.id).await
             {
                 left_ms = seconds.saturating_mul(1000);
@@ -204,7 +208,7 @@ impl Instance {
             }
         }
 
-        if let Some(lease) = self.unless_promoted(of_source).await? {
+        if let Some(lease) = self.unless_promoted(source_response).await? {
             response.ttl = lease.ttl;
             response.granted_ttl = lease.granted_ttl;
         }
@@ -240,10 +244,10 @@ impl Instance {
     /// cannot be read.
     pub async fn lease_leases(&self, _: LeaseLeasesRequest) -> Result<LeaseLeasesResponse> {
         self.check_rate(0)?;
-        let mut of_source = None;
+        let mut source_response = None;
         if let Some(source) = self.proxy() {
             self.wait_for_source(Consistency::Linearizable).await?;
-            of_source = Some(source.leases().await);
+            source_response = Some(source.leases().await);
         }
 
         let (view, state) = self.view(Consistency::Linearizable).await?;
@@ -274,10 +278,13 @@ impl Instance {
         leases.sort_by_cached_key(|(id, lease)| {
             (self.left_at(now, primary, *id, lease), lease.deadline_ms)
         });
-        let own = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
+        let local_leases = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
             header: Some(self.header_at(state.revision)),
-            leases: self.unless_promoted(of_source).await?.unwrap_or_else(own),
+            leases: self
+                .unless_promoted(source_response)
+                .await?
+                .unwrap_or_else(local_leases),
         })
     }
 
@@ -289,7 +296,7 @@ impl Instance {
         Some(response.ok()?.ttl)
     }
 
-    /// Returns the ID of the primary.
+    /// Returns the ID of the primary, which counts down the leases that are kept in memory.
     async fn primary(&self, view: &View) -> Result<Option<u64>> {
         let record = view.get(&self.inner.layout.meta(renewals::META)).await?;
         Ok(record.map(|record| Primary::decode(record).id))
@@ -322,7 +329,8 @@ impl Instance {
         stored_ms.min(in_memory_ms)
     }
 
-    /// Responds to [`Call::ask_time_left`].
+    /// Responds to [`Call::ask_time_left`]. The response reuses the type of a grant, but its `ttl`
+    /// is the remaining time in milliseconds.
     pub(super) fn report_time_left(&self, id: i64) -> Result<Response> {
         let renewals = &self.inner.publisher.renewals;
         let left_ms = renewals.left_ms(renewals.id(), id, self.lease_times().counted_ms);
@@ -341,8 +349,8 @@ impl Instance {
         response.transpose()
     }
 
-    /// Opens a view in which no large transaction is being written. Attachments have no history, so
-    /// a reader cannot ignore the steps.
+    /// Opens a view in which no large transaction is partly written. Attachments have no history,
+    /// so a reader could not skip the steps that such a transaction has written so far.
     async fn view_of_attachments(&self) -> Result<(View, State)> {
         let mut states = self.inner.publisher.states();
         loop {
@@ -350,9 +358,9 @@ impl Instance {
             if !state.is_partial() {
                 return Ok((view, state));
             }
-            let next = states.wait_for(|next| next.batch.sequence > state.batch.sequence);
-            let next = timeout(self.inner.options.request_timeout, next);
-            if !next.await.is_ok_and(|next| next.is_ok()) {
+            let newer_state = states.wait_for(|next| next.batch.sequence > state.batch.sequence);
+            let wait = timeout(self.inner.options.request_timeout, newer_state);
+            if !wait.await.is_ok_and(|result| result.is_ok()) {
                 return Err(Error::Timeout);
             }
         }

@@ -70,7 +70,7 @@ impl Instance {
             publisher,
             ..
         } = &*self.inner;
-        let mut verified = None;
+        let mut verified_hash = None;
         loop {
             let (header, rules) = self.newest_rules_unchecked().await?;
             if !rules.state.enabled {
@@ -82,21 +82,21 @@ impl Instance {
             }
 
             let hash = user.password.clone();
-            if verified.as_ref() == Some(&hash) {
+            if verified_hash.as_ref() == Some(&hash) {
                 return Ok(AuthenticateResponse {
                     header: Some(header),
                     token: tokens.assign(name, &rules, publisher.clock.now_ms())?,
                 });
             }
 
-            let verifying = passwords.verify(name, password.clone(), hash.clone());
-            if !verifying.await? {
+            let is_correct = passwords.verify(name, password.clone(), hash.clone());
+            if !is_correct.await? {
                 return Err(Error::AuthFailed);
             }
 
             // Verification is slow, and a JWT issued under outdated rules would be rejected. So
             // read the rules again, and repeat the verification only if the password has changed.
-            verified = Some(hash);
+            verified_hash = Some(hash);
         }
     }
 
@@ -114,8 +114,8 @@ impl Instance {
         }
 
         let passwords = &self.inner.passwords;
-        let verifying = passwords.verify(name, password.to_owned(), user.password.clone());
-        if !verifying.await? {
+        let is_correct = passwords.verify(name, password.to_owned(), user.password.clone());
+        if !is_correct.await? {
             return Ok(None);
         }
         Ok(Some(unconfirmed::assign(name, &rules, now_ms())))
@@ -193,6 +193,7 @@ impl Instance {
     }
 }
 
+/// Returns the user of an unconfirmed token, or `Stranger` if the token is invalid under `rules`.
 fn owner_of(token: &str, rules: &Rules) -> Caller {
     match unconfirmed::user(token, rules, now_ms()) {
         Some(name) => Caller::User {

@@ -190,18 +190,18 @@ impl Instance {
             (view, state) = self.newest_own_view().await?;
         }
 
-        let remembered = &self.inner.hashes;
-        let known = if request.revision <= state.compacted {
-            remembered.lock().get(request.revision)
+        let hash_cache = &self.inner.hashes;
+        let cached = if request.revision <= state.compacted {
+            hash_cache.lock().get(request.revision)
         } else {
             None
         };
-        let digest = match known {
+        let digest = match cached {
             Some(digest) => digest,
             None => {
                 let digest = self.hash_at(request.revision, view, false).await?;
                 if digest.revision > state.compacted {
-                    remembered.lock().insert(digest);
+                    hash_cache.lock().insert(digest);
                 }
                 digest
             }
@@ -223,10 +223,11 @@ impl Instance {
 
     async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         let instance = self.clone();
-        let hashing = async move { instance.read_hash(revision, view, with_leases).await };
-        self.inner.resources.long.run(hashing).await
+        let task = async move { instance.read_hash(revision, view, with_leases).await };
+        self.inner.resources.long.run(task).await
     }
 
+    /// Computes a hash, in as many views as that takes.
     async fn read_hash(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
         // The hash of another member's copy would hide a corruption of this one.
         let store = &self.inner.store.reading(Replica::Own);
@@ -237,12 +238,12 @@ impl Instance {
         let mut in_progress = None;
         let mut memory = Reservation::new(&self.inner.resources.memory, None);
         let digest = loop {
-            let hashing = async {
-                let hashing = match &mut in_progress {
-                    Some(hashing) => hashing,
+            let attempt = async {
+                let hasher = match &mut in_progress {
+                    Some(hasher) => hasher,
                     None => in_progress.insert(begin_hash(&views, layout, revision).await?),
                 };
-                let mut digest = hashing
+                let mut digest = hasher
                     .resume_within(&views.view, layout, &mut memory)
                     .await?;
                 if with_leases {
@@ -251,7 +252,7 @@ impl Instance {
                 Ok::<_, Error>(digest)
             };
 
-            match hashing.await {
+            match attempt.await {
                 Err(Error::MemoryLimit) => {
                     in_progress = None;
                     if let Err(error) = memory.wait().await {
@@ -259,8 +260,10 @@ impl Instance {
                     }
                 }
                 Err(error) => match views.renew(error).await {
+                    // The hash can continue in the new view.
                     Ok(true) => {}
                     Ok(false) => {
+                        // The hash must start over.
                         in_progress = None;
                         memory.restart();
                     }
@@ -308,12 +311,12 @@ impl Instance {
     }
 
     pub(super) async fn raise(&self, alarm: AlarmType, member_id: u64) -> Result<()> {
-        let raised = AlarmRequest {
+        let request = AlarmRequest {
             action: AlarmAction::Activate.into(),
             member_id,
             alarm: alarm.into(),
         };
-        let call = Call::internal(Request::Alarm(raised));
+        let call = Call::internal(Request::Alarm(request));
         self.inner.sequencer.submit(call).await.map(drop)
     }
 
@@ -337,13 +340,13 @@ impl Instance {
         let permits = timeout(options.request_timeout, self.acquire_snapshot_permits()).await;
         let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
 
-        let about = self.snapshot_meta(version);
+        let meta = self.snapshot_meta(version);
         let store = store.clone();
         let layout = layout.clone();
         let scratch = options.scratch.clone();
-        let saving = async move { snapshot::save(&store, &layout, &about, &scratch).await };
+        let task = async move { snapshot::save(&store, &layout, &meta, &scratch).await };
         Ok(SnapshotFile {
-            file: self.inner.resources.long.run(saving).await?,
+            file: self.inner.resources.long.run(task).await?,
             _permits: permits,
         })
     }
@@ -362,39 +365,39 @@ impl Instance {
         self.check_rate(0)?;
         self.check_admin().await?;
 
-        let mut acquiring = std::pin::pin!(self.acquire_snapshot_permits());
-        let permits = match timeout(SNAPSHOT_WAIT_WARNING, &mut acquiring).await {
+        let mut acquisition = std::pin::pin!(self.acquire_snapshot_permits());
+        let permits = match timeout(SNAPSHOT_WAIT_WARNING, &mut acquisition).await {
             Ok(permits) => permits?,
-            Err(_) => {
+            Err(_elapsed) => {
                 tracing::warn!(
                     "a snapshot is waiting for others to finish; their clients may be slow"
                 );
-                acquiring.await?
+                acquisition.await?
             }
         };
 
         let store = self.inner.store.clone();
         let layout = self.inner.layout.clone();
-        let about = self.snapshot_meta(version);
+        let meta = self.snapshot_meta(version);
         let (view, warning) = snapshot::newest_view(&store).await?;
         self.check_unconfirmed_login_at(&view, credentials).await?;
 
-        let (parts, mut unsent) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
+        let (sender, mut receiver) = mpsc::channel(snapshot::UNSENT_PARTS_MAX);
         let memory = Reservation::new(&self.inner.resources.memory, None);
         self.inner.resources.long.spawn(async move {
-            let sent = snapshot::send(&store, &layout, view, &about, &parts, memory).await;
+            let sent = snapshot::send(&store, &layout, view, &meta, &sender, memory).await;
             drop((permits, store));
             if let Err(error) = sent
-                && !parts.is_closed()
+                && !sender.is_closed()
             {
                 tracing::warn!(%error, "failed to send the complete snapshot");
                 // A stalled client receives the error when it resumes reading.
-                let _ = parts.send(Err(error)).await;
+                let _ = sender.send(Err(error)).await;
             }
         });
 
-        let first = unsent.recv().await.unwrap_or(Err(Error::Stopped))?;
-        let parts = stream::iter([Ok(first)]).chain(ReceiverStream::new(unsent));
+        let first = receiver.recv().await.unwrap_or(Err(Error::Stopped))?;
+        let parts = stream::iter([Ok(first)]).chain(ReceiverStream::new(receiver));
         Ok((parts, warning))
     }
 
@@ -452,9 +455,9 @@ impl Instance {
         }
 
         loop {
-            let known = self.newest_state().await?.revision;
-            let floor = revision_at_least(known, revisions, clock::now_ms());
-            if floor >= known.saturating_add(JUMP_MIN) {
+            let current = self.newest_state().await?.revision;
+            let floor = revision_at_least(current, revisions, clock::now_ms());
+            if floor >= current.saturating_add(JUMP_MIN) {
                 log_clock_warning(floor);
                 return self.skip_revisions(JUMP_MIN, floor).await;
             }
@@ -468,9 +471,9 @@ impl Instance {
     /// source's, so it leaves this to its promotion.
     pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
-        let is_copy =
+        let is_standby =
             (self.standby_record()).is_some_and(|standby| !standby.borrow().is_promoted());
-        let has_floor = inner.store.is_shared() && !is_copy;
+        let has_floor = inner.store.is_shared() && !is_standby;
         let floor = identity::floor(if has_floor { record } else { None })?;
 
         if self.state().revision < floor {
@@ -484,6 +487,7 @@ impl Instance {
         Ok(())
     }
 
+    /// Raises the revision as [`Update::Bump`] describes, and returns the new compacted revision.
     async fn skip_revisions(&self, by: i64, floor: i64) -> Result<i64> {
         let bump = vec![Update::Bump { by, floor }];
         self.inner.sequencer.update(bump).await?;

@@ -25,14 +25,14 @@ pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>
         client_urls,
         ..raft::Member::default()
     };
-    let is_known = |members: &raft::Members| {
-        let own = members.members.get(&attributes.id);
-        own.is_some_and(|own| {
-            own.name == attributes.name && own.client_urls == attributes.client_urls
+    let is_published = |members: &raft::Members| {
+        let this_member = members.members.get(&attributes.id);
+        this_member.is_some_and(|this_member| {
+            this_member.name == attributes.name && this_member.client_urls == attributes.client_urls
         })
     };
 
-    while !is_known(&raft.members().borrow()) {
+    while !is_published(&raft.members().borrow()) {
         match raft.change(Change::Publish(attributes.clone())).await {
             Err(raft::NotChanged::Fatal(_)) => return,
             Err(error) => {
@@ -104,19 +104,19 @@ impl Instance {
         }
 
         // Always include this server, even if its record is missing.
-        let own = self.inner.member_id;
-        if let Err(index) = peers.binary_search_by_key(&own, |(id, _)| *id) {
-            peers.insert(index, (own, self.inner.registration.record.clone()));
+        let own_id = self.inner.member_id;
+        if let Err(index) = peers.binary_search_by_key(&own_id, |(id, _)| *id) {
+            peers.insert(index, (own_id, self.inner.registration.record.clone()));
         }
 
-        let member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
+        let to_member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
             id,
             name: peer.name,
             peer_ur_ls: peer.peer_urls,
             client_ur_ls: peer.client_urls,
             is_learner: false,
         };
-        Ok(peers.into_iter().map(member).collect())
+        Ok(peers.into_iter().map(to_member).collect())
     }
 
     /// Returns whether this server is a Raft learner.
@@ -143,8 +143,9 @@ impl Instance {
         let raft = self.raft()?;
         check_urls(&peer_urls)?;
 
-        let own = raft.members().borrow().members.get(&raft.id()).cloned();
-        let is_local_only = own.is_some_and(|own| are_local(&own.peer_urls));
+        let this_member = raft.members().borrow().members.get(&raft.id()).cloned();
+        let is_local_only =
+            this_member.is_some_and(|this_member| are_local(&this_member.peer_urls));
         // An unreachable voter would count against the quorum, but a learner does not.
         let is_remote_voter = !is_learner && !are_local(&peer_urls);
         let has_no_peer_urls = self.inner.options.advertised.peer_urls.is_empty();
@@ -240,9 +241,9 @@ impl Instance {
             return Err(Error::BadLeaderTransferee);
         }
 
-        let moved = raft.transfer(to).await;
-        let has_moved =
-            moved.map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))?;
+        let transfer_result = raft.transfer(to).await;
+        let has_moved = transfer_result
+            .map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))?;
         if !has_moved {
             return Err(Error::LeaderTransferTimeout);
         }

@@ -130,6 +130,7 @@ struct Inner {
     /// This instance's snapshot permits. A snapshot also needs one of the server's.
     snapshots: Arc<Semaphore>,
     deletion: state_watch::Receiver<Deletion>,
+    /// The error with which the instance has failed permanently, if it has.
     failed: state_watch::Sender<Option<Error>>,
     closing: state_watch::Sender<bool>,
     /// The background tasks. The first is the sequencer.
@@ -182,6 +183,8 @@ impl Instance {
                 |published: &State| published.batch.sequence >= newest_seen.batch.sequence;
             tokio::select! {
                 biased;
+                // Whichever comes first: the writes arrive, a leader is known and can be asked for
+                // the newest state below, or the wait for a leader ends.
                 Ok(published) = states.wait_for(has_caught_up) => return Ok(*published),
                 Ok(_) = leadership.wait_for(Leadership::is_known) => {}
                 () = tokio::time::sleep(ELECTION_GRACE) => {
@@ -276,8 +279,8 @@ impl Instance {
             async move {
                 // A watcher without a start revision must begin after every revision that its
                 // client has seen. If the store is unavailable, it begins slightly earlier.
-                let copied = instance.wait_for_source(Consistency::Serializable).await;
-                if let Err(error) = copied.and(instance.catch_up().await) {
+                let source_wait = instance.wait_for_source(Consistency::Serializable).await;
+                if let Err(error) = source_wait.and(instance.catch_up().await) {
                     tracing::debug!(%error, "could not catch up; the watcher may receive events that its client \
                          has already seen");
                 }
@@ -396,7 +399,7 @@ impl Instance {
         self.inner
             .forwarded_at
             .lock()
-            .is_some_and(|at| at.elapsed() < time)
+            .is_some_and(|forwarded_at| forwarded_at.elapsed() < time)
     }
 
     /// Records that another server has connected. It may have started from an old stamp.
@@ -483,7 +486,8 @@ impl Instance {
     /// is the one that [`end_watches`](Self::end_watches) uses.
     pub fn end_of_watches(&self) -> Error {
         let member = self.inner.store.member();
-        // After a fork, the other members have different events at the revisions that the watchers have seen.
+        // After a fork, the other members have different events at the revisions that the watchers
+        // have seen.
         if self.has_vanished() || member.is_some_and(|member| member.fork().is_some()) {
             Error::Compacted
         } else {
@@ -513,7 +517,7 @@ impl Instance {
             match tokio::time::timeout(LAST_BATCH_TIMEOUT, &mut sequencer).await {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => tracing::error!(%error, "the sequencer task failed"),
-                Err(_) => {
+                Err(_elapsed) => {
                     tracing::debug!("timed out waiting for the last batch to commit");
                     sequencer.abort();
                 }

@@ -99,14 +99,14 @@ impl Instance {
 
 /// Counts leader changes until the store is dropped.
 pub(super) async fn count_leaders(mut leadership: watch::Receiver<Leadership>, stats: Arc<Stats>) {
-    let mut last = None;
+    let mut last_leader = None;
     loop {
-        let now = *leadership.borrow_and_update();
-        let leader = now.is_known().then_some(now.leader);
-        if leader != last && leader.is_some() {
+        let current = *leadership.borrow_and_update();
+        let leader = current.is_known().then_some(current.leader);
+        if leader != last_leader && leader.is_some() {
             stats.leader_changes.add(1);
         }
-        last = leader;
+        last_leader = leader;
         if leadership.changed().await.is_err() {
             return;
         }

@@ -77,17 +77,17 @@ pub(crate) async fn repeat_if_deleted<'a, T>(
     Err(Error::InstanceDeleted)
 }
 
-/// Returns the identity of the server `member` in the instance `name`. Creates the first records of
-/// both, and upgrades the format, if necessary.
+/// Returns the identity of the server `member_name` in the instance `name`. Creates the first
+/// records of both, and upgrades the format, if necessary.
 pub(super) async fn establish(
     store: &Store,
     name: &str,
     mut found: Found,
-    member: &str,
+    member_name: &str,
     resources: &Resources,
 ) -> Result<Identity> {
-    if !(1..=NAME_BYTES_MAX).contains(&member.len()) {
-        let length = member.len();
+    if !(1..=NAME_BYTES_MAX).contains(&member_name.len()) {
+        let length = member_name.len();
         let message = format!(
             "the member name (--name) must be 1 to {NAME_BYTES_MAX} bytes long, but is \
                  {length}"
@@ -97,6 +97,7 @@ pub(super) async fn establish(
 
     let layout = &found.layout.clone();
     if found.format.is_none() {
+        // A tenant follows its host. With `None`, the other instances decide: see `create`.
         let compresses = match &resources.host {
             Some(host) => Some(host.compresses()),
             None if resources.compresses => None,
@@ -122,10 +123,10 @@ pub(super) async fn establish(
     }
     check_format(found.format()?)?;
 
-    if let Some(member) = store.member() {
+    if let Some(raft) = store.member() {
         return Ok(Identity {
-            cluster_id: member.cluster_id(),
-            member_id: member.id(),
+            cluster_id: raft.cluster_id(),
+            member_id: raft.id(),
         });
     }
     let cluster_id = found.cluster_id.unwrap_or_default();
@@ -133,7 +134,7 @@ pub(super) async fn establish(
         cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
         member_id: match &resources.host {
             Some(host) => host.member_id,
-            None => member_id(store, layout, member).await?,
+            None => member_id(store, layout, member_name).await?,
         },
     })
 }
@@ -160,15 +161,15 @@ pub(crate) async fn create(
         None => starts_compressed(store, name).await?,
     });
 
-    let first = || {
+    let initial_records = || {
         let mut records = first_records(store, layout, &state);
         records.push(retention::initial_progress(layout));
         records
     };
-    get_or_create(store, &key, first).await.map(drop)
+    get_or_create(store, &key, initial_records).await.map(drop)
 }
 
-/// Returns whether the instance `name` has all its records, so that an open would not make it up.
+/// Returns whether the instance `name` has all its records, so that an open would not create them.
 pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
     let Some(prefix) = store.find_instance(name).await? else {
         return Ok(false);
@@ -182,9 +183,9 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
 
 /// Marks a keyspace from before the first release as having the format of a new one, because older
 /// builds would not find the versions written from now on. Later formats are set by `write::format`.
-async fn upgrade(store: &Store, layout: &Layout, older: u32) -> Result<()> {
+async fn upgrade(store: &Store, layout: &Layout, old_format: u32) -> Result<()> {
     let mut ops = vec![format(layout, newest_format(store))];
-    if older == DENSE_FORMAT {
+    if old_format == DENSE_FORMAT {
         let (_, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
         let until = Bytes::copy_from_slice(&state.revision.to_be_bytes());
         ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));
@@ -192,7 +193,7 @@ async fn upgrade(store: &Store, layout: &Layout, older: u32) -> Result<()> {
 
     let batch = Batch {
         id: BatchId::NOBODY,
-        guard: Some(format_guard(layout, older)),
+        guard: Some(format_guard(layout, old_format)),
         ops,
     };
     match store.apply(batch).await {

@@ -47,11 +47,13 @@ pub enum TokenError {
 /// Issues and verifies JSON Web Tokens.
 #[derive(Clone)]
 pub struct Jwt {
+    /// The first part of every token, already in base64.
     header: String,
     key: Arc<Key>,
     ttl: Duration,
     /// The name of the instance that the tokens are valid for.
     instance: Option<String>,
+    /// For a tenant, the value of the `keyspace` claim. `None` for any other instance.
     tenant: Option<String>,
 }
 
@@ -87,9 +89,10 @@ struct Header<'a> {
 struct Claims {
     username: String,
     revision: f64,
-    /// Seconds since the Unix epoch.
+    /// The expiry time, in seconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     exp: Option<f64>,
+    /// The time before which the token is not valid, in seconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     nbf: Option<f64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -119,7 +122,7 @@ impl Jwt {
         let header = serde_json::to_vec(&header).map_err(|_| TokenError::Method)?;
         Ok(Self {
             header: URL_SAFE_NO_PAD.encode(header),
-            key: Arc::new(key(method, private, public)?),
+            key: Arc::new(build_key(method, private, public)?),
             ttl,
             instance: None,
             tenant: None,
@@ -160,6 +163,7 @@ impl Jwt {
 
     /// Returns the caller that a valid token identifies.
     pub fn caller(&self, token: &str) -> Option<Caller> {
+        // A token is `HEADER.CLAIMS.SIGNATURE`, and the signature covers the first two parts.
         let (signed, signature) = token.rsplit_once('.')?;
         let (_, claims) = signed.split_once('.')?;
         let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
@@ -169,18 +173,19 @@ impl Jwt {
 
         let claims: Claims = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()?;
         let now = now_ms() as f64 / 1000.0;
-        let is_now =
+        let is_valid_now =
             claims.exp.is_none_or(|exp| now < exp) && claims.nbf.is_none_or(|nbf| nbf <= now);
-        let is_ours = match &claims.instance {
-            // External issuers omit the claim, because etcd has only one keyspace.
+        let is_for_this_instance = match &claims.instance {
+            // External issuers omit the claim, because etcd has only one keyspace. A tenant rejects
+            // such a token, since it would be valid for every tenant of the server.
             None => self.tenant.is_none(),
             // External issuers know only the instance name, so `keyspace` is optional.
-            named => {
-                *named == self.instance
+            claimed_instance => {
+                *claimed_instance == self.instance
                     && (claims.keyspace.is_none() || claims.keyspace == self.tenant)
             }
         };
-        if !is_now || !is_ours {
+        if !is_valid_now || !is_for_this_instance {
             return None;
         }
 
@@ -197,16 +202,16 @@ impl Key {
         match self {
             Self::Hmac(key) => Some(hmac::sign(key, message).as_ref().to_vec()),
             Self::Pair { private, .. } => match private.as_ref()? {
-                Private::Rsa(pair, encoding) => {
-                    let mut signature = vec![0; pair.public_modulus_len()];
-                    let signed = pair.sign(*encoding, &random, message, &mut signature);
+                Private::Rsa(key_pair, encoding) => {
+                    let mut signature = vec![0; key_pair.public_modulus_len()];
+                    let signed = key_pair.sign(*encoding, &random, message, &mut signature);
                     signed.ok().map(|()| signature)
                 }
-                Private::Ecdsa(pair) => {
-                    let signature = pair.sign(&random, message).ok()?;
+                Private::Ecdsa(key_pair) => {
+                    let signature = key_pair.sign(&random, message).ok()?;
                     Some(signature.as_ref().to_vec())
                 }
-                Private::Ed25519(pair) => Some(pair.sign(message).as_ref().to_vec()),
+                Private::Ed25519(key_pair) => Some(key_pair.sign(message).as_ref().to_vec()),
             },
         }
     }
@@ -219,22 +224,28 @@ impl Key {
     }
 }
 
-fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Key, TokenError> {
+/// Builds the key for a signing method from the contents of the key files.
+fn build_key(
+    method: &str,
+    private: Option<&[u8]>,
+    public: Option<&[u8]>,
+) -> Result<Key, TokenError> {
     let hmac = |algorithm| {
         let secret = private.filter(|secret| !secret.is_empty());
         let secret = secret.ok_or(TokenError::NoKey)?;
         Ok(Key::Hmac(hmac::Key::new(algorithm, secret)))
     };
-    let rsa = |verify, encoding| {
-        let read = |key: &PrivateKeyDer<'_>| rsa_key(key).map(|pair| Private::Rsa(pair, encoding));
-        pair(verify, private, public, read)
+    let rsa = |verification, encoding| {
+        let parse_private =
+            |key: &PrivateKeyDer<'_>| rsa_key(key).map(|key_pair| Private::Rsa(key_pair, encoding));
+        asymmetric_key(verification, private, public, parse_private)
     };
-    let ecdsa = |verify, algorithm: &'static signature::EcdsaSigningAlgorithm| {
-        let read = |key: &PrivateKeyDer<'_>| {
-            let pair = EcdsaKeyPair::from_private_key_der(algorithm, key.secret_der());
-            pair.ok().map(Private::Ecdsa)
+    let ecdsa = |verification, algorithm: &'static signature::EcdsaSigningAlgorithm| {
+        let parse_private = |key: &PrivateKeyDer<'_>| {
+            let key_pair = EcdsaKeyPair::from_private_key_der(algorithm, key.secret_der());
+            key_pair.ok().map(Private::Ecdsa)
         };
-        pair(verify, private, public, read)
+        asymmetric_key(verification, private, public, parse_private)
     };
 
     match method {
@@ -277,10 +288,10 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
             &signature::ECDSA_P521_SHA512_FIXED,
             &signature::ECDSA_P521_SHA512_FIXED_SIGNING,
         ),
-        "EdDSA" => pair(&signature::ED25519, private, public, |key| match key {
+        "EdDSA" => asymmetric_key(&signature::ED25519, private, public, |key| match key {
             PrivateKeyDer::Pkcs8(der) => {
-                let pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());
-                pair.ok().map(Private::Ed25519)
+                let key_pair = Ed25519KeyPair::from_pkcs8_maybe_unchecked(der.secret_pkcs8_der());
+                key_pair.ok().map(Private::Ed25519)
             }
             _ => None,
         }),
@@ -288,14 +299,18 @@ fn key(method: &str, private: Option<&[u8]>, public: Option<&[u8]>) -> Result<Ke
     }
 }
 
-/// Builds an asymmetric key from a private key, a public key or both.
-fn pair(
-    verify: &'static dyn signature::VerificationAlgorithm,
+/// Builds an asymmetric key from the PEM files of a private key, a public key or both.
+///
+/// - With only a public key, it verifies tokens but cannot sign any.
+/// - With only a private key, the public key is derived from that.
+/// - With both, they must match.
+fn asymmetric_key(
+    verification: &'static dyn signature::VerificationAlgorithm,
     private: Option<&[u8]>,
     public: Option<&[u8]>,
-    read: impl FnOnce(&PrivateKeyDer<'_>) -> Option<Private>,
+    parse_private: impl FnOnce(&PrivateKeyDer<'_>) -> Option<Private>,
 ) -> Result<Key, TokenError> {
-    let public = public.map(|file| public_key(verify, file).ok_or(TokenError::PublicKey));
+    let public = public.map(|file| public_key(verification, file).ok_or(TokenError::PublicKey));
     let public = public.transpose()?;
     let Some(private) = private else {
         return Ok(Key::Pair {
@@ -304,21 +319,23 @@ fn pair(
         });
     };
 
-    let key = pem::private_key(private).map_err(|_| TokenError::PrivateKey)?;
-    let private = read(&key).ok_or(TokenError::PrivateKey)?;
-    let own = match &private {
-        Private::Rsa(pair, _) => ParsedPublicKey::new(verify, pair.public_key()),
-        Private::Ecdsa(pair) => ParsedPublicKey::new(verify, pair.public_key()),
-        Private::Ed25519(pair) => ParsedPublicKey::new(verify, pair.public_key()),
+    let private_der = pem::private_key(private).map_err(|_| TokenError::PrivateKey)?;
+    let private = parse_private(&private_der).ok_or(TokenError::PrivateKey)?;
+    let derived_public = match &private {
+        Private::Rsa(key_pair, _) => ParsedPublicKey::new(verification, key_pair.public_key()),
+        Private::Ecdsa(key_pair) => ParsedPublicKey::new(verification, key_pair.public_key()),
+        Private::Ed25519(key_pair) => ParsedPublicKey::new(verification, key_pair.public_key()),
     };
-    let pair = Key::Pair {
-        public: public.or(own.ok()).ok_or(TokenError::PrivateKey)?,
+    let key = Key::Pair {
+        public: public
+            .or(derived_public.ok())
+            .ok_or(TokenError::PrivateKey)?,
         private: Some(private),
     };
 
     // A public key has several encodings, so test it instead of comparing it.
-    match pair.sign(b"test") {
-        Some(signature) if pair.verifies(b"test", &signature) => Ok(pair),
+    match key.sign(b"test") {
+        Some(signature) if key.verifies(b"test", &signature) => Ok(key),
         _ => Err(TokenError::Mismatch),
     }
 }

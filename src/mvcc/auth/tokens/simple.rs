@@ -69,6 +69,7 @@ impl Simple {
 
     /// Returns the user of a valid token and records the use.
     pub fn user(&self, token: &str, rules: &Rules, now_ms: i64) -> Option<Name> {
+        // A recent token that was verified under the same rules needs no signature check.
         let mut last_ms = i64::MIN;
         {
             let remembered = self.used.read();
@@ -83,6 +84,7 @@ impl Simple {
             }
         }
 
+        // The token expires one TTL after its last known use, or else after it was issued.
         let (user, issued_ms) = read(token, rules, &rules.secret)?;
         if now_ms.saturating_sub(issued_ms.max(last_ms)) >= self.ttl_ms {
             return None;
@@ -107,14 +109,15 @@ impl Simple {
     }
 }
 
-/// Returns a token that is signed with `secret` and the user's password hash.
+/// Returns a token that is signed with `secret` and the user's password hash. Its form is
+/// `BODY.SIGNATURE` in base64, where the body is the issue time, a nonce and the user's name.
 pub(super) fn sign(user: &str, rules: &Rules, secret: &[u8], now_ms: i64) -> String {
     let nonce = rand::random::<[u8; NONCE_BYTES]>();
     let body = [&now_ms.to_be_bytes()[..], &nonce, user.as_bytes()].concat();
 
     let password = rules.users.get(user).map(|user| user.password.clone());
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
-    let signature = hmac::sign(&key, &signed(&body, &password.unwrap_or_default()));
+    let signature = hmac::sign(&key, &bytes_to_sign(&body, &password.unwrap_or_default()));
 
     let encode = |bytes: &[u8]| URL_SAFE_NO_PAD.encode(bytes);
     format!("{}.{}", encode(&body), encode(signature.as_ref()))
@@ -122,7 +125,7 @@ pub(super) fn sign(user: &str, rules: &Rules, secret: &[u8], now_ms: i64) -> Str
 
 /// Returns the bytes to sign. The length prefix makes the boundary between name and hash
 /// unambiguous.
-fn signed(body: &[u8], password: &[u8]) -> Vec<u8> {
+fn bytes_to_sign(body: &[u8], password: &[u8]) -> Vec<u8> {
     [&body.len().to_be_bytes(), body, password].concat()
 }
 
@@ -135,12 +138,12 @@ pub(super) fn read(token: &str, rules: &Rules, secret: &[u8]) -> Option<(String,
     let (body, signature) = token.split_once('.')?;
     let body = URL_SAFE_NO_PAD.decode(body).ok()?;
     let signature = URL_SAFE_NO_PAD.decode(signature).ok()?;
-    let (time, rest) = body.split_first_chunk::<TIME_BYTES>()?;
-    let user = std::str::from_utf8(rest.get(NONCE_BYTES..)?).ok()?;
+    let (time, nonce_and_user) = body.split_first_chunk::<TIME_BYTES>()?;
+    let user = std::str::from_utf8(nonce_and_user.get(NONCE_BYTES..)?).ok()?;
 
     let User { password, .. } = &**rules.users.get(user)?;
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
-    hmac::verify(&key, &signed(&body, password), &signature).ok()?;
+    hmac::verify(&key, &bytes_to_sign(&body, password), &signature).ok()?;
     Some((user.to_owned(), i64::from_be_bytes(*time)))
 }
 
