@@ -17,7 +17,11 @@ impl Rules {
     pub(crate) fn change(&mut self, change: &Change) -> Result<bool> {
         match change {
             Change::Enable(_) => return self.enable(),
-            Change::Disable(_) => return Ok(std::mem::replace(&mut self.state.enabled, false)),
+            Change::Disable(_) => {
+                let was_enabled = self.state.enabled;
+                self.state.enabled = false;
+                return Ok(was_enabled);
+            }
             Change::UserAdd(request) => self.add_user(request)?,
             Change::UserDelete(request) => {
                 self.protect_root(request.name == ROOT)?;
@@ -86,7 +90,9 @@ impl Rules {
                 .count();
             // Deleting a role also takes it from its users, and that has been counted above.
             let mut revoked = old_roles.iter().filter(|role| !user.roles.contains(role));
-            has_revoked |= revoked.any(|role| self.roles.contains_key(role));
+            if revoked.any(|role| self.roles.contains_key(role)) {
+                has_revoked = true;
+            }
         }
 
         for (name, role) in &self.roles {
@@ -100,14 +106,19 @@ impl Rules {
                 .iter()
                 .map(|permission| (range(permission), permission.perm_type))
                 .collect();
-            changes += usize::from(before.is_none());
-            changes += (new_permissions.iter().filter(|permission| {
-                !old_grants.contains(&(range(permission), permission.perm_type))
-            }))
-            .count();
-            has_revoked |= old_permissions
-                .iter()
-                .any(|permission| !new_ranges.contains(&range(permission)));
+            if before.is_none() {
+                changes += 1;
+            }
+            for permission in new_permissions {
+                if !old_grants.contains(&(range(permission), permission.perm_type)) {
+                    changes += 1;
+                }
+            }
+            for permission in old_permissions {
+                if !new_ranges.contains(&range(permission)) {
+                    has_revoked = true;
+                }
+            }
         }
 
         (changes + usize::from(has_revoked)) as u64

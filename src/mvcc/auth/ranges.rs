@@ -68,11 +68,18 @@ impl Ranges {
         let mut gaps = Vec::new();
         let mut gap_start = Some(Bytes::new());
         for (start, end) in self.0.iter().skip(step - 1).step_by(step) {
-            let gap = std::mem::replace(&mut gap_start, end.clone())
-                .filter(|gap_start| gap_start < start);
-            gaps.extend(gap.map(|gap_start| (gap_start, Some(start.clone()))));
+            if let Some(from) = gap_start
+                && from < *start
+            {
+                gaps.push((from, Some(start.clone())));
+            }
+            gap_start = end.clone();
         }
-        gaps.extend(gap_start.map(|gap_start| (gap_start, None)));
+
+        // A last gap follows, unless the last range is unbounded.
+        if let Some(from) = gap_start {
+            gaps.push((from, None));
+        }
         gaps
     }
 

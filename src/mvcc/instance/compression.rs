@@ -32,11 +32,11 @@ impl Instance {
         self.check_operator().await?;
         let (view, state) = self.view_of(Replica::Available).await?;
         let host = self.inner.resources.host.as_ref();
-        let (mut value_bytes, mut stored_bytes) = (0, 0);
-        if state.compresses() {
-            let sizes = changes::last_value_sizes(&view, self.layout(), state.revision);
-            (value_bytes, stored_bytes) = sizes.await?;
-        }
+        let (value_bytes, stored_bytes) = if state.compresses() {
+            changes::last_value_sizes(&view, self.layout(), state.revision).await?
+        } else {
+            (0, 0)
+        };
 
         Ok(Compression {
             is_enabled: state.compresses() || host.is_some_and(|host| host.compresses()),

@@ -248,10 +248,11 @@ impl Instance {
     }
 
     fn attempts(&self, slots: Option<ReadSlots>) -> Attempts {
+        let is_raft_member = self.inner.store.member().is_some();
         Attempts {
             memory: Reservation::new(&self.inner.resources.memory, slots),
             compacted: 0,
-            view_restarts_left: RESTARTS_MAX * usize::from(self.inner.store.member().is_some()),
+            view_restarts_left: if is_raft_member { RESTARTS_MAX } else { 0 },
         }
     }
 

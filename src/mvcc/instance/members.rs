@@ -230,14 +230,13 @@ impl Instance {
             return Err(Error::NotLeader);
         }
 
-        let is_voter = |member: &raft::Member| !member.is_learner;
-        if !raft
+        let is_voter = raft
             .members()
             .borrow()
             .members
             .get(&to)
-            .is_some_and(is_voter)
-        {
+            .is_some_and(|member| !member.is_learner);
+        if !is_voter {
             return Err(Error::BadLeaderTransferee);
         }
 
