@@ -350,10 +350,11 @@ impl Endpoint {
     pub(crate) async fn connect(&self) -> Result<Channel, String> {
         let endpoint = self.clone();
         // The channel calls the connector again whenever its connection has broken.
-        let mut may_connect = true;
+        let mut is_first_call = true;
         let connector = tower::service_fn(move |_| {
             let endpoint = endpoint.clone();
-            let may_connect = std::mem::replace(&mut may_connect, endpoint.reconnects);
+            let may_connect = is_first_call || endpoint.reconnects;
+            is_first_call = false;
             async move {
                 if !may_connect {
                     return Err(io::Error::other("the server has closed it"));

@@ -89,7 +89,9 @@ impl Remote {
         let error = Error::relayed(status.code(), status.message());
         // Authentication may have been enabled after this client connected.
         let lacks_token = error == Error::UserEmpty && self.0.dialer.args.user.is_some();
-        if !lacks_token && !needs_reauthentication(&status) && !is_transient(&status) {
+        let should_reconnect =
+            lacks_token || needs_reauthentication(&status) || is_transient(&status);
+        if !should_reconnect {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
                 error => Err(Fault::Refused(error)),
@@ -115,9 +117,12 @@ impl Keyspace for Remote {
         let refused = |text: String| Fault::Refused(Error::relayed(Code::InvalidArgument, &text));
         let mut args = self.0.dialer.args.clone();
         // A password must not go to an endpoint that is less protected than the given ones.
-        args.endpoints = match args.user {
-            Some(_) => (args.protected(endpoints, true)).map_err(|url| refused(url.to_string()))?,
-            None => endpoints.to_vec(),
+        let has_secret = args.user.is_some();
+        args.endpoints = if has_secret {
+            let protected = args.protected(endpoints, has_secret);
+            protected.map_err(|error| refused(error.to_string()))?
+        } else {
+            endpoints.to_vec()
         };
         Self::from_args(&args).map_err(|error| refused(error_message(&error)))
     }

@@ -420,7 +420,10 @@ async fn reach(
     // Unless exactly one member advertises the URL, it may be a load balancer, which could pass a
     // new connection to another member. The connection must then not be replaced silently.
     let advertisers = advertisers(list, endpoint.url());
-    endpoint.reconnects &= list.members.len() == 1 || advertisers.len() == 1;
+    let may_be_load_balancer = list.members.len() != 1 && advertisers.len() != 1;
+    if may_be_load_balancer {
+        endpoint.reconnects = false;
+    }
 
     let client = dialer.connect_to(&endpoint).await?;
     let server = Reached::over(client).await.map_err(anyhow::Error::from)?;

@@ -36,9 +36,11 @@ impl<'a> Fields<'a> {
             let tag = decode_varint(&mut message).ok()?;
             // The low three bits are the wire type, and the others are the field's number. Type 0
             // is a varint, 1 has 64 bits, 2 starts with its length, and 5 has 32 bits.
-            let length = match tag & 7 {
+            let wire_type = tag & 7;
+            let number = tag >> 3;
+            let length = match wire_type {
                 0 => {
-                    fields.push((tag >> 3, Wire::Number(decode_varint(&mut message).ok()?)));
+                    fields.push((number, Wire::Number(decode_varint(&mut message).ok()?)));
                     continue;
                 }
                 1 => 8,
@@ -47,7 +49,7 @@ impl<'a> Fields<'a> {
                 _ => return None,
             };
             let (bytes, rest) = message.split_at_checked(length)?;
-            fields.push((tag >> 3, Wire::Bytes(bytes)));
+            fields.push((number, Wire::Bytes(bytes)));
             message = rest;
         }
         Some(Self(fields))

@@ -82,11 +82,9 @@ impl Writer {
         if let Err(error) = written.and_then(|()| self.file.write_all(lines)) {
             // A full disk leaves a part of a line, which is removed here. That fails unless the log
             // is a regular file.
-            if self
-                .file
-                .metadata()
-                .is_ok_and(|metadata| metadata.len() > length_before)
-            {
+            let metadata = self.file.metadata();
+            let has_grown = metadata.is_ok_and(|metadata| metadata.len() > length_before);
+            if has_grown {
                 let _ = self.file.set_len(length_before);
             }
             return Err(error);

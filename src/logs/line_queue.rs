@@ -81,7 +81,9 @@ impl LineQueue {
         let queued_at_start = state.queued;
         let is_pending = |state: &mut State| state.finished < queued_at_start && !state.is_stalled;
         let wait = self.changed.wait_while_for(&mut state, is_pending, timeout);
-        state.is_stalled |= wait.timed_out() && state.finished < queued_at_start;
+        if wait.timed_out() && state.finished < queued_at_start {
+            state.is_stalled = true;
+        }
     }
 
     /// Returns the numbers of written and of dropped lines.
@@ -124,7 +126,10 @@ impl LineQueue {
                 Err(_) => state.dropped += count,
             }
             state.finished += count;
-            state.is_stalled &= state.finished < state.queued;
+            let has_caught_up = state.finished >= state.queued;
+            if has_caught_up {
+                state.is_stalled = false;
+            }
             state.is_closed = is_last;
             drop(state);
 

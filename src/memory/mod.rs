@@ -128,7 +128,12 @@ impl Memory {
 
     /// Returns the part of the pool that the shares may take at present.
     pub(crate) fn usable_bytes(&self) -> usize {
-        self.pool_bytes() / if self.is_overloaded() { 8 } else { 1 }
+        let pool_bytes = self.pool_bytes();
+        if self.is_overloaded() {
+            pool_bytes / 8
+        } else {
+            pool_bytes
+        }
     }
 
     /// Returns the size of the pool, which is also the most that one share can take.

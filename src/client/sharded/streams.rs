@@ -60,8 +60,9 @@ impl Scan {
                         request.start = [&last.key[..], b"\0"].concat().into();
                     }
                     // A limit of 0 means that there is none.
-                    let is_complete = (1..=pairs.len() as u64).contains(&request.limit);
-                    request.limit = request.limit.saturating_sub(pairs.len() as u64);
+                    let received = pairs.len() as u64;
+                    let is_complete = request.limit != 0 && received >= request.limit;
+                    request.limit = request.limit.saturating_sub(received);
                     self.request = if is_complete { None } else { Some(request) };
                     self.responses = Some(responses);
                     return Ok(Some(pairs));
@@ -100,7 +101,8 @@ impl Changes {
     /// unavailable.
     pub async fn message(&mut self) -> Result<Option<pb::ChangesResponse>, Status> {
         let mut backoff = None;
-        while let after @ Some(_) = self.after {
+        while self.after.is_some() {
+            let after = self.after;
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
                 None => {

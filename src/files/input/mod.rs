@@ -140,12 +140,12 @@ impl Read for Input {
 
 /// Marks an error of a decoder as corruption. The decoders report bad input with various kinds.
 pub(crate) fn unpack_error(error: io::Error) -> io::Error {
-    let is_corrupt = error.raw_os_error().is_none()
-        && !matches!(
-            error.kind(),
-            ErrorKind::StorageFull | ErrorKind::Unsupported
-        );
-    if !is_corrupt {
+    let is_os_error = error.raw_os_error().is_some();
+    let is_classified = matches!(
+        error.kind(),
+        ErrorKind::StorageFull | ErrorKind::Unsupported
+    );
+    if is_os_error || is_classified {
         return error;
     }
     io::Error::new(ErrorKind::InvalidData, format!("cannot unpack it: {error}"))

@@ -56,8 +56,10 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
 /// Returns the free bytes of a writable directory. They are rounded down to a multiple of 16 MiB,
 /// so that two directories on one disk usually compare as equal.
 fn free_bytes(directory: &Path) -> Option<u64> {
+    const STEP_BYTES: u64 = 16 << 20;
     let disk = fstatvfs(tempfile::tempfile_in(directory).ok()?).ok()?;
-    Some(disk.f_bavail.saturating_mul(disk.f_frsize) >> 24 << 24)
+    let free = disk.f_bavail.saturating_mul(disk.f_frsize);
+    Some(free - free % STEP_BYTES)
 }
 
 /// A file that is written from start to end.
