@@ -44,7 +44,7 @@ use tokio::try_join;
 /// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
 /// server's permits.
 const OWN_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 2;
-/// The same for a tenant, which gets a quarter of everything that tenants share.
+/// The limit for a tenant, which gets a quarter of everything that tenants share.
 const TENANT_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 4;
 /// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
 /// keys. A tenant also gets at most a quarter of the server's memory for clients.
@@ -148,8 +148,8 @@ impl Instance {
         options: Options,
     ) -> Result<Self> {
         let found = Found::by_name(&store, name, true).await?;
-        let starting = Self::start(store, name, found, options, Resources::default());
-        let (instance, _) = starting.boxed().await?;
+        let start = Self::start(store, name, found, options, Resources::default());
+        let (instance, _) = start.boxed().await?;
         Ok(instance)
     }
 
@@ -164,7 +164,7 @@ impl Instance {
         let layout = found.layout.clone();
         store.begin_use(layout.prefix());
         let identity = open::establish(&store, name, found, &options.name, &resources).await?;
-        let ((), registered, (writer, mut loaded)) = try_join!(
+        let ((), registry_record, (writer, mut loaded)) = try_join!(
             // Any server may have written the first records after the instance was deleted, and later
             // writes under that prefix would be lost.
             catalog::check_not_deleted(&store, name, &layout),
@@ -186,7 +186,7 @@ impl Instance {
             writer,
         };
 
-        let registration = register(job, identity.member_id, &options, registered).await?;
+        let registration = register(job, identity.member_id, &options, registry_record).await?;
         let (inner, channels) = Inner::new(name, options, identity, registration, loaded);
         inner.start_tasks(channels);
 
@@ -232,9 +232,16 @@ impl Inner {
         let tailer = job.store.is_shared().then(tailer);
         let count_loader = CountLoader::new(job.clone(), publisher.clone(), tailer.clone());
 
-        let (link, linked) = watch::channel(None);
+        let (link, link_receiver) = watch::channel(None);
         let resources = loaded.resources;
-        let (sequencer, queue) = open_queue(&job, linked, &options, &resources, &publisher, &stats);
+        let (sequencer, queue) = open_queue(
+            &job,
+            link_receiver,
+            &options,
+            &resources,
+            &publisher,
+            &stats,
+        );
         let (renewer, keep_alives) = Renewer::open(publisher.clone());
 
         let channels = TaskChannels {
@@ -326,7 +333,7 @@ impl Inner {
             self.hub.clone(),
             channels.deletion,
         ));
-        let compacting = compaction::compact_automatically(
+        let auto_compaction = compaction::compact_automatically(
             job.clone(),
             self.sequencer.clone(),
             self.publisher.clone(),
@@ -335,7 +342,7 @@ impl Inner {
         );
         // A standby applies only the compactions of its source.
         let promoted = OptionFuture::from(self.standby.as_ref().map(Standby::promoted));
-        self.spawn(promoted.then(|_| compacting));
+        self.spawn(promoted.then(|_| auto_compaction));
 
         let activity = self.publisher.activity(job);
         self.spawn(gc::collect_forever(
@@ -369,9 +376,9 @@ impl Inner {
         let job = &self.registration.job;
         let options = &self.options;
 
-        let tailing = tailer.clone().run();
+        let run_tailer = tailer.clone().run();
         self.spawn(async move {
-            let reason = tailing.await;
+            let reason = run_tailer.await;
             // The sequencer would only notice on the next write, which may never come.
             failed.send_replace(Some(reason));
         });
@@ -430,7 +437,8 @@ impl Inner {
     }
 }
 
-/// Creates the write queue of an instance. If it has a host, it counts in the host's statistics.
+/// Creates the write queue of an instance. If the instance has a host, the queue's activity is
+/// counted in the host's statistics.
 fn open_queue(
     job: &Job,
     link: forward::Current,
@@ -500,7 +508,7 @@ pub(super) async fn load(
         }
         StandbyRecord::load(&view, layout).await
     };
-    let (complete, size, overrides, last, standby, floor) = try_join!(
+    let (complete, size, overrides, last_stamp, standby, floor) = try_join!(
         retention::complete(&view, layout),
         Size::load(&view, layout, &state),
         Overrides::load(&view, layout),
@@ -512,11 +520,11 @@ pub(super) async fn load(
     let hub = Arc::new(Hub::of(state, store, layout, &resources));
     let cache = resources.caches.open(options.cache_bytes, state.revision);
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
-    if let Some(last) = last {
-        publisher.clock.resume(&last.record);
+    if let Some(stamp) = last_stamp {
+        publisher.clock.resume(&stamp.record);
         // A stamp that was saved before the last batch can be arbitrarily old.
-        if last.record.sequence == state.batch.sequence {
-            publisher.lease_clock.resume(&last);
+        if stamp.record.sequence == state.batch.sequence {
+            publisher.lease_clock.resume(&stamp);
         }
     }
 

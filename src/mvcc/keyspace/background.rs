@@ -42,6 +42,9 @@ pub async fn with_shutdown_timeout(work: impl Future<Output = Result<()>>) -> Re
 /// Yields the record at `key` now and after each change. A value can appear twice.
 pub(crate) fn follow_record(store: Store, key: Bytes) -> impl Stream<Item = Option<Bytes>> {
     const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+    // The stream's state includes the notification of the next change. There is none at first, so
+    // the first read does not wait. Subscribing before each read ensures that no change is missed.
     let next = |(store, key, changed): (Store, Bytes, Option<BoxFuture<'static, ()>>)| async move {
         OptionFuture::from(changed).await;
         loop {
@@ -57,6 +60,8 @@ pub(crate) fn follow_record(store: Store, key: Bytes) -> impl Stream<Item = Opti
 }
 
 /// Pauses the periodic tasks of a tenant while nothing is written to it.
+///
+/// It holds a subscription to the tenant's state, or `None` for an instance that never pauses.
 pub(crate) struct Activity(pub(crate) Option<watch::Receiver<State>>);
 
 impl Activity {

@@ -36,7 +36,7 @@ const ORPHAN_AGE: Duration = Duration::from_secs(1800);
 
 /// Number of high bits of a blob ID that hold its creation time, in milliseconds since the Unix
 /// epoch.
-const NAME_TIME_BITS: u32 = 48;
+const ID_TIME_BITS: u32 = 48;
 
 /// Number of those bits that select a range in a partitioned store. The time needs them only after
 /// the year 2109.
@@ -51,9 +51,9 @@ const STAGE_ATTEMPTS: u32 = 5;
 /// move older ones to insert them.
 pub fn new_ref(value: &Bytes) -> BlobRef {
     let since_epoch_ms = u128::from(clock::now_ms().unsigned_abs());
-    let random = crate::runtime::random::random::<u128>() >> NAME_TIME_BITS;
+    let random = crate::runtime::random::random::<u128>() >> ID_TIME_BITS;
     BlobRef {
-        id: since_epoch_ms << (u128::BITS - NAME_TIME_BITS) | random,
+        id: since_epoch_ms << (u128::BITS - ID_TIME_BITS) | random,
         len_bytes: value.len() as u64,
     }
 }
@@ -92,9 +92,9 @@ pub fn chunks(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<I
     (0..value.len())
         .step_by(BLOB_CHUNK_BYTES)
         .zip(0u32..)
-        .map(move |(at, chunk)| {
-            let end = value.len().min(at + BLOB_CHUNK_BYTES);
-            Op::Set(layout.blob(blob.id, chunk), value.slice(at..end))
+        .map(move |(offset, chunk)| {
+            let end = value.len().min(offset + BLOB_CHUNK_BYTES);
+            Op::Set(layout.blob(blob.id, chunk), value.slice(offset..end))
         })
 }
 
@@ -125,7 +125,7 @@ pub fn clear(layout: &Layout, blob: &BlobRef) -> Op {
 /// can lie within such a run.
 pub(crate) fn clear_runs(layout: &Layout, mut blobs: Vec<BlobRef>) -> Vec<Op> {
     blobs.sort_unstable_by_key(|blob| blob.id);
-    let runs = blobs.chunk_by(|one, next| next.id - one.id <= 1);
+    let runs = blobs.chunk_by(|blob, next| next.id - blob.id <= 1);
     let clear_run = |run: &[BlobRef]| match run {
         [first, .., last] => {
             let (start, _) = layout.blob_range(first.id);
@@ -157,10 +157,10 @@ pub async fn read(view: &View, layout: &Layout, blob: &BlobRef) -> Result<Bytes>
 
     let count = blob.len_bytes.div_ceil(BLOB_CHUNK_BYTES as u64);
     let count = u32::try_from(count).map_err(|_| incomplete())?;
-    let at_once = LOAD_BYTES / BLOB_CHUNK_BYTES;
+    let chunks_per_read = LOAD_BYTES / BLOB_CHUNK_BYTES;
     let mut value = BytesMut::new();
-    for first in (0..count).step_by(at_once) {
-        let numbers = (first..count).take(at_once);
+    for first in (0..count).step_by(chunks_per_read) {
+        let numbers = (first..count).take(chunks_per_read);
         let keys = Vec::from_iter(numbers.map(|number| layout.blob(blob.id, number)));
         for chunk in view.get_immutable(&keys).await? {
             let len_bytes = BLOB_CHUNK_BYTES.min(blob.len_bytes as usize - value.len());
@@ -241,6 +241,7 @@ pub async fn stage(
     Err(Error::Timeout)
 }
 
+/// Makes one attempt of [`stage`], under the ID in `blob`.
 async fn stage_as(
     store: &Store,
     layout: &Layout,
@@ -287,14 +288,17 @@ pub type Marks = HashMap<u128, Instant>;
 pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Result<usize> {
     let layout = &job.layout;
     let (mut from, end) = layout.subspace(b's');
-    let known = std::mem::take(marks);
+    let previous_marks = std::mem::take(marks);
     let mut collected = 0;
     loop {
         let view = job.store.view(Consistency::Linearizable).await?;
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
         for (key, marker) in &page.items {
             let id = layout.staged_id(key)?;
-            let first_seen = known.get(&id).copied().unwrap_or_else(Instant::now);
+            let first_seen = previous_marks
+                .get(&id)
+                .copied()
+                .unwrap_or_else(Instant::now);
             marks.insert(id, first_seen);
             let age_ms = now_ms - StagedBlob::decode(marker.clone())?.begun_ms;
             if first_seen.elapsed() < ORPHAN_AGE && age_ms < STALE_AGE_MS {

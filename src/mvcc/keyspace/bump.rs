@@ -11,13 +11,13 @@ use std::time::{Duration, UNIX_EPOCH};
 /// The bump of every recovery. It is the example in etcd's manual, and lasts for a week at 1,500 writes
 /// per second.
 pub(crate) const BUMP_MARGIN: i64 = 1_000_000_000;
-/// The start of 2025. The clock's revisions stay below [`LONG`] until 2056.
+/// The start of 2025. The clock's revisions stay below [`LONG_REVISION`] until 2056.
 pub(crate) const EPOCH_MS: i64 = 1_735_689_600_000;
 const REVISIONS_PER_MS: i64 = 100;
 /// Some clients round revisions from this one on, because they print only 14 digits.
-const LONG: i64 = 100_000_000_000_000;
+const LONG_REVISION: i64 = 100_000_000_000_000;
 /// A clock that shows any other time is plainly wrong.
-const PLAUSIBLE_MS: Range<i64> = EPOCH_MS..EPOCH_MS + LONG / REVISIONS_PER_MS;
+const PLAUSIBLE_MS: Range<i64> = EPOCH_MS..EPOCH_MS + LONG_REVISION / REVISIONS_PER_MS;
 /// How far the clocks of two machines may differ without a warning.
 const SKEW_MS: i64 = 60_000;
 
@@ -32,7 +32,8 @@ pub(crate) fn revision_after(known: i64, bump: i64, now_ms: i64) -> i64 {
         return known;
     }
 
-    // Repeated bumps must not use up the revisions.
+    // The part of the bump beyond the margin is limited, so that repeated bumps cannot use up the
+    // range of revisions.
     let excess = (bump - BUMP_MARGIN).min(i64::MAX / 2 - known).max(0);
     let highest = known + excess;
     let by_clock = clock_revision(highest, now_ms);
@@ -92,7 +93,7 @@ pub(crate) fn clock_revision(revision: i64, time_ms: i64) -> i64 {
     if !PLAUSIBLE_MS.contains(&time_ms) {
         return 0;
     }
-    if revision >= LONG {
+    if revision >= LONG_REVISION {
         // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
         return time_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN);
     }
@@ -126,7 +127,7 @@ mod tests {
                 now_ms += pause_ms;
                 let seen = states[states.len() - 1] + pause_ms * (REVISIONS_PER_MS - 1);
                 let next = revision_after(seen, BUMP_MARGIN, now_ms);
-                assert!(next > seen && (next < LONG) == (first < LONG));
+                assert!(next > seen && (next < LONG_REVISION) == (first < LONG_REVISION));
                 for &state in &states {
                     // The last bump is the one that `backup restore` prints.
                     for bump in [1, BUMP_MARGIN, seen - state + BUMP_MARGIN] {
@@ -140,12 +141,15 @@ mod tests {
 
     #[test]
     fn large_bump_selects_the_released_clock_for_older_data() {
-        assert_eq!(revision_after(7, 10 * LONG, NOW_MS), released(NOW_MS));
+        assert_eq!(
+            revision_after(7, 10 * LONG_REVISION, NOW_MS),
+            released(NOW_MS)
+        );
     }
 
     #[test]
     fn whole_bump_is_added_if_the_clock_is_behind() {
-        for known in [7, LONG / 2, released(NOW_MS)] {
+        for known in [7, LONG_REVISION / 2, released(NOW_MS)] {
             assert_eq!(revision_after(known, BUMP_MARGIN, 0), known + BUMP_MARGIN);
             assert_eq!(revision_after(known, 1 << 55, NOW_MS), known + (1 << 55));
             assert_eq!(revision_after(known, 0, NOW_MS), known);

@@ -121,14 +121,14 @@ pub(crate) async fn last_value_sizes(
     let end = after(layout, until);
     let page = view.scan(&start, &end, SEARCH_PAGE, Direction::Backward);
 
-    let mut chunks = Vec::new();
+    let mut chunk_keys = Vec::new();
     let mut inline_bytes = 0;
     let mut blob_bytes = 0;
     for (key, record) in page.await?.items {
         let (_, change) = decode(layout, &key, record)?;
         inline_bytes += change.value_bytes() as u64;
         if let Some(blob) = change.put.and_then(|put| put.value.blob()) {
-            chunks.push(layout.blob(blob.id, 0));
+            chunk_keys.push(layout.blob(blob.id, 0));
             blob_bytes += blob.len_bytes.min(BLOB_CHUNK_BYTES as u64);
         }
         if blob_bytes >= PAGE.bytes as u64 {
@@ -136,7 +136,7 @@ pub(crate) async fn last_value_sizes(
         }
     }
 
-    let chunks = view.get_many(&chunks).await?.into_iter().flatten();
+    let chunks = view.get_many(&chunk_keys).await?.into_iter().flatten();
     let stored_bytes: u64 = chunks.map(|chunk| chunk.len() as u64).sum();
     Ok((inline_bytes + blob_bytes, inline_bytes + stored_bytes))
 }

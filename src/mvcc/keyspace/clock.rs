@@ -97,8 +97,8 @@ impl Clock {
 
     /// Moves the clock forward to a time seen on the leader's clock, if it is behind.
     pub fn advance(&self, time_ms: i64) {
-        let begun_ms = time_ms - self.started.elapsed().as_millis() as i64;
-        self.started_ms.fetch_max(begun_ms, Ordering::Relaxed);
+        let started_ms = time_ms - self.started.elapsed().as_millis() as i64;
+        self.started_ms.fetch_max(started_ms, Ordering::Relaxed);
     }
 
     /// Returns whether the timestamp `time_ms` is inconsistent with a batch committed between

@@ -21,20 +21,21 @@ const PARAMETERS: [CParameter; 4] = [
     CParameter::ChainLog(13),
     CParameter::ChecksumFlag(true),
 ];
-/// A chunk is compressed only if that saves one part in this many.
+/// A chunk is compressed only if that saves at least `1 / SAVING_PART_MIN` of its length.
 const SAVING_PART_MIN: usize = 8;
-/// A chunk is padded to one part in this many of its length. Quotas count the stored bytes, so this
-/// limits the size of a snapshot of an instance that keeps to its quota.
+/// A compressed chunk is padded to `1 / RATIO_MAX` of its original length. Quotas count the stored
+/// bytes, so this limits the size of a snapshot of an instance that keeps to its quota.
 const RATIO_MAX: usize = 16;
 /// The start of a frame that zstd skips. Its length follows in four bytes.
 const SKIPPABLE_FRAME: u32 = 0x184D_2A50;
 const SKIPPABLE_HEADER_BYTES: usize = 8;
-/// The number of bytes that show whether a chunk looks random, and how many of them may differ.
-/// About 100 differ in random data, and at most 64 in base64.
+/// The number of bytes that are sampled to decide whether a chunk looks random.
 const PROBES: usize = 128;
+/// A chunk looks random if its sample has more distinct bytes than this. Random data has about 100,
+/// and base64 at most 64.
 const DISTINCT_PROBES_MAX: usize = 80;
 
-static FOR_EXPANSION: LazyLock<DDict> = LazyLock::new(|| DDict::create(DICTIONARY));
+static EXPANSION_DICTIONARY: LazyLock<DDict> = LazyLock::new(|| DDict::create(DICTIONARY));
 
 thread_local! {
     static COMPRESSOR: RefCell<CCtx<'static>> = RefCell::new(compressor());
@@ -126,8 +127,9 @@ pub(crate) fn expand_into(stored: &[u8], len_bytes: usize, out: &mut BytesMut) -
 
 fn expand_frame(frame: &[u8], len_bytes: usize, out: &mut (impl WriteBuf + ?Sized)) -> Result<()> {
     if is_form_of(frame, len_bytes) {
-        let written = EXPANDER
-            .with_borrow_mut(|context| context.decompress_using_ddict(out, frame, &FOR_EXPANSION));
+        let written = EXPANDER.with_borrow_mut(|context| {
+            context.decompress_using_ddict(out, frame, &EXPANSION_DICTIONARY)
+        });
         if written == Ok(len_bytes) {
             return Ok(());
         }

@@ -57,10 +57,10 @@ impl CountsChunk {
     /// Encodes the record for subspace `n`.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::new();
-        for (start, keys) in &self.buckets {
+        for (start, key_count) in &self.buckets {
             put_varint(&mut out, start.len() as u64);
             out.put_slice(start);
-            put_varint(&mut out, *keys as u64);
+            put_varint(&mut out, *key_count as u64);
         }
         out.freeze()
     }

@@ -2,6 +2,8 @@
 //!
 //! The number occupies the highest bits of the batch's sequence number. A batch takes a higher
 //! sequence number than its predecessor, so every later state inherits the format.
+//!
+//! For example, the sequence number `0x0600_0000_0000_002a` is batch 42 in format 6.
 
 use super::{COMPRESSED_FORMAT, State};
 use crate::error::{Error, Result};

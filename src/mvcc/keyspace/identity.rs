@@ -51,8 +51,8 @@ pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool>
     let mut others = store.instances().await?;
     others.retain(|(other, _)| other != name);
 
-    for others in others.chunks(STATES_AT_ONCE) {
-        let keys = others
+    for chunk in others.chunks(STATES_AT_ONCE) {
+        let keys = chunk
             .iter()
             .map(|(_, prefix)| Layout::new(prefix.clone()).state());
         let keys = Vec::from_iter(keys);
@@ -87,6 +87,7 @@ pub fn unfinished(layout: &Layout) -> Op {
     format(layout, UNFINISHED)
 }
 
+/// Returns the op that sets the format record to `number`.
 pub(crate) fn format(layout: &Layout, number: u32) -> Op {
     let record = Bytes::copy_from_slice(&number.to_be_bytes());
     Op::Set(layout.meta(META_FORMAT), record)
@@ -107,6 +108,7 @@ async fn has_format(view: &View, layout: &Layout, wanted: u32) -> Result<bool> {
     Ok(record.map(number).transpose()? == Some(wanted))
 }
 
+/// Returns a guard that holds only while the format record is `number`.
 pub(crate) fn format_guard(layout: &Layout, number: u32) -> Guard {
     Guard {
         key: layout.meta(META_FORMAT),
@@ -114,6 +116,7 @@ pub(crate) fn format_guard(layout: &Layout, number: u32) -> Guard {
     }
 }
 
+/// Decodes the format record.
 pub(crate) fn number(format: Bytes) -> Result<u32> {
     fixed(format, META_FORMAT).map(u32::from_be_bytes)
 }
@@ -166,6 +169,7 @@ pub(crate) fn floor(record: Option<Bytes>) -> Result<i64> {
     })
 }
 
+/// Returns the bytes of the metadata record `name`, which is corrupt unless it has `N` of them.
 pub(crate) fn fixed<const N: usize>(record: Bytes, name: &'static str) -> Result<[u8; N]> {
     record
         .as_ref()

@@ -22,6 +22,7 @@ impl Layout {
         &self.prefix
     }
 
+    /// Starts a key in `subspace`, with capacity for `capacity` more bytes.
     fn key(&self, subspace: u8, capacity: usize) -> BytesMut {
         let mut out = BytesMut::with_capacity(self.prefix.len() + 1 + capacity);
         self.put_head(subspace, &mut out);
@@ -70,6 +71,7 @@ impl Layout {
 
     /// Returns the range `[start, end)` of all peer records.
     pub fn peers(&self) -> (Bytes, Bytes) {
+        // `0` is the character after `/`, so "peer0" follows every name that starts with "peer/".
         (self.meta("peer/"), self.meta("peer0"))
     }
 
@@ -152,20 +154,21 @@ impl Layout {
     /// Returns the length of the longest store key that contains `key`, which is its index key.
     pub fn longest_bytes(&self, key: &[u8]) -> usize {
         let zeros = key.iter().filter(|byte| **byte == 0).count();
+        // Escaping adds a byte for each zero, and a terminator. The revision takes 12 bytes.
         self.head_bytes() + key.len() + zeros + 1 + 12
     }
 
     /// Returns the range `[start, end)` of the index entries in `range`.
     pub fn index_range(&self, range: &KeyRange) -> (Bytes, Bytes) {
-        let at = |key: &[u8]| {
+        let first_entry_of = |key: &[u8]| {
             let mut out = self.key(b'k', key.len() + 2);
             put_escaped(&mut out, key);
             out.freeze()
         };
         match range {
-            KeyRange::Point(key) => (at(key), at(&successor(key))),
-            KeyRange::Span(start, Some(end)) => (at(start), at(end)),
-            KeyRange::Span(start, None) => (at(start), self.subspace(b'k').1),
+            KeyRange::Point(key) => (first_entry_of(key), first_entry_of(&successor(key))),
+            KeyRange::Span(start, Some(end)) => (first_entry_of(start), first_entry_of(end)),
+            KeyRange::Span(start, None) => (first_entry_of(start), self.subspace(b'k').1),
         }
     }
 
@@ -176,11 +179,11 @@ impl Layout {
     /// Fails if the key is malformed.
     pub fn index_entry(&self, store_key: &Bytes) -> Result<(Bytes, Revision)> {
         let body = store_key.slice(self.head_bytes()..);
-        let Some(split) = body.len().checked_sub(12) else {
+        let Some(revision_start) = body.len().checked_sub(12) else {
             return Err(truncated('k'));
         };
-        let revision = revision_at(body.slice(split..), 'k')?;
-        Ok((unescape(body.slice(..split))?, revision))
+        let revision = revision_at(body.slice(revision_start..), 'k')?;
+        Ok((unescape(body.slice(..revision_start))?, revision))
     }
 
     /// Returns the key of one chunk of a blob.
@@ -375,10 +378,10 @@ fn unescape(escaped: Bytes) -> Result<Bytes> {
     }
 
     let mut out = BytesMut::with_capacity(body.len());
-    let mut rest = body.iter();
-    while let Some(byte) = rest.next() {
+    let mut bytes = body.iter();
+    while let Some(byte) = bytes.next() {
         out.put_u8(*byte);
-        if *byte == 0 && rest.next() != Some(&0xff) {
+        if *byte == 0 && bytes.next() != Some(&0xff) {
             return Err(Error::CorruptRecord {
                 subspace: 'k',
                 detail: "unescaped zero byte",

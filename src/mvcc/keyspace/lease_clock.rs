@@ -55,20 +55,22 @@ impl Stamp {
         let Some(time_ms) = self.lease_ms else {
             return self.record.encode();
         };
-        let first = WriterRecord {
+        let with_lease_time = WriterRecord {
             time_ms,
             ..self.record
         };
         let appended = self.record.time_ms.to_be_bytes();
-        [&first.encode()[..], &appended[..]].concat().into()
+        [&with_lease_time.encode()[..], &appended[..]]
+            .concat()
+            .into()
     }
 
     /// Decodes a record from subspace `w`. Fails if it is too short.
     pub fn decode(encoded: Bytes) -> Result<Self> {
         /// The length of the fields that [`WriterRecord`] decodes.
-        const FIRST_BYTES: usize = 25;
+        const WRITER_RECORD_BYTES: usize = 25;
         let mut record = WriterRecord::decode(encoded.clone())?;
-        let mut appended = encoded.get(FIRST_BYTES..).unwrap_or_default();
+        let mut appended = encoded.get(WRITER_RECORD_BYTES..).unwrap_or_default();
         let lease_ms = match appended.try_get_i64() {
             Ok(keyspace_ms) => Some(std::mem::replace(&mut record.time_ms, keyspace_ms)),
             Err(_) => None,
@@ -92,7 +94,8 @@ struct Inner {
     confirmed: Instant,
     /// The sequence number of the newest stamp of another server.
     observed: u64,
-    /// The latest time that this stamp allowed, unless the leader has changed since.
+    /// The latest time to which that stamp let this clock be ahead, or `None` if the leader has
+    /// changed since.
     allowed_ms: Option<i64>,
     /// Whether an older version wrote that stamp.
     follows_older: bool,
@@ -109,6 +112,8 @@ struct Inner {
 }
 
 impl Inner {
+    /// Returns the clock's time at `now`. The time since the last confirmation counts in full,
+    /// unless it is long enough to be an outage.
     fn time_us(&self, now: Instant) -> i128 {
         let elapsed = now - self.confirmed;
         let counted = if elapsed < MIN_OUTAGE {
@@ -240,12 +245,14 @@ impl LeaseClock {
         } else {
             time_ms.saturating_add(TOLERANCE_MS)
         };
-        let allowed_ms = inner.allowed_ms.replace(latest_ms);
+        let previous_limit_ms = inner.allowed_ms.replace(latest_ms);
         if stamp.record.sequence > published + 1 {
             // This server has missed batches, and the writer may have used up the tolerance for
             // their stamps. Those follow the last stamp that this server has seen, so keep to its
             // limit.
-            latest_ms = allowed_ms.unwrap_or(time_ms).clamp(time_ms, latest_ms);
+            latest_ms = previous_limit_ms
+                .unwrap_or(time_ms)
+                .clamp(time_ms, latest_ms);
         }
 
         let now_ms = inner.now_ms();
@@ -296,6 +303,7 @@ impl LeaseClock {
     /// Ticks periodically, so that a stall can be detected.
     pub async fn tick_forever(&self) {
         loop {
+            // This call is made for its side effect: it starts a grace period after a stall.
             self.is_expiry_suspended();
             self.0.lock().ticked = Some(Instant::now());
             tokio::time::sleep(TICK).await;

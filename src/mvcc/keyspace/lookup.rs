@@ -47,15 +47,18 @@ pub async fn currents(
     keys: &[Bytes],
 ) -> Result<Vec<Option<Current>>> {
     let keys = Vec::from_iter(keys.iter().map(|key| layout.current(key)));
-    let mut found = Vec::with_capacity(keys.len());
+    let mut versions = Vec::with_capacity(keys.len());
     for record in view.get_many(&keys).await? {
-        found.push(record.map(Current::decode).transpose()?);
+        versions.push(record.map(Current::decode).transpose()?);
     }
 
-    let values = found.iter_mut().flatten().map(|current| &mut current.value);
+    let values = versions
+        .iter_mut()
+        .flatten()
+        .map(|current| &mut current.value);
     let loading = blob::load(view, layout, values);
     loading.await?;
-    Ok(found)
+    Ok(versions)
 }
 
 /// Returns the bytes of a value, reading its blob if it is not inline.

@@ -172,10 +172,10 @@ impl KeyRange {
     /// Returns a deep copy for long-term storage. Slices of a request would keep its whole buffer
     /// alive.
     pub fn detached(&self) -> Self {
-        let own = |bytes: &Bytes| Bytes::copy_from_slice(bytes);
+        let copy = |bytes: &Bytes| Bytes::copy_from_slice(bytes);
         match self {
-            Self::Point(key) => Self::Point(own(key)),
-            Self::Span(start, end) => Self::Span(own(start), end.as_ref().map(own)),
+            Self::Point(key) => Self::Point(copy(key)),
+            Self::Span(start, end) => Self::Span(copy(start), end.as_ref().map(copy)),
         }
     }
 

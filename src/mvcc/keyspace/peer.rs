@@ -62,11 +62,11 @@ fn put_text(out: &mut BytesMut, text: &str) {
 }
 
 fn get_text(record: &mut Bytes) -> Result<String> {
-    let bytes = usize::try_from(get_varint(record, 'm')?).ok();
-    let Some(bytes) = bytes.filter(|bytes| *bytes <= record.len()) else {
+    let length = usize::try_from(get_varint(record, 'm')?).ok();
+    let Some(length) = length.filter(|length| *length <= record.len()) else {
         return Err(truncated('m'));
     };
-    let text = record.split_to(bytes);
+    let text = record.split_to(length);
     String::from_utf8(text.into()).map_err(|_| Error::CorruptRecord {
         subspace: 'm',
         detail: "invalid UTF-8",

@@ -225,6 +225,8 @@ impl Current {
         [age, self.version, self.lease].map(|number| number as u64)
     }
 
+    /// Appends the part of a version that the records in `c` and `h` share: everything but its
+    /// revision. A tag before the value says whether it is inline (0) or a blob (1).
     fn encode_rest(&self, out: &mut BytesMut) {
         for number in self.numbers() {
             put_varint(out, number);
@@ -242,6 +244,7 @@ impl Current {
         }
     }
 
+    /// Decodes what [`encode_rest`](Self::encode_rest) has written for the version at `revision`.
     fn decode_rest(revision: Revision, mut record: Bytes, subspace: char) -> Result<Self> {
         let age = get_varint(&mut record, subspace)? as i64;
         let version = get_varint(&mut record, subspace)? as i64;
@@ -373,8 +376,8 @@ impl Change {
 
     /// Returns whether the replaced version may be in the index.
     pub fn may_replace_indexed(&self) -> bool {
-        let follows = |put: &Current| (put.version - 1) % INDEX_STRIDE == 0;
-        self.put.as_ref().is_none_or(follows)
+        let follows_indexed = |put: &Current| (put.version - 1) % INDEX_STRIDE == 0;
+        self.put.as_ref().is_none_or(follows_indexed)
     }
 
     /// Returns the length of the inline value.
@@ -390,6 +393,8 @@ impl Change {
     /// Returns the creation or deletion of the key, if this change at `revision` is one.
     pub(crate) fn transition(&self, revision: Revision) -> Option<KeyTransition> {
         let came = self.put.is_some();
+        // A put that replaces a version only updates the key, and a delete that replaces none would
+        // change nothing.
         if came == self.replaced.is_some() {
             return None;
         }
@@ -403,14 +408,15 @@ impl Change {
     /// Returns a deep copy for long-term storage. Slices of a record may keep a much larger buffer
     /// alive.
     pub fn detached(&self) -> Self {
+        // The key and an inline value share one allocation.
         let inline = self.put.as_ref().and_then(|put| put.value.inline());
         let inline = inline.map_or(&[][..], AsRef::as_ref);
-        let mut own = Bytes::from([&self.key[..], inline].concat());
-        let key = own.split_to(self.key.len());
+        let mut buffer = Bytes::from([&self.key[..], inline].concat());
+        let key = buffer.split_to(self.key.len());
 
         let put = self.put.as_ref().map(|put| Current {
             value: match &put.value {
-                Value::Inline(_) => Value::Inline(own),
+                Value::Inline(_) => Value::Inline(buffer),
                 blob => blob.detached(),
             },
             ..*put
@@ -590,8 +596,10 @@ impl LeaseRecord {
         self.due_ms != Self::NOT_STARTED
     }
 
-    /// Returns the record of a lease that the primary renews in memory, up to `bound_ms`. No other
-    /// started lease is due just after its deadline.
+    /// Returns the record of a lease that the primary renews in memory, up to `bound_ms`.
+    ///
+    /// The record has no flag for this. It is marked by a `due_ms` that is one millisecond after
+    /// its deadline, which no other started lease has.
     pub(crate) fn in_memory(ttl_seconds: i64, bound_ms: i64) -> Self {
         Self {
             ttl_seconds,

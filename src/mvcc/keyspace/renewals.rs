@@ -61,8 +61,8 @@ pub(crate) struct Renewal {
 }
 
 impl Renewal {
-    /// Starts a TTL at `now_ms`. The lease `stays` in memory for that long without a renewal,
-    /// and for at most its TTL.
+    /// Starts a TTL at `now_ms`. Without a renewal, the lease leaves memory after the time `stays`,
+    /// or after its TTL if that is shorter.
     pub(crate) fn new(ttl_seconds: i64, now_ms: i64, stays: Duration, min_sequence: u64) -> Self {
         let ttl_ms = ttl_seconds.saturating_mul(1000);
         Self {
@@ -74,14 +74,17 @@ impl Renewal {
         }
     }
 
+    /// Returns the remaining TTL, which is negative once it has run out.
     fn left_ms(&self, now_ms: i64) -> i64 {
         self.ttl_ms.saturating_sub(now_ms - self.renewed_ms)
     }
 
+    /// Returns when the lease is due to leave memory.
     fn due_ms(&self) -> i64 {
         self.renewed_ms + self.stays_ms
     }
 
+    /// Records that the batch after `base_sequence` takes the lease out of memory.
     fn leave(&mut self, base_sequence: u64) {
         self.min_sequence = base_sequence + 1;
         self.is_leaving = true;
@@ -120,6 +123,7 @@ impl Inner {
         }
     }
 
+    /// Returns a lease, provided that `primary`, the ID in the stored record, is this table's ID.
     fn get(&mut self, primary: u64, lease: i64) -> Option<&mut Renewal> {
         if self.id != primary {
             return None;
@@ -190,18 +194,18 @@ impl Renewals {
         if inner.is_closed {
             return false;
         }
-        let Some(known) = inner.get(primary, lease) else {
+        let Some(renewal) = inner.get(primary, lease) else {
             return false;
         };
-        if sequence < known.min_sequence {
+        if sequence < renewal.min_sequence {
             return false;
         }
 
-        *known = Renewal {
-            renewed_ms: now_ms.max(known.renewed_ms),
-            stays_ms: known.ttl_ms,
+        *renewal = Renewal {
+            renewed_ms: now_ms.max(renewal.renewed_ms),
+            stays_ms: renewal.ttl_ms,
             is_leaving: false,
-            ..*known
+            ..*renewal
         };
         true
     }
@@ -209,8 +213,8 @@ impl Renewals {
     /// Starts a lease's TTL again once its grant or renewal is committed, so that the commit costs
     /// the holder no time.
     pub(crate) fn acknowledge(&self, lease: i64, now_ms: i64) {
-        if let Some(known) = self.0.lock().leases.get_mut(&lease) {
-            known.renewed_ms = now_ms.max(known.renewed_ms);
+        if let Some(renewal) = self.0.lock().leases.get_mut(&lease) {
+            renewal.renewed_ms = now_ms.max(renewal.renewed_ms);
         }
     }
 
@@ -218,8 +222,8 @@ impl Renewals {
     pub(crate) fn due(&self, now_ms: i64, limit: usize) -> (Vec<i64>, Option<i64>) {
         let mut due = Vec::new();
         let mut next_ms: Option<i64> = None;
-        for (lease, known) in &self.0.lock().leases {
-            let due_ms = known.due_ms();
+        for (lease, renewal) in &self.0.lock().leases {
+            let due_ms = renewal.due_ms();
             if due_ms <= now_ms && due.len() < limit {
                 due.push(*lease);
             } else {
@@ -237,8 +241,8 @@ impl Renewals {
     pub(crate) fn close(&self) {
         let mut inner = self.0.lock();
         inner.is_closed = true;
-        for known in inner.leases.values_mut() {
-            known.stays_ms = 0;
+        for renewal in inner.leases.values_mut() {
+            renewal.stays_ms = 0;
         }
     }
 
@@ -253,27 +257,27 @@ impl Renewals {
     ) -> Checked {
         match self.0.lock().get(primary, lease) {
             None => Checked::Absent,
-            Some(known) if known.due_ms() > now_ms => {
-                known.is_leaving = false;
+            Some(renewal) if renewal.due_ms() > now_ms => {
+                renewal.is_leaving = false;
                 Checked::Stays
             }
-            Some(known) => {
-                known.leave(base_sequence);
-                Checked::Leaves(known.left_ms(now_ms))
+            Some(renewal) => {
+                renewal.leave(base_sequence);
+                Checked::Leaves(renewal.left_ms(now_ms))
             }
         }
     }
 
     /// Records that a lease is no longer in memory in a batch that follows batch `base_sequence`.
     pub(crate) fn leave(&self, lease: i64, base_sequence: u64) {
-        if let Some(known) = self.0.lock().leases.get_mut(&lease) {
-            known.leave(base_sequence);
+        if let Some(renewal) = self.0.lock().leases.get_mut(&lease) {
+            renewal.leave(base_sequence);
         }
     }
 
     /// Forgets a lease after a commit that has taken it out of memory, unless it has come back.
     pub(crate) fn forget_if_left(&self, lease: i64) {
-        self.forget_if(lease, |known| known.is_leaving);
+        self.forget_if(lease, |renewal| renewal.is_leaving);
     }
 
     /// Forgets a lease. It then lives until its stored deadline.
@@ -286,6 +290,9 @@ impl Renewals {
         if leases.get(&lease).is_some_and(is_gone) {
             leases.remove(&lease);
         }
+
+        // Give memory back after many leases have gone, but not so eagerly that the table keeps
+        // growing and shrinking.
         if leases.capacity() > 1024 + 8 * leases.len() {
             leases.shrink_to_fit();
         }

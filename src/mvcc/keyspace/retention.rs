@@ -179,16 +179,16 @@ pub(crate) async fn released(
 ) -> Result<Option<Vec<Op>>> {
     let start = hold_key(layout, 0);
     let end = hold_key(layout, u64::MAX);
-    let found = view.scan(&start, &end, PAGE, Direction::Forward).await?;
-    let known = std::mem::take(holders);
-    holders.extend(found.items.into_iter().map(|record| {
-        let since = known.get(&record).copied();
-        (record, since.unwrap_or_else(Instant::now))
+    let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
+    let previous_holders = std::mem::take(holders);
+    holders.extend(page.items.into_iter().map(|record| {
+        let first_seen = previous_holders.get(&record).copied();
+        (record, first_seen.unwrap_or_else(Instant::now))
     }));
 
     let is_held = holders
         .values()
-        .any(|since| since.elapsed() < HOLD_DURATION);
+        .any(|first_seen| first_seen.elapsed() < HOLD_DURATION);
     if is_held {
         return Ok(None);
     }

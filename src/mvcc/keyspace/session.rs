@@ -36,16 +36,16 @@ impl SessionRecord {
     /// Encodes the record for subspace `w`.
     pub(crate) fn encode(&self, now_ms: i64) -> Bytes {
         // Each revision is stored as its distance below this number, so that 0 can mean none.
-        let above = self.executed.values().flatten().max().unwrap_or(&0) + 1;
+        let revision_base = self.executed.values().flatten().max().unwrap_or(&0) + 1;
         let mut out = BytesMut::with_capacity(24 + 4 * self.executed.len());
         out.put_u64(self.oldest);
         out.put_i64(now_ms);
-        out.put_i64(above);
+        out.put_i64(revision_base);
         for (number, revision) in &self.executed {
             put_varint(&mut out, number - self.oldest);
             put_varint(
                 &mut out,
-                revision.map_or(0, |revision| above.abs_diff(revision)),
+                revision.map_or(0, |revision| revision_base.abs_diff(revision)),
             );
         }
         out.freeze()
@@ -57,13 +57,13 @@ impl SessionRecord {
         }
         let oldest = record.get_u64();
         let _written_ms = record.get_i64();
-        let above = record.get_i64();
+        let revision_base = record.get_i64();
 
         let mut executed = BTreeMap::new();
         while !record.is_empty() {
             let number = oldest.saturating_add(get_varint(&mut record, 'w')?);
             let distance = get_varint(&mut record, 'w')?;
-            let revision = (distance > 0).then(|| above.saturating_sub_unsigned(distance));
+            let revision = (distance > 0).then(|| revision_base.saturating_sub_unsigned(distance));
             executed.insert(number, revision);
         }
         Ok(Self { oldest, executed })

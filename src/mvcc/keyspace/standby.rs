@@ -18,7 +18,9 @@ pub(crate) const META_MEMBERS: &str = "source members";
 pub(crate) const META_NEW_COPY: &str = "new copy";
 /// The format of such a keyspace. An older server would accept writes, and expire the leases.
 pub(crate) const FORMAT: u32 = 5;
-/// The bits of a fence that count the aborted switches.
+/// The number of low bits of a fence that count the aborted switches. The high bits are random, and
+/// identify the standby. So each switch has a fence of its own, and [`StandbyRecord::owns`] can
+/// recognize all of them.
 const ABORT_BITS: u32 = 32;
 
 /// A change of the phase. Each one has no effect unless it still applies.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 /// Number of keys that are read at a time, including their values.
 const READ_KEYS: usize = 256;
-/// Number of keys from which a range read is tried first.
+/// Minimum number of keys for which a range read is tried before the point reads.
 const SCANNED_KEYS_MIN: usize = 64;
 
 /// Deletes the keys attached to a lease, skipping corrupt ones. Returns whether none is left. Fails
@@ -57,22 +57,22 @@ impl Deletion {
     /// Deletes one page of keys, or fewer if the batch or the step becomes full.
     async fn delete_page(&mut self, overlay: &mut Overlay, from: &Bytes) -> Result<()> {
         let (keys, next_page) = overlay.attached_page(self.lease, from).await?;
-        for keys in keys.chunks(READ_KEYS) {
+        for chunk in keys.chunks(READ_KEYS) {
             if overlay.is_step_over() {
-                self.next = keys.first().cloned();
+                self.next = chunk.first().cloned();
                 return Ok(());
             }
 
-            if keys.len() >= SCANNED_KEYS_MIN && self.corruption.is_none() {
-                match overlay.prefetch_neighbors(keys).await {
+            if chunk.len() >= SCANNED_KEYS_MIN && self.corruption.is_none() {
+                match overlay.prefetch_neighbors(chunk).await {
                     // Reading the keys one by one shows which are corrupt.
                     Err(error) if error.is_permanent() => {}
                     read => read?,
                 }
             }
-            overlay.prefetch_revoked_keys(keys.to_vec()).await?;
+            overlay.prefetch_revoked_keys(chunk.to_vec()).await?;
 
-            for key in keys {
+            for key in chunk {
                 self.next = Some(key.clone());
                 if is_batch_full(overlay) || overlay.is_step_full() {
                     return Ok(());
@@ -101,9 +101,9 @@ impl Deletion {
 
     /// Deletes a key if it is attached to the lease.
     async fn delete_key(&mut self, overlay: &mut Overlay, key: &Bytes) -> Result<()> {
-        let before = overlay.get(key).await?;
-        if let Some(before) = before.filter(|before| before.lease == self.lease) {
-            overlay.delete(key.clone(), &before);
+        let current = overlay.get(key).await?;
+        if let Some(current) = current.filter(|current| current.lease == self.lease) {
+            overlay.delete(key.clone(), &current);
             overlay.tally.add_deletes(1);
             self.has_deleted = true;
         }

@@ -67,6 +67,7 @@ pub async fn grant(
 
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
+    // How long the lease stays in memory if it is never renewed. `Duration::MAX` means its whole TTL.
     let stays = if ttl_seconds <= SHORT_TTL_SECONDS {
         Duration::MAX
     } else {
@@ -183,42 +184,46 @@ fn mark_revoking(overlay: &mut Overlay, id: i64, lease: LeaseRecord) {
 /// of its keys. The failing disk reads would otherwise block all writes beyond their timeout.
 ///
 /// If there are replicas, it fails instead, so that one of them takes over.
-pub async fn expire_or_postpone(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
-    match expire(overlay, at, received_ms).await {
+pub async fn expire_or_postpone(
+    overlay: &mut Overlay,
+    check: Due,
+    received_ms: i64,
+) -> Result<bool> {
+    match expire(overlay, check, received_ms).await {
         Err(error) if error.is_permanent() && !overlay.options.has_replicas => {
             // This read fails if the lease record itself is corrupt.
-            let Some(lease) = overlay.lease(at.lease).await? else {
+            let Some(lease) = overlay.lease(check.lease).await? else {
                 return Err(error);
             };
-            tracing::warn!(lease = at.lease, %error, "could not delete the keys of an expired lease");
+            tracing::warn!(lease = check.lease, %error, "could not delete the keys of an expired lease");
 
             let now_ms = overlay.clock().now_ms();
             let due_ms = now_ms.saturating_add(FULL_SCAN_INTERVAL.as_millis() as i64);
-            let postponed = move_entry(overlay, at.lease, lease, due_ms);
-            mark_revoking(overlay, at.lease, postponed);
+            let postponed = move_entry(overlay, check.lease, lease, due_ms);
+            mark_revoking(overlay, check.lease, postponed);
             Ok(false)
         }
         result => result,
     }
 }
 
-/// Runs the expiry check `at`. Revokes the lease if it had expired by `received_ms`, and returns
+/// Runs an expiry check. Revokes the lease if it had expired by `received_ms`, and returns
 /// whether it did.
 ///
 /// A lease with time left is rescheduled for its deadline, so a keep-alive queued behind this check
 /// runs first. A lease that keeps some of its keys stays due.
-async fn expire(overlay: &mut Overlay, at: Due, received_ms: i64) -> Result<bool> {
-    match overlay.lease(at.lease).await? {
-        Some(lease) if lease.due_ms == at.due_ms && lease.deadline_ms > received_ms => {
-            reschedule(overlay, at.lease, lease);
+async fn expire(overlay: &mut Overlay, check: Due, received_ms: i64) -> Result<bool> {
+    match overlay.lease(check.lease).await? {
+        Some(lease) if lease.due_ms == check.due_ms && lease.deadline_ms > received_ms => {
+            reschedule(overlay, check.lease, lease);
         }
-        Some(lease) if lease.due_ms == at.due_ms => {
-            let is_revoked = revoke(overlay, at.lease).await?;
+        Some(lease) if lease.due_ms == check.due_ms => {
+            let is_revoked = revoke(overlay, check.lease).await?;
             overlay.tally.expired += u64::from(is_revoked);
             return Ok(is_revoked);
         }
         // The entry is stale: the lease was revoked, and perhaps granted again.
-        _ => overlay.clear_due(at),
+        _ => overlay.clear_due(check),
     }
     Ok(false)
 }

@@ -1,4 +1,7 @@
 //! The writes that move a lease into the primary's memory and out of it (ADR 40).
+//!
+//! While a lease is in memory, its stored deadline is only an upper *bound* of the real one, which
+//! the primary alone knows. A renewal needs no write as long as it stays within the bound.
 
 use super::{deadline_ms, move_entry, reschedule};
 use crate::error::Result;
@@ -70,6 +73,7 @@ pub(crate) async fn take_over(overlay: &mut Overlay, previous: u64) -> Result<()
     Ok(())
 }
 
+/// Writes the record that names this server as the primary, and returns it.
 fn become_primary(overlay: &mut Overlay) -> Primary {
     let primary = Primary {
         id: overlay.renewals().id(),

@@ -51,13 +51,13 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
             && let Ok(view) = job.store.view(Consistency::Linearizable).await
             && let Ok(Some(stamp)) = writer_record::last(&view, &job.layout, writer).await
         {
-            let last = stamp.record;
+            let record = stamp.record;
             let until_ms = clock.now_ms();
             // Releases up to 0.6.0 relay their batches without a stamp.
             publisher.observe(&stamp, &job);
-            if !is_leader && (last.leads || job.runs_everywhere) {
-                clock.synchronize(last.time_ms, since_ms, until_ms);
-            } else if is_leader && Clock::contradicts(last.time_ms, since_ms, until_ms) {
+            if !is_leader && (record.leads || job.runs_everywhere) {
+                clock.synchronize(record.time_ms, since_ms, until_ms);
+            } else if is_leader && Clock::contradicts(record.time_ms, since_ms, until_ms) {
                 let _ = sequencer.submit(Call::no_op()).await;
             }
         }

@@ -83,10 +83,14 @@ pub enum AutoCompaction {
 /// [packs](crate::store::Store::packs) records, compaction rewrites every change that it passes and
 /// keeps, so it looks ahead for those it can delete right away.
 pub(crate) struct Lookahead {
-    /// Every change in `from..at` that is in `replaced` was deleted when compaction passed it.
+    /// Where the scan started. Every change in `from..at` that is in `replaced` was deleted when
+    /// compaction passed it.
     from: Revision,
+    /// The next change that compaction examines.
     at: Revision,
+    /// The exclusive end of the scanned changes.
     until: Revision,
+    /// The changes from `from` on that a scanned change replaces.
     replaced: HashSet<Revision>,
 }
 
@@ -99,7 +103,7 @@ impl Lookahead {
             until: from,
             replaced: HashSet::new(),
         };
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let mut count = 0;
         let mut bytes = 0;
         let mut start = layout.history(from);
@@ -121,7 +125,7 @@ impl Lookahead {
             }
 
             match next {
-                Some(_) if begin.elapsed() >= AHEAD_TIME => return Ok(ahead),
+                Some(_) if started_at.elapsed() >= AHEAD_TIME => return Ok(ahead),
                 Some(next) => start = next,
                 None => {
                     ahead.until = Revision::first_of(target + 1);
@@ -154,10 +158,10 @@ pub struct Deletion {
 /// Waits until deletion is complete up to `revision`.
 pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Result<()> {
     let is_over = |deletion: &Deletion| deletion.complete >= revision || deletion.failure.is_some();
-    let ended = deletion.wait_for(is_over).await;
-    let ended = ended.map_err(|_| Error::Stopped)?;
-    match &ended.failure {
-        Some(failure) if ended.complete < revision => Err(failure.clone()),
+    let status = deletion.wait_for(is_over).await;
+    let status = status.map_err(|_| Error::Stopped)?;
+    match &status.failure {
+        Some(failure) if status.complete < revision => Err(failure.clone()),
         _ => Ok(()),
     }
 }
@@ -228,7 +232,7 @@ async fn wait_for_watchers(job: &Job, hub: &Hub, target: i64) {
     while Instant::now() < deadline && hub.owes(target).await {
         // Another server may be the one that deletes.
         if job.has_peers()
-            && held_at.is_none_or(|at| at.elapsed() >= retention::HOLD_RENEWAL_INTERVAL)
+            && held_at.is_none_or(|held_at| held_at.elapsed() >= retention::HOLD_RENEWAL_INTERVAL)
         {
             held_at = Some(Instant::now());
             if let Err(error) = retention::hold(store, layout, job.writer).await {
@@ -266,7 +270,8 @@ pub(crate) async fn delete_page(
     if before.next >= Revision::first_of(target + 1) {
         return Ok(target);
     }
-    let Some(released) = released(&view, layout, holders).await? else {
+    let Some(expired_holds) = released(&view, layout, holders).await? else {
+        // A reader still holds the history, so nothing may be deleted yet.
         tokio::time::sleep(FOLLOW_INTERVAL).await;
         return Ok(before.complete);
     };
@@ -274,27 +279,27 @@ pub(crate) async fn delete_page(
     let target = match retention::target(&view, layout).await? {
         // A compaction leaves the tombstones at its own revision to the next one, which starts at
         // that revision. A compaction interrupted within that revision must be finished first.
-        Some(begun) if begun == before.next.main && before.next.sub > 0 => begun,
+        Some(last_target) if last_target == before.next.main && before.next.sub > 0 => last_target,
         // So must one with a later target, because it has deleted versions that this one would
         // expect to exist.
-        Some(begun) if begun > target => begun,
+        Some(last_target) if last_target > target => last_target,
         _ => target,
     };
 
     // Discard the lookahead if another server advanced the progress, because it deleted different
     // changes.
-    let known = ahead
+    let reusable = ahead
         .take()
         .filter(|ahead| ahead.at == before.next && ahead.at < ahead.until);
-    *ahead = match known {
+    *ahead = match reusable {
         None if job.store.packs() => {
             Some(Lookahead::scan(&view, layout, before.next, target).await?)
         }
-        known => known,
+        reusable => reusable,
     };
 
     let (mut ops, after) = plan_deletions(&view, layout, before, target, ahead.as_ref()).await?;
-    ops.extend(released);
+    ops.extend(expired_holds);
     ops.push(after.write(layout));
     let record = Bytes::copy_from_slice(&target.to_be_bytes());
     ops.push(Op::Set(layout.meta(META_TARGET), record));
@@ -330,33 +335,33 @@ async fn follow(
     last: &mut Option<(Progress, Instant)>,
     holders: &mut Holders,
 ) -> Result<i64> {
-    let before = last.take();
+    let previous = last.take();
     // Subscribe before reading, so that any later write ends the wait.
     let changed = job.store.changed(&job.layout.meta(META_PROGRESS));
     let view = job.store.view(Consistency::Linearizable).await?;
-    let found = Progress::load(&view, &job.layout).await?;
-    let found = found.unwrap_or(Progress::START);
-    if found.complete >= target {
-        return Ok(found.complete);
+    let progress = Progress::load(&view, &job.layout).await?;
+    let progress = progress.unwrap_or(Progress::START);
+    if progress.complete >= target {
+        return Ok(progress.complete);
     }
 
     // A leader that waits for a hold has not stalled.
     let is_held = released(&view, &job.layout, holders).await?.is_none();
-    let since = match before {
-        Some((before, since)) if before == found && !is_held => since,
+    let unchanged_since = match previous {
+        Some((previous, unchanged_since)) if previous == progress && !is_held => unchanged_since,
         _ => Instant::now(),
     };
-    if since.elapsed() >= STALL_TIMEOUT {
+    if unchanged_since.elapsed() >= STALL_TIMEOUT {
         return Err(Error::NotDeleted);
     }
-    *last = Some((found, since));
+    *last = Some((progress, unchanged_since));
 
     tokio::select! {
         () = changed => {}
         Ok(()) = job.leadership.changed() => {}
         () = tokio::time::sleep(FOLLOW_INTERVAL) => {}
     }
-    Ok(found.complete)
+    Ok(progress.complete)
 }
 
 /// Returns the next deletions of a compaction to `target`, and the progress after them.
@@ -368,8 +373,8 @@ async fn plan_deletions(
     ahead: Option<&Lookahead>,
 ) -> Result<(Vec<Op>, Progress)> {
     let start = layout.history(progress.next);
-    let last = Revision::first_of(target + 1);
-    let mut end = ahead.map_or(last, |ahead| ahead.until);
+    let target_end = Revision::first_of(target + 1);
+    let mut end = ahead.map_or(target_end, |ahead| ahead.until);
     let page = view
         .scan(&start, &layout.history(end), PAGE, Direction::Forward)
         .await?;
@@ -414,8 +419,8 @@ async fn plan_deletions(
             ops.push(Op::Clear(layout.index(&change.key, revision)));
         }
 
-        let own_put = if is_replaced { change.put } else { None };
-        let deleted_puts = replaced_put.into_iter().chain(own_put);
+        let superseded_put = if is_replaced { change.put } else { None };
+        let deleted_puts = replaced_put.into_iter().chain(superseded_put);
         for blob in deleted_puts.filter_map(|put| put.value.blob()) {
             match view {
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
@@ -435,7 +440,7 @@ async fn plan_deletions(
 
     ops.extend(blob::clear_runs(layout, blobs));
     ops.extend(view.prune(&start, &layout.history(end), pruned).await?);
-    let progress = if end == last {
+    let progress = if end == target_end {
         Progress {
             complete: target,
             next: Revision::first_of(target),
@@ -554,8 +559,8 @@ async fn older_than(
 
     let is_old = |at_ms: i64| at_ms <= now_ms - age_ms;
     let usable = &samples[samples.partition_point(|(at_ms, _)| *at_ms < since_ms)..];
-    let old = usable.iter().rfind(|(at_ms, _)| is_old(*at_ms));
-    let old = old.map_or(0, |(_, revision)| *revision);
+    let old_sample = usable.iter().rfind(|(at_ms, _)| is_old(*at_ms));
+    let old_revision = old_sample.map_or(0, |(_, revision)| *revision);
 
     let last_sampled = usable
         .last()
@@ -569,7 +574,7 @@ async fn older_than(
         samples.push((now_ms, state.revision));
         save_samples(job, &view, key, &samples).await?;
     }
-    Ok(old)
+    Ok(old_revision)
 }
 
 /// Writes the samples to the record at `key`. A failed write is only logged.

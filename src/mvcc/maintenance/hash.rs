@@ -63,7 +63,7 @@ pub struct KvHasher {
     revision: i64,
     compacted: i64,
     /// Where the first pass resumes. It finds the changes that replace others.
-    replacing: Option<Bytes>,
+    first_pass: Option<Bytes>,
     /// The replaced changes up to `compacted`, each with whether its replacement is also up to
     /// `compacted`.
     replaced: HashMap<Revision, bool>,
@@ -71,7 +71,7 @@ pub struct KvHasher {
     /// compacted revision are never deleted, so each replacement of one subtracts one.
     live: i64,
     /// Where the second pass resumes. It hashes the changes.
-    rest: Option<Bytes>,
+    second_pass: Option<Bytes>,
     /// The normal hash.
     hash: u32,
     /// The hash to use if no key is live.
@@ -86,10 +86,10 @@ impl KvHasher {
         Self {
             revision,
             compacted,
-            replacing: Some(layout.history(next)),
+            first_pass: Some(layout.history(next)),
             replaced: HashMap::new(),
             live: 0,
-            rest: Some(layout.history(Revision::first_of(0))),
+            second_pass: Some(layout.history(Revision::first_of(0))),
             hash: initial,
             hash_if_empty: initial,
         }
@@ -111,7 +111,7 @@ impl KvHasher {
         // A negative revision covers no changes.
         let until = self.revision.max(-1);
 
-        while let Some(start) = &self.replacing {
+        while let Some(start) = &self.first_pass {
             let (page, next) = changes::page(view, layout, start, until).await?;
             for (at, change) in page {
                 let Some(replaced) = change.replaced.map(|replaced| replaced.revision) else {
@@ -124,18 +124,18 @@ impl KvHasher {
                     self.live -= 1;
                 }
             }
-            self.replacing = next;
+            self.first_pass = next;
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
 
-        while let Some(start) = &self.rest {
+        while let Some(start) = &self.second_pass {
             let (page, next) = changes::page_with_values(view, layout, start, until).await?;
             for (at, change) in page {
                 self.add(view, layout, at, change).await?;
-                self.rest = Some(layout.history(at.next()));
+                self.second_pass = Some(layout.history(at.next()));
             }
-            self.rest = next;
+            self.second_pass = next;
             tokio::task::yield_now().await;
         }
 
@@ -151,6 +151,7 @@ impl KvHasher {
         })
     }
 
+    /// Adds the change at `at` to the hashes that cover it.
     async fn add(
         &mut self,
         view: &View,
@@ -167,6 +168,7 @@ impl KvHasher {
             return Ok(());
         }
 
+        // etcd stores a change under the key `<main>_<sub>`, followed by `t` for a tombstone.
         let mut key = BytesMut::with_capacity(18);
         key.put_i64(at.main);
         key.put_u8(b'_');

@@ -3,6 +3,10 @@
 //! This file tracks the phase and admits the copied changes. `proxy` serves the requests of clients
 //! that need the source, and `replace` puts a new copy in the place of the keyspace. The connections
 //! to the source belong to `crate::standby`.
+//!
+//! A planned promotion is called a *switch*. During a switch, the standby raises an alarm on the
+//! source, called the *fence*, which makes the source reject writes. "The record" is the stored
+//! [`StandbyRecord`], which holds the phase: following, switching or promoted.
 
 mod proxy;
 mod replace;
@@ -46,13 +50,14 @@ const UPDATES_AT_ONCE: usize = 1024;
 /// The credentials with which a client's request is sent to the source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// None. The request fails with `InvalidAuthToken` if the source requires authentication.
+    /// No credentials. The request fails with `InvalidAuthToken` if the source requires them.
     Anonymous,
-    /// The standby's own, after it has authorized the client by the source's current rules.
+    /// The standby's own credentials. They are used only after the standby has authorized the
+    /// client by the source's current rules.
     Own,
 }
 
-/// How far the source is.
+/// The source's revision and auth state at one moment.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Position {
     pub(crate) revision: i64,
@@ -195,7 +200,7 @@ impl Instance {
         let Inner { store, layout, .. } = &*self.inner;
         let standby = self.inner.standby.as_ref().ok_or(Error::NotStandby)?;
         let key = layout.meta(META);
-        let begun = Instant::now();
+        let read_started_at = Instant::now();
         let (_, stored) = store.view_and_get(&key, Consistency::Linearizable).await?;
         let record = StandbyRecord::parse(stored.ok_or(Error::InstanceDeleted)?)?;
 
@@ -209,7 +214,7 @@ impl Instance {
             }
             is_newer
         });
-        *standby.read_at.lock() = begun;
+        *standby.read_at.lock() = read_started_at;
         Ok(standby.record())
     }
 
@@ -230,8 +235,8 @@ impl Instance {
 
         let mut updates = updates.into_iter();
         while updates.len() > 0 {
-            let next = updates.by_ref().take(UPDATES_AT_ONCE).collect();
-            self.inner.sequencer.update(next).await?;
+            let chunk = updates.by_ref().take(UPDATES_AT_ONCE).collect();
+            self.inner.sequencer.update(chunk).await?;
         }
         Ok(())
     }
@@ -290,10 +295,10 @@ impl Instance {
     pub(crate) async fn missing_leases(&self, ids: Vec<i64>) -> Result<Vec<i64>> {
         let keys = Vec::from_iter(ids.iter().map(|id| self.inner.layout.lease(*id)));
         let (view, _) = self.view(Consistency::Serializable).await?;
-        let found = view.get_many(&keys).await?;
+        let records = view.get_many(&keys).await?;
         let missing = ids
             .into_iter()
-            .zip(found)
+            .zip(records)
             .filter(|(_, lease)| lease.is_none());
         Ok(missing.map(|(id, _)| id).collect())
     }

@@ -22,7 +22,8 @@ use tokio::time::{Instant, sleep, timeout};
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a proxy's read may wait for the copy. It covers an election on FoundationDB.
 const PROXY_READ_TIMEOUT: Duration = Duration::from_secs(15);
-/// The same for a probe, and without `--follow-proxy`. etcdctl then still shows the error.
+/// How long the read of a probe may wait for the copy, and any read without `--follow-proxy`. It
+/// is short enough that etcdctl shows the error instead of its own timeout.
 const READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// How long a serializable read or a new watcher waits for the writes that this server has passed on.
 const OWN_WRITES_TIMEOUT: Duration = Duration::from_secs(1);
@@ -58,15 +59,15 @@ impl Instance {
                 return Ok(());
             }
 
-            let may_wait = is_proxy && self.caller != Caller::Server;
-            let limit = if may_wait {
+            let is_proxied_client = is_proxy && self.caller != Caller::Server;
+            let limit = if is_proxied_client {
                 PROXY_READ_TIMEOUT
             } else {
                 READ_TIMEOUT
             };
             match timeout(limit, self.synchronize(standby, self.access())).await {
                 Ok(Ok(())) => self.check_probe(),
-                _ if !may_wait => Err(Error::StandbyBehind),
+                _ if !is_proxied_client => Err(Error::StandbyBehind),
                 failed => failed.unwrap_or(Err(Error::Timeout)),
             }
         })
@@ -102,8 +103,8 @@ impl Instance {
     ) -> BoxFuture<'a, Result<Option<Response>>> {
         async move {
             // Alarms and downgrades concern the standby's own members.
-            let is_own = matches!(call.request, Request::Alarm(_) | Request::Downgrade(_));
-            if is_own {
+            let is_local = matches!(call.request, Request::Alarm(_) | Request::Downgrade(_));
+            if is_local {
                 return Ok(None);
             }
             let Some(standby) = self.standby() else {
@@ -123,10 +124,14 @@ impl Instance {
         .boxed()
     }
 
+    /// Sends a write to the source. Returns `None` if this server must execute it instead, because
+    /// the standby has been promoted.
+    ///
     /// A fenced source rejects a write without executing it, so the write can wait for the end of
-    /// the switch and go to whichever side is then writable.
+    /// the switch and go to whichever cluster is then writable.
     async fn send_or_hold(&self, standby: &Standby, call: &Call) -> Result<Option<Response>> {
         let mut access = self.access();
+        // When the source first rejected the write in the way that a fence does.
         let mut rejected_at = None;
         loop {
             let is_recent = standby.read_at.lock().elapsed() < RECORD_AGE_MAX;
@@ -139,7 +144,7 @@ impl Instance {
             // The fence does not stop changes to users.
             let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
             if record.is_switching() && (rejected_at.take().is_some() || passes_fence) {
-                standby.wait_for(|now| !now.is_switching()).await;
+                standby.wait_for(|newer| !newer.is_switching()).await;
             } else if rejected_at.is_some() && !record.is_promoted() {
                 sleep(RETRY_PAUSE).await;
             }
@@ -194,8 +199,8 @@ impl Instance {
                 true
             }
             // kine may ignore the request, and no read shows a compaction at revision 1.
-            Request::Compact(to @ 2..) if standby.record().can_fence() => {
-                self.wait_for_copy(standby, |state| state.compacted >= to)
+            Request::Compact(compacted @ 2..) if standby.record().can_fence() => {
+                self.wait_for_copy(standby, |state| state.compacted >= compacted)
                     .await;
                 true
             }
@@ -210,6 +215,7 @@ impl Instance {
         Ok(is_effective.then_some(response))
     }
 
+    /// Returns the credentials to try first, judging by the auth state of the copy.
     fn access(&self) -> Access {
         if self.state().auth.enabled {
             Access::Own
@@ -221,7 +227,7 @@ impl Instance {
     /// Waits until the copy has the source's current revision and rules, or has been promoted.
     async fn synchronize(&self, standby: &Standby, access: Access) -> Result<()> {
         let source = self.source()?;
-        let asked = async {
+        let position_request = async {
             match source.clone().position(access).await {
                 Err(Error::InvalidAuthToken) => source.clone().position(Access::Own).await,
                 position => position,
@@ -230,7 +236,7 @@ impl Instance {
         let Position { revision, auth } = tokio::select! {
             biased;
             () = standby.promoted() => return Ok(()),
-            position = asked => match position {
+            position = position_request => match position {
                 // The promotion has closed the connection.
                 Err(_) if self.standby().is_none() => return Ok(()),
                 position => position?,
@@ -254,6 +260,7 @@ impl Instance {
         }
     }
 
+    /// Checks the caller's permissions against the users and roles in the copy.
     async fn authorize(&self, call: &Call) -> Result<()> {
         let (view, state) = self.view(Consistency::Linearizable).await?;
         let publisher = self.inner.publisher.clone();

@@ -19,7 +19,7 @@ impl Instance {
         let instance = self.clone();
         // A separate task outlasts a cancelled caller. It must fail the old instance itself,
         // because only a shared store notifies an instance of its replacement.
-        let replacing = crate::runtime::task::spawn(async move {
+        let task = crate::runtime::task::spawn(async move {
             let is_replaced = instance.original().replace_with(&copy).await?;
             if is_replaced {
                 instance
@@ -29,7 +29,7 @@ impl Instance {
             }
             Ok(is_replaced)
         });
-        replacing.await.unwrap_or(Err(Error::Stopped))
+        task.await.unwrap_or(Err(Error::Stopped))
     }
 
     /// Returns whether the instance has failed because another one has taken its name.
