@@ -228,8 +228,8 @@ impl Inner {
         let publisher = loaded.publisher;
         let stats = Arc::new(Stats::default());
         let relay = Relay::new();
-        let tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
-        let tailer = job.store.is_shared().then(tailer);
+        let new_tailer = || Arc::new(Tailer::new(job.clone(), publisher.clone(), relay.clone()));
+        let tailer = job.store.is_shared().then(new_tailer);
         let count_loader = CountLoader::new(job.clone(), publisher.clone(), tailer.clone());
 
         let (link, link_receiver) = watch::channel(None);

@@ -12,6 +12,7 @@ use crate::store::version::VERSION;
 
 /// The number of low bits of a sequence number that count batches.
 const COUNTER_BITS: u32 = 56;
+const COUNTER_MASK: u64 = (1 << COUNTER_BITS) - 1;
 
 /// Returns the format in a sequence number, or `None` before
 /// [`FENCED_FORMAT`](super::FENCED_FORMAT).
@@ -56,12 +57,13 @@ impl State {
     /// attempt. The batch has this state's format, even if that attempt would have raised it.
     pub(crate) fn sequence_after(&self, last: u64) -> u64 {
         let format_bits = self.batch.sequence - self.batch_number();
-        format_bits + self.batch_number().max(last & ((1 << COUNTER_BITS) - 1)) + 1
+        let highest_number = self.batch_number().max(last & COUNTER_MASK);
+        format_bits + highest_number + 1
     }
 
     /// Returns the batch's sequence number without the format.
     pub(crate) fn batch_number(&self) -> u64 {
-        self.batch.sequence & ((1 << COUNTER_BITS) - 1)
+        self.batch.sequence & COUNTER_MASK
     }
 
     /// Returns the state after a batch of `writer` that only raises the format.

@@ -71,10 +71,12 @@ impl Stamp {
         const WRITER_RECORD_BYTES: usize = 25;
         let mut record = WriterRecord::decode(encoded.clone())?;
         let mut appended = encoded.get(WRITER_RECORD_BYTES..).unwrap_or_default();
-        let lease_ms = match appended.try_get_i64() {
-            Ok(keyspace_ms) => Some(std::mem::replace(&mut record.time_ms, keyspace_ms)),
-            Err(_) => None,
-        };
+        // If the keyspace time is appended, then the record's own field holds the lease clock.
+        let mut lease_ms = None;
+        if let Ok(keyspace_ms) = appended.try_get_i64() {
+            lease_ms = Some(record.time_ms);
+            record.time_ms = keyspace_ms;
+        }
         Ok(Self { record, lease_ms })
     }
 }

@@ -65,7 +65,10 @@ pub async fn currents(
 pub async fn value(view: &View, layout: &Layout, value: &Value) -> Result<Bytes> {
     match value {
         Value::Inline(bytes) => Ok(bytes.clone()),
-        Value::Fresh(fresh) => compression::expand(fresh.1.clone(), fresh.0.len_bytes as usize),
+        Value::Fresh(fresh) => {
+            let (blob, stored) = &**fresh;
+            compression::expand(stored.clone(), blob.len_bytes as usize)
+        }
         Value::Blob(blob) => blob::read(view, layout, blob).await,
     }
 }

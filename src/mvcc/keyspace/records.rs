@@ -351,9 +351,13 @@ impl Value {
         match self {
             Value::Inline(bytes) => Value::Inline(Bytes::copy_from_slice(bytes)),
             Value::Blob(blob) => Value::Blob(*blob),
-            Value::Fresh(fresh) if !fresh.0.is_short() => Value::Blob(fresh.0),
             Value::Fresh(fresh) => {
-                Value::Fresh(Box::new((fresh.0, Bytes::copy_from_slice(&fresh.1))))
+                let (blob, stored) = &**fresh;
+                if blob.is_short() {
+                    Value::Fresh(Box::new((*blob, Bytes::copy_from_slice(stored))))
+                } else {
+                    Value::Blob(*blob)
+                }
             }
         }
     }

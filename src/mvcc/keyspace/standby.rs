@@ -141,7 +141,8 @@ impl StandbyRecord {
 
     /// Returns the fences of the aborted switches.
     pub(crate) fn aborted_fences(&self) -> std::ops::Range<u64> {
-        (self.fence >> ABORT_BITS << ABORT_BITS)..self.fence
+        let first_fence = (self.fence >> ABORT_BITS) << ABORT_BITS;
+        first_fence..self.fence
     }
 
     /// Returns whether this record was written after `other`.

@@ -566,7 +566,8 @@ async fn older_than(
         .last()
         .map_or(state.compacted, |(_, revision)| *revision);
     let last_ms = samples.last().map_or(i64::MIN, |(at_ms, _)| *at_ms);
-    if state.revision > last_sampled && last_ms <= now_ms - age_ms / SAMPLES_MAX {
+    let is_sample_due = last_ms <= now_ms - age_ms / SAMPLES_MAX;
+    if state.revision > last_sampled && is_sample_due {
         // Keep ignored samples for servers that have had the instance open longer. Of the expired
         // samples, only the newest is needed.
         let newest_old = samples.iter().rposition(|(at_ms, _)| is_old(*at_ms));

@@ -68,7 +68,8 @@ impl Instance {
             match timeout(limit, self.synchronize(standby, self.access())).await {
                 Ok(Ok(())) => self.check_probe(),
                 _ if !is_proxied_client => Err(Error::StandbyBehind),
-                failed => failed.unwrap_or(Err(Error::Timeout)),
+                Ok(Err(error)) => Err(error),
+                Err(_elapsed) => Err(Error::Timeout),
             }
         })
     }
@@ -143,7 +144,9 @@ impl Instance {
 
             // The fence does not stop changes to users.
             let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
-            if record.is_switching() && (rejected_at.take().is_some() || passes_fence) {
+            if record.is_switching() && (rejected_at.is_some() || passes_fence) {
+                // The switch explains the rejection, so it does not count towards `ALARM_TIMEOUT`.
+                rejected_at = None;
                 standby.wait_for(|newer| !newer.is_switching()).await;
             } else if rejected_at.is_some() && !record.is_promoted() {
                 sleep(RETRY_PAUSE).await;
@@ -165,10 +168,15 @@ impl Instance {
                 Err(Error::NoSpace) => self.newest_record().await.may_have_fenced(),
                 _ => false,
             };
+            if is_fenced {
+                let first_rejected_at = rejected_at.get_or_insert_with(Instant::now);
+                if first_rejected_at.elapsed() < ALARM_TIMEOUT {
+                    continue;
+                }
+            }
+
             match response {
                 Err(Error::InvalidAuthToken) if access == Access::Anonymous => access = Access::Own,
-                _ if is_fenced
-                    && rejected_at.get_or_insert_with(Instant::now).elapsed() < ALARM_TIMEOUT => {}
                 Err(Error::SourceUnreachable) if self.standby().is_none() => return Ok(None),
                 response => return self.confirm(standby, call, response?).await,
             }
