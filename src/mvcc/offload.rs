@@ -21,8 +21,8 @@ pub async fn offload<T: Send + 'static>(
     Threads::default().run(work).await
 }
 
-/// The threads of one runtime, and as many that read the disk for its tasks. The default is the
-/// runtime of the caller.
+/// The threads of one runtime, with a semaphore that lets as many further threads read the disk for
+/// its tasks. The default, `None`, stands for the runtime of the caller.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Threads(Option<(Handle, Arc<Semaphore>)>);
 
@@ -67,7 +67,7 @@ impl Threads {
 
         async move {
             match tasks.join_next().await {
-                Some(Ok(done)) => done,
+                Some(Ok(result)) => result,
                 _ => Err(Error::Stopped),
             }
         }

@@ -24,7 +24,7 @@ pub(crate) async fn stored_alarms(store: &Store, name: &str) -> Result<Vec<Alarm
     let available = store.reading(Replica::Available);
     let view = available.view(Consistency::Serializable).await?;
     let mut instances = directory::instances(&view).await?.into_iter();
-    match instances.find(|(found, _)| found == name) {
+    match instances.find(|(instance_name, _)| instance_name == name) {
         Some((_, prefix)) => alarm::decode(view.get(&Layout::new(prefix).meta(alarm::META)).await?),
         None => Ok(Vec::new()),
     }
@@ -52,7 +52,7 @@ impl KeyspaceReader {
                 Err(StoreError::Unreadable(message.into()).into())
             }
             Some(RESTORED) => Ok(Self { store, layout }),
-            Some(found) => check_format(found).map(|()| Self { store, layout }),
+            Some(format) => check_format(format).map(|()| Self { store, layout }),
         }
     }
 

@@ -30,7 +30,7 @@ pub struct Base {
     state: State,
     publisher: Arc<Publisher>,
     /// The store to read on a cache miss, or `None` if the cache is not used.
-    cached: Option<Store>,
+    fallback_store: Option<Store>,
     view: OnceCell<View>,
     /// When the first attempt to open `view` started.
     open_started: OnceLock<Instant>,
@@ -50,7 +50,7 @@ impl Base {
             consistency: Consistency::Linearizable,
             state,
             publisher,
-            cached: None,
+            fallback_store: None,
             view: OnceCell::new_with(Some(view)),
             open_started: OnceLock::new(),
             open_time: OnceLock::new(),
@@ -67,7 +67,7 @@ impl Base {
             consistency: Consistency::Linearizable,
             state,
             publisher,
-            cached: Some(store),
+            fallback_store: Some(store),
             view: OnceCell::new(),
             open_started: OnceLock::new(),
             open_time: OnceLock::new(),
@@ -108,7 +108,7 @@ impl Base {
     /// Returns a view at this state, opening it on first use.
     pub async fn view(&self) -> Result<&View> {
         let open = || async {
-            let Some(store) = &self.cached else {
+            let Some(store) = &self.fallback_store else {
                 return Err(StoreError::ViewExpired.into());
             };
             let started = self.open_started.get_or_init(Instant::now);
@@ -128,7 +128,7 @@ impl Base {
 
     /// Reads keys and leases from the store. This takes one round trip, unless the store lags.
     pub(super) async fn read(&mut self, uncached: &Uncached) -> Result<Records> {
-        if let Some(store) = &self.cached
+        if let Some(store) = &self.fallback_store
             && !self.view.initialized()
         {
             let started = Instant::now();
@@ -168,13 +168,14 @@ impl Base {
     /// Returns whether the store has shown this state and the cache is still at it. If so, a failed
     /// read was caused by the keys it read.
     pub fn is_readable(&self) -> bool {
-        let is_shown = self.has_seen_state && self.open_started.get().is_none();
-        (is_shown || self.view.initialized()) && self.known(&[]).is_ok()
+        let was_read_without_view = self.has_seen_state && self.open_started.get().is_none();
+        // A lookup of no keys fails only if the cache has left this state's revision.
+        (was_read_without_view || self.view.initialized()) && self.known(&[]).is_ok()
     }
 
     /// Returns the live version of a key.
     pub async fn current(&self, key: &[u8]) -> Result<Option<Current>> {
-        if self.cached.is_some()
+        if self.fallback_store.is_some()
             && let Some(known) = self.publisher.cache.get(key, self.state.revision)?
         {
             return Ok(known);
@@ -205,8 +206,8 @@ impl Base {
     async fn visible(&self, key: &[u8]) -> Result<Option<Current>> {
         let mut cursor = self.cursor(KeyRange::Point(key.to_vec().into()), 0).await?;
         while let Some(mut page) = cursor.next_page().await? {
-            if let Some((_, found)) = page.pop() {
-                return Ok(Some(found));
+            if let Some((_, current)) = page.pop() {
+                return Ok(Some(current));
             }
         }
         Ok(None)
@@ -215,7 +216,7 @@ impl Base {
     /// Looks up `keys` in the cache. An outer `None` is a cache miss; an inner `None` means that
     /// the key does not exist.
     pub fn known(&self, keys: &[Bytes]) -> Result<Vec<Option<Option<Current>>>> {
-        match &self.cached {
+        match &self.fallback_store {
             Some(_) => self.publisher.cache.get_many(keys, self.state.revision),
             None => Ok(vec![None; keys.len()]),
         }
@@ -223,7 +224,7 @@ impl Base {
 
     /// Like [`known`](Self::known), for a lease.
     pub(super) fn known_lease(&self, id: i64) -> Option<Option<LeaseRecord>> {
-        self.cached.as_ref()?;
+        self.fallback_store.as_ref()?;
         self.publisher.leases.get(&self.state, id)
     }
 
@@ -233,7 +234,7 @@ impl Base {
 
     /// Returns the first `limit` items of a range, if the cache covers it.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Result<Option<Snapshot>> {
-        match &self.cached {
+        match &self.fallback_store {
             Some(_) => {
                 let cache = &self.publisher.cache;
                 cache.snapshot_at(range, limit, self.state.revision)

@@ -127,12 +127,12 @@ impl Overlay {
         self.keys.transitions.extend(change.transition(revision));
 
         let layout = &self.layout;
-        let at = self
+        let history_key = self
             .ops
             .arena
             .alloc(|buffer| layout.put_history(revision, buffer));
         let record = self.ops.arena.alloc(|buffer| change.put(buffer));
-        self.ops.push(Op::Set(at, record));
+        self.ops.push(Op::Set(history_key, record));
         if let Some(record) = change.index_record() {
             self.ops
                 .push(Op::Set(self.layout.index(&change.key, revision), record));
@@ -152,23 +152,26 @@ impl Overlay {
         let changes: Vec<_> = std::mem::take(&mut self.keys.changed).into_iter().collect();
         for (key, change) in &changes {
             let layout = &self.layout;
-            let at = self
+            let store_key = self
                 .ops
                 .arena
                 .alloc(|buffer| layout.put_current(key, buffer));
             let op = match change {
-                Some(current) => Op::Set(at, self.ops.arena.alloc(|buffer| current.put(buffer))),
-                None => Op::Clear(at),
+                Some(current) => Op::Set(
+                    store_key,
+                    self.ops.arena.alloc(|buffer| current.put(buffer)),
+                ),
+                None => Op::Clear(store_key),
             };
             self.ops.push(op);
         }
 
         for ((lease, key), attached) in std::mem::take(&mut self.leases.attachments) {
-            let at = self.layout.attachment(lease, &key);
+            let store_key = self.layout.attachment(lease, &key);
             self.ops.push(if attached {
-                Op::Set(at, Bytes::new())
+                Op::Set(store_key, Bytes::new())
             } else {
-                Op::Clear(at)
+                Op::Clear(store_key)
             });
         }
         changes

@@ -39,6 +39,7 @@ impl Overlay {
             return Ok(known.clone());
         }
 
+        // If the key's own record is corrupt, the history may still have its version.
         let found = match self.base.current(key).await {
             Err(error) if error.is_permanent() => Box::pin(self.base.current_from_history(key))
                 .await
@@ -55,8 +56,8 @@ impl Overlay {
     }
 
     /// Records the version that `key` had before the batch.
-    pub fn learn(&mut self, key: Bytes, found: Option<Current>) {
-        self.keys.known.insert(key, found);
+    pub fn learn(&mut self, key: Bytes, current: Option<Current>) {
+        self.keys.known.insert(key, current);
     }
 
     /// Drops keys that were read but not changed, to free their values. They can be read again.
@@ -64,7 +65,7 @@ impl Overlay {
         let is_changed = |current: &Current| current.mod_revision > self.base_revision;
         self.keys
             .known
-            .retain(|_, found| found.as_ref().is_none_or(is_changed));
+            .retain(|_, current| current.as_ref().is_none_or(is_changed));
     }
 
     /// Loads keys and leases that upcoming requests will need, with concurrent reads.
@@ -86,6 +87,7 @@ impl Overlay {
         Ok(())
     }
 
+    /// Loads the records of `keys` and `leases`, without the blobs of their values.
     async fn prefetch_headers(
         &mut self,
         keys: &[Bytes],
@@ -95,12 +97,12 @@ impl Overlay {
         leases.retain(|id| !self.load_cached_lease(*id));
         uncached.leases.extend(leases);
 
-        for (key, known) in keys.iter().zip(self.base.known(keys)?) {
+        for (key, cached) in keys.iter().zip(self.base.known(keys)?) {
             if self.knows(key) {
                 continue;
             }
-            match known {
-                Some(found) => self.learn(key.clone(), found),
+            match cached {
+                Some(current) => self.learn(key.clone(), current),
                 None => _ = uncached.keys.insert(key.clone()),
             }
         }

@@ -77,17 +77,22 @@ impl Leases {
         self.pages_bytes = 0;
     }
 
-    /// Returns the first attached key from `at` up to `until`. The outer `None` is a cache miss.
+    /// Returns the first attached key from `at`, a lease and a key, up to `until`. The outer `None`
+    /// is a cache miss, and an inner `None` means that there is no such key.
     fn next_cached(&self, at: &(i64, Bytes), until: Option<&Bytes>) -> Option<Option<Bytes>> {
         let (lease, from) = at;
-        let ((page_lease, _), (keys, rest)) = self.pages.range(..=at).next_back()?;
+        let ((page_lease, _), (keys, page_end)) = self.pages.range(..=at).next_back()?;
         if page_lease != lease {
             return None;
         }
 
         let next = keys.get(keys.partition_point(|key| key < from));
         // The page has no further key, but the store may have one between the page and `until`.
-        if next.is_none() && rest.as_ref().is_some_and(|rest| is_before(rest, until)) {
+        if next.is_none()
+            && page_end
+                .as_ref()
+                .is_some_and(|page_end| is_before(page_end, until))
+        {
             return None;
         }
         Some(next.filter(|key| is_before(key, until)).cloned())
@@ -113,9 +118,9 @@ impl Overlay {
             return Ok(*known);
         }
         let record = self.base.view().await?.get(&self.layout.lease(id)).await?;
-        let found = record.map(LeaseRecord::decode).transpose()?;
-        self.leases.records.insert(id, found);
-        Ok(found)
+        let lease = record.map(LeaseRecord::decode).transpose()?;
+        self.leases.records.insert(id, lease);
+        Ok(lease)
     }
 
     /// Takes a lease from the cache, unless the batch has it. Returns `false` if it must be read.
@@ -206,6 +211,7 @@ impl Overlay {
         from: &Bytes,
         until: Option<&Bytes>,
     ) -> Result<Option<Bytes>> {
+        // Skip the committed keys that this batch has detached.
         let mut existing = self
             .next_attached_in_base(lease, from.clone(), until)
             .await?;
@@ -282,7 +288,7 @@ impl Overlay {
             }
         }
 
-        wanted.retain(|at, _| !self.leases.pages.contains_key(at));
+        wanted.retain(|page_start, _| !self.leases.pages.contains_key(page_start));
         if wanted.is_empty() {
             return Ok(());
         }
@@ -295,12 +301,12 @@ impl Overlay {
         let pages = try_join_all(pages).await?;
 
         let mut revoked_keys = Vec::new();
-        for ((at, (_, is_revoked)), (keys, rest)) in wanted.into_iter().zip(pages) {
+        for ((page_start, (_, is_revoked)), (keys, page_end)) in wanted.into_iter().zip(pages) {
             if is_revoked {
                 let remaining = MAX_PREFETCH_KEYS - revoked_keys.len();
                 revoked_keys.extend(keys.iter().take(remaining).cloned());
             }
-            self.leases.pages.insert(at, (keys, rest));
+            self.leases.pages.insert(page_start, (keys, page_end));
         }
         self.prefetch_revoked_keys(revoked_keys).await
     }
@@ -354,21 +360,21 @@ async fn first_attached(
     lease: i64,
     from: &[u8],
     until: Option<&Bytes>,
-    page: PageLimit,
+    limit: PageLimit,
 ) -> Result<Page> {
     let start = layout.attachment(lease, from);
     let end = match until {
         Some(until) => layout.attachment(lease, until),
         None => layout.attachment_range(lease).1,
     };
-    let page = view.scan(&start, &end, page, Direction::Forward).await?;
+    let page = view.scan(&start, &end, limit, Direction::Forward).await?;
 
     let keys = Vec::from_iter(page.items.iter().map(|(key, _)| layout.attached_key(key)));
-    let rest = match keys.last() {
+    let page_end = match keys.last() {
         Some(last) if page.more => Some(successor(last)),
         _ => until.cloned(),
     };
-    Ok((keys, rest))
+    Ok((keys, page_end))
 }
 
 /// Returns the keys attached to a lease in `view`, in ascending order.

@@ -56,7 +56,7 @@ impl Ops {
     /// Returns the last value that an op writes to the store key `key`.
     pub fn last_set(&self, key: &Bytes) -> Option<&Bytes> {
         self.list.iter().rev().find_map(|op| match op {
-            Op::Set(at, value) if at == key => Some(value),
+            Op::Set(written_key, value) if written_key == key => Some(value),
             _ => None,
         })
     }

@@ -48,14 +48,17 @@ impl Overlay {
             .options
             .response_bytes_max
             .saturating_sub(self.response_bytes);
+        // A read-only request has its own reservation. A write may use what is left of the batch's
+        // limit on responses.
         let mut memory = self.memory.take();
-        let mut limit = Reservation::up_to(bytes_left);
-        let read = self.read(request, memory.as_mut().unwrap_or(&mut limit));
+        let mut write_memory = Reservation::up_to(bytes_left);
+        let read = self.read(request, memory.as_mut().unwrap_or(&mut write_memory));
         let response = read.await;
         self.memory = memory;
 
         let response = match response {
-            // The request may already have written, so the whole batch must be discarded.
+            // The request may already have written, so the whole batch must be discarded. Counting
+            // more than the limit makes `is_too_large` report that.
             Err(Error::ReadTooLarge { .. }) if self.memory.is_none() => {
                 self.response_bytes += bytes_left + 1;
                 RangeResponse::default()
@@ -105,13 +108,13 @@ impl Overlay {
         }
 
         self.check_deadline()?;
-        let counting = self.committed_count(range, revision);
+        let count_future = self.committed_count(range, revision);
         let committed = match self.options.deadline {
             Some(deadline) => {
-                let counted = timeout_at(deadline, counting).await;
+                let counted = timeout_at(deadline, count_future).await;
                 counted.map_err(|_| StoreError::ViewExpired)?
             }
-            None => counting.await,
+            None => count_future.await,
         };
         let committed = match committed {
             // The scan of a read-only request can continue in new views.
@@ -156,12 +159,12 @@ impl Overlay {
         let KeyRange::Point(key) = range else {
             return None;
         };
-        let found = match self.keys.known.get(key)? {
+        let item = match self.keys.known.get(key)? {
             Some(current) if matches!(current.value, Value::Blob(_)) => return None,
             Some(current) => Some((key.clone(), current.clone())),
             None => None,
         };
-        Some(Snapshot::point(self.state.revision, found))
+        Some(Snapshot::point(self.state.revision, item))
     }
 
     /// Returns a cursor that can yield the first `wanted` committed items of `range`, with `overlay`

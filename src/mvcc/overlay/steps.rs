@@ -34,7 +34,7 @@ pub struct Steps {
     /// The size at which a step ends. Its changes take about eight times as much memory.
     pub step_bytes: usize,
     /// When the current step began.
-    begun: Instant,
+    started_at: Instant,
     /// The number of failed reads since a step last had changes.
     failures: u32,
 }
@@ -48,7 +48,7 @@ impl Steps {
             publisher,
             writer: partial::step_writer(),
             state,
-            begun: Instant::now(),
+            started_at: Instant::now(),
             failures: 0,
         }
     }
@@ -65,7 +65,7 @@ impl Steps {
 
     /// Returns whether the current step has taken so long that it should not start another read.
     pub fn is_slow(&self) -> bool {
-        self.begun.elapsed() >= STEP_TIME
+        self.started_at.elapsed() >= STEP_TIME
     }
 
     /// Commits one step.
@@ -80,6 +80,7 @@ impl Steps {
         self.commit_as(id, Vec::new()).await
     }
 
+    /// Commits `ops` as the batch `id`, which leaves the revision unchanged, and publishes it.
     async fn commit_as(&mut self, id: BatchId, mut ops: Vec<Op>) -> Result<()> {
         let layout = &self.job.layout;
         let before = self.state;
@@ -102,7 +103,7 @@ impl Steps {
 
         self.apply(Batch { id, guard, ops }, state).await?;
         self.state = state;
-        self.begun = Instant::now();
+        self.started_at = Instant::now();
 
         self.publisher.publish(Committed {
             state,

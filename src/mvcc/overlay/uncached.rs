@@ -7,7 +7,7 @@ use crate::store::{Consistency, Store, View};
 use bytes::Bytes;
 use std::collections::BTreeSet;
 
-/// What to read.
+/// The keys, leases and sessions to read from the store.
 #[derive(Default)]
 pub(crate) struct Uncached {
     pub(crate) keys: BTreeSet<Bytes>,
@@ -15,7 +15,7 @@ pub(crate) struct Uncached {
     pub(crate) sessions: BTreeSet<u64>,
 }
 
-/// Their records, or `None` for those that do not exist.
+/// The records that were read for an [`Uncached`], or `None` for those that do not exist.
 #[derive(Default)]
 pub(crate) struct Records {
     pub(super) keys: Vec<(Bytes, Option<Current>)>,
@@ -39,12 +39,12 @@ impl Uncached {
 
         let mut records = Records::default();
         for (key, record) in self.keys.iter().zip(stored.by_ref()) {
-            let found = record.map(Current::decode).transpose()?;
-            records.keys.push((key.clone(), found));
+            let current = record.map(Current::decode).transpose()?;
+            records.keys.push((key.clone(), current));
         }
         for (id, record) in self.leases.iter().zip(stored.by_ref()) {
-            let found = record.map(LeaseRecord::decode).transpose()?;
-            records.leases.push((*id, found));
+            let lease = record.map(LeaseRecord::decode).transpose()?;
+            records.leases.push((*id, lease));
         }
         for (id, record) in self.sessions.iter().zip(stored) {
             if let Some(record) = record {
@@ -62,6 +62,8 @@ impl Uncached {
         layout: &Layout,
     ) -> Result<(State, Result<Records>)> {
         let view = store.view(Consistency::Serializable).await?;
+        // An error in the records is returned beside the state, because it matters only if the view
+        // turns out to be at the state that the caller needs.
         let records = async { Ok(self.read(&view, layout).await) };
         tokio::try_join!(lookup::state(&view, layout), records)
     }

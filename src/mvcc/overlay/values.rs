@@ -37,11 +37,11 @@ impl Compressed {
 
     /// Takes the chunks of a value, which its address identifies.
     pub(super) fn take(&mut self, value: &Bytes) -> Vec<Bytes> {
-        let found = self
+        let entry = self
             .0
             .iter_mut()
             .find(|(known, _)| std::ptr::eq(&known[..], &value[..]));
-        found.map_or_else(Vec::new, |(_, chunks)| std::mem::take(chunks))
+        entry.map_or_else(Vec::new, |(_, chunks)| std::mem::take(chunks))
     }
 }
 
@@ -65,18 +65,18 @@ impl Overlay {
 
     /// Returns whether the value of a loaded key is only in the store.
     pub fn lacks_value(&self, key: &Bytes) -> bool {
-        let found = self.keys.known.get(key).and_then(Option::as_ref);
-        found.is_some_and(|found| found.value.held().is_none())
+        let current = self.keys.known.get(key).and_then(Option::as_ref);
+        current.is_some_and(|current| current.value.held().is_none())
     }
 
     /// Loads the short blobs of those `keys` that are loaded without them.
     pub(super) async fn prefetch_values(&mut self, keys: &[Bytes]) -> Result<()> {
         let mut items = Vec::new();
         for key in keys {
-            if let Some(Some(found)) = self.keys.known.get(key)
-                && found.value.unloaded().is_some()
+            if let Some(Some(current)) = self.keys.known.get(key)
+                && current.value.unloaded().is_some()
             {
-                items.push((key.clone(), found.clone()));
+                items.push((key.clone(), current.clone()));
             }
         }
         if items.is_empty() {
@@ -86,11 +86,11 @@ impl Overlay {
         // A transaction usually names its key several times.
         items.dedup_by(|(one, _), (other, _)| one == other);
         let view = self.base.view().await?;
-        let values = items.iter_mut().map(|(_, found)| &mut found.value);
+        let values = items.iter_mut().map(|(_, current)| &mut current.value);
         let loading = blob::load(view, &self.layout, values);
         loading.await?;
-        for (key, found) in items {
-            self.learn(key, Some(found));
+        for (key, current) in items {
+            self.learn(key, Some(current));
         }
         Ok(())
     }
@@ -101,8 +101,8 @@ impl Overlay {
         if !self.events.is_collecting() || value.len() > BLOB_CHUNK_BYTES {
             return (key, value);
         }
-        let mut own = Bytes::from([&key[..], &value[..]].concat());
-        (own.split_to(key.len()), own)
+        let mut buffer = Bytes::from([&key[..], &value[..]].concat());
+        (buffer.split_to(key.len()), buffer)
     }
 
     /// Returns the form in which a new value is stored. If it needs a blob, this writes the blob
@@ -131,6 +131,8 @@ impl Overlay {
 
         let layout = self.layout.clone();
         let compresses = self.options.compresses && self.state.compresses();
+        // `held` is what stays in memory: the stored chunk of a short blob, or else the whole value.
+        // The saving is the length of the value minus that of each stored chunk.
         let mut held = value.clone();
         self.ops.saved_bytes += value.len();
         let mut compressed = compressed.into_iter();

@@ -68,6 +68,7 @@ pub struct Publisher {
     /// The progress of a large transaction, for the writes that wait for it.
     pub last_step: LastStep,
     hub: Arc<Hub>,
+    /// Held during a publish, so that the cache and the hub see the batches in the same order.
     order: Mutex<()>,
 }
 
@@ -183,6 +184,7 @@ impl Publisher {
         self.hub.states()
     }
 
+    /// Returns the [`Activity`] that pauses a periodic task while a tenant is idle.
     pub(crate) fn activity(&self, job: &Job) -> Activity {
         Activity(job.runs_everywhere.then(|| self.states()))
     }

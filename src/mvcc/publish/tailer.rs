@@ -54,6 +54,7 @@ pub struct Tailer {
     job: Job,
     pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
+    /// Lets one task at a time *pull*, which is to read new changes from the store and publish them.
     pulling: tokio::sync::Mutex<()>,
     /// The newest view of another Raft member that waits for `pulling`, with its state.
     newest_waiting: Mutex<Weak<(View, State)>>,
@@ -66,6 +67,7 @@ pub struct Tailer {
     missed: Notify,
     /// The cache's lookup count at the last check, and when it last changed.
     last_read: Mutex<(u64, Instant)>,
+    /// See [`has_readers`](Self::has_readers).
     has_readers: watch::Sender<bool>,
 }
 
@@ -203,13 +205,13 @@ impl Tailer {
         // The published state is durable, so a read that starts now sees it. Only a Raft member can
         // lag.
         let last_published = self.publisher.state();
-        let state = self.job.layout.state();
-        let (view, record) = self.job.store.view_and_get(&state, consistency).await?;
+        let state_key = self.job.layout.state();
+        let (view, record) = self.job.store.view_and_get(&state_key, consistency).await?;
         let state = lookup::decode_state(record)?;
         if state.lacks(&last_published) && self.job.store.member().is_none() {
             return Err(Error::InstanceRestored);
         }
-        if self.has(&state) {
+        if self.has_published(&state) {
             return Ok(state);
         }
 
@@ -233,6 +235,7 @@ impl Tailer {
         writer == self.job.writer || writer == self.relaying()
     }
 
+    /// Returns the writer whose batches are being relayed to this server, or [`NO_WRITER`].
     fn relaying(&self) -> u64 {
         self.relaying.load(Ordering::Relaxed)
     }
@@ -253,7 +256,7 @@ impl Tailer {
                 return;
             }
         };
-        if self.has(&batch.state) {
+        if self.has_published(&batch.state) {
             return;
         }
 
@@ -298,7 +301,7 @@ impl Tailer {
 
     /// Publishes at least up to `state`, which is the state of `view`.
     async fn advance(&self, view: &View, state: &State) -> Result<()> {
-        if self.has(state) {
+        if self.has_published(state) {
             return Ok(());
         }
         let _offer = view.remote().is_some().then(|| self.offer(view, state));
@@ -310,7 +313,7 @@ impl Tailer {
         let newest = self.newest_waiting.lock().upgrade();
         if let Some((newer_view, newer)) = newest.as_deref()
             && newer.batch.sequence > state.batch.sequence
-            && !self.has(state)
+            && !self.has_published(state)
         {
             let _ = Box::pin(self.pull(newer_view, newer)).await;
         }
@@ -356,6 +359,7 @@ impl Tailer {
                 self.adjust_clocks(view, state, last?).await?;
             }
 
+            // If the changes were too many or took too long to read, publish the state without them.
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
                 None => self.committed(NO_REVISION, *state, Vec::new()),
@@ -420,8 +424,8 @@ impl Tailer {
     /// Builds the batch to publish for the changes between revision `from` and `state`.
     fn committed(&self, from: i64, state: State, changes: Vec<(Revision, Change)>) -> Committed {
         // For users and roles, only the number of changes is known.
-        let known = self.publisher.state().auth.revision;
-        let auth_changes = state.auth.revision.saturating_sub(known);
+        let published_auth_revision = self.publisher.state().auth.revision;
+        let auth_changes = state.auth.revision.saturating_sub(published_auth_revision);
         let added = changes
             .iter()
             .map(|(_, change)| change_bytes(&change.key, change.put.as_ref()));
@@ -462,7 +466,7 @@ impl Tailer {
         }
     }
 
-    fn has(&self, state: &State) -> bool {
+    fn has_published(&self, state: &State) -> bool {
         state.batch.sequence <= self.publisher.state().batch.sequence
     }
 
@@ -519,19 +523,20 @@ impl Tailer {
         from: i64,
         changes: &[(Revision, Change)],
     ) -> Option<(Vec<Commit>, MissingValues)> {
-        let mut before = HashMap::new();
+        // The version of each changed key before the transaction at hand, or `None` if it had none.
+        let mut versions_before = HashMap::new();
         let mut commits = Vec::new();
         let mut missing = Vec::new();
         for transaction in changes.chunk_by(|(one, _), (next, _)| one.main == next.main) {
             // Copy the changes: events wait for slow clients, and a slice could keep a whole log
             // entry alive.
-            let own = transaction
+            let copies = transaction
                 .iter()
                 .map(|(at, change)| (*at, change.detached()));
-            let transaction: Vec<_> = own.collect();
+            let transaction: Vec<_> = copies.collect();
             let mut events = Vec::with_capacity(transaction.len());
             for (revision, change) in &transaction {
-                let previous = before.entry(change.key.clone());
+                let previous = versions_before.entry(change.key.clone());
                 let previous = previous.or_insert_with(|| self.previous(change, from));
                 // A put after a delete in the same transaction replaces nothing.
                 let replaced = change.replaced.and(previous.clone());
@@ -544,7 +549,7 @@ impl Tailer {
             let updated = transaction
                 .iter()
                 .map(|(_, change)| (change.key.clone(), change.put.clone().map(Previous::Known)));
-            before.extend(updated);
+            versions_before.extend(updated);
             let revision = transaction[0].0.main;
             commits.push(Commit { revision, events });
         }
@@ -568,13 +573,15 @@ impl Tailer {
     }
 }
 
+/// Builds the watch event for a change. Returns `None` if its value is not in memory or cannot be
+/// expanded.
 fn event(revision: Revision, change: &Change, prev_kv: Option<KeyValue>) -> Option<Event> {
-    let visible = |current: &Current| {
+    let to_key_value = |current: &Current| {
         let value = current.value.expanded()?.ok()?;
         Some(current.to_key_value(change.key.clone(), value))
     };
     let (kind, kv) = match &change.put {
-        Some(put) => (EventType::Put, visible(put)?),
+        Some(put) => (EventType::Put, to_key_value(put)?),
         None => {
             let kv = KeyValue {
                 key: change.key.clone(),

@@ -221,16 +221,16 @@ impl CountLoader {
             Err(error) => return Err(error),
         };
 
-        let began = checkpoint.revision;
+        let checkpoint_revision = checkpoint.revision;
         let keys: usize = checkpoint.buckets.iter().map(|(_, keys)| keys).sum();
-        if state.revision - began > REPLAY_REVISIONS.max(keys as i64) {
+        if state.revision - checkpoint_revision > REPLAY_REVISIONS.max(keys as i64) {
             return Ok(());
         }
 
         let mut counts = Counts::restored(checkpoint);
-        let mut next = changes::after(layout, began);
+        let mut next = changes::after(layout, checkpoint_revision);
         // Compaction deletes the history below its revision.
-        while state.compacted <= began {
+        while state.compacted <= checkpoint_revision {
             match changes::page(&view, layout, &next, state.revision).await {
                 Ok((changes, more)) => {
                     for (at, change) in &changes {
@@ -246,7 +246,8 @@ impl CountLoader {
                     next = changes::after(layout, state.revision);
                     counts.advance(state.revision);
                     if self.reach(state.revision).await && self.cache().adopt(&mut counts) {
-                        self.checkpoint.fetch_max(began, Ordering::Relaxed);
+                        self.checkpoint
+                            .fetch_max(checkpoint_revision, Ordering::Relaxed);
                         return Ok(());
                     }
                 }
@@ -299,9 +300,9 @@ impl CountLoader {
 
     /// Counts a range, using as many views as needed.
     async fn read(&self, range: KeyRange) -> Result<()> {
-        let mut left = Some(range);
-        while let Some(range) = left.take() {
-            left = self
+        let mut unread = Some(range);
+        while let Some(range) = unread.take() {
+            unread = self
                 .read_some(range, self.cache().fill_counts(), PAGES)
                 .await?;
         }
@@ -327,7 +328,7 @@ impl CountLoader {
             return Err(StoreError::ViewExpired.into());
         }
 
-        let mut left = Some(range.clone());
+        let mut unread = Some(range.clone());
         // A server opens many tenants at once, and their values do not all fit in its memory.
         let loads_blobs = fill.adds_items() && !self.job.runs_everywhere;
         let mut cursor = Cursor::open(store, layout, view, &state, range, 0).filling(Some(fill));
@@ -343,11 +344,11 @@ impl CountLoader {
                 self.load_blobs(&cursor, &mut page).await;
             }
 
-            left = cursor.rest().cloned();
+            unread = cursor.rest().cloned();
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
-        Ok(left)
+        Ok(unread)
     }
 
     /// Loads the blobs of `page` while the cache has room for them. An error is ignored, because

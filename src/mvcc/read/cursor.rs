@@ -28,7 +28,7 @@ const PAGE: PageLimit = PageLimit {
 /// next page.
 const OLD_PAGES_MAX: usize = 4;
 /// A page that is read within this time counts as fast.
-const QUICK: Duration = Duration::from_millis(300);
+const FAST_PAGE_TIME: Duration = Duration::from_millis(300);
 
 /// The page size when reading only to reach a count bucket boundary: about what a store returns in
 /// one round trip.
@@ -65,7 +65,8 @@ pub struct Cursor<'a> {
     at: At,
     /// The revision that `Latest` refers to.
     pinned: i64,
-    /// The live keys at a revision between the one being read and that of the view.
+    /// The cache's live keys at a revision between the one being read and that of the view. A read
+    /// of an older revision starts from them instead of scanning the store.
     later: Option<Snapshot>,
     /// The part of the range not yet read.
     rest: Option<KeyRange>,
@@ -102,6 +103,7 @@ enum Samples {
     Collected(Box<Scan>, Arc<CountLoader>),
 }
 
+/// Where a cursor reads its keys.
 enum Source {
     View(View),
     Cached(Snapshot),
@@ -276,6 +278,7 @@ impl<'a> Cursor<'a> {
         self
     }
 
+    /// Returns how much to read for the next page.
     fn page_limit(&self) -> PageLimit {
         let full_page = PAGE.items * self.pages;
         let can_count = self.count_loader.is_some() || self.known_count.is_some();
@@ -348,13 +351,14 @@ impl<'a> Cursor<'a> {
         if matches!(self.samples, Some(Samples::Known(_))) {
             return Ok(None);
         }
-        let (Some(count_loader), Some((from, before))) = (&self.count_loader, &self.mark) else {
+        let (Some(count_loader), Some((from, keys_before))) = (&self.count_loader, &self.mark)
+        else {
             return Ok(None);
         };
 
         let revision = self.revision();
         let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
-        let count = rest_count.map(|rest_count| before + rest_count);
+        let count = rest_count.map(|rest_count| keys_before + rest_count);
         if count.is_none() {
             // Drop the loader after a failed count, or it would be retried for every page.
             self.count_loader = None;
@@ -399,6 +403,8 @@ impl<'a> Cursor<'a> {
                 At::Revision(revision) => Box::pin(self.old_page(rest.clone(), revision)).await,
             };
             match (page, &self.store) {
+                // Continue in a new view. That view may be newer, so the remaining keys are read as
+                // of the revision at which the cursor started.
                 (Err(Error::Store(StoreError::ViewExpired)), Some(store)) => {
                     let pinned = self.revision();
                     let view = Box::pin(view_of(store, &self.layout, pinned)).await?;
@@ -410,10 +416,12 @@ impl<'a> Cursor<'a> {
                 }
                 (page, _) => {
                     let page = page?;
-                    let before = self.walked;
+                    let walked_before = self.walked;
                     self.record_page(rest.start(), &page);
                     let should_yield = match self.source {
-                        Source::Cached(_) => self.walked / CACHED_KEYS > before / CACHED_KEYS,
+                        Source::Cached(_) => {
+                            self.walked / CACHED_KEYS > walked_before / CACHED_KEYS
+                        }
                         Source::View(_) | Source::Released => true,
                     };
                     if self.rest.is_some() && should_yield {
@@ -426,12 +434,13 @@ impl<'a> Cursor<'a> {
         }
     }
 
+    /// Updates what [`count`](Self::count) relies on, after a page that began at the key `start`.
     fn record_page(&mut self, start: &Bytes, page: &[Item]) {
         if let (Some(count_loader), Some(rest)) = (&self.count_loader, &self.rest)
             && let Some(boundary) = count_loader.boundary(start, rest.start())
         {
-            let before = page.partition_point(|(key, _)| *key < boundary);
-            self.mark = Some((boundary, self.walked + before));
+            let keys_before = page.partition_point(|(key, _)| *key < boundary);
+            self.mark = Some((boundary, self.walked + keys_before));
         }
 
         match &mut self.samples {
@@ -449,6 +458,7 @@ impl<'a> Cursor<'a> {
         self.walked += page.len();
     }
 
+    /// Reads a page at the latest revision, with the overlay applied.
     async fn latest_page(&mut self, rest: KeyRange) -> Result<Vec<Item>> {
         if let KeyRange::Point(key) = &rest {
             let found = match self.overlay.and_then(|overlay| overlay.get(key)) {
@@ -465,22 +475,23 @@ impl<'a> Cursor<'a> {
             Source::Cached(snapshot) => snapshot.next_page(),
             Source::View(_) | Source::Released => Box::pin(self.live_page(&rest)).await?,
         };
-        let covered = match items.last() {
+        // If the range continues after this page, this is the page's last key.
+        let last_key = match items.last() {
             Some((key, _)) if more => Some(key.clone()),
             _ => None,
         };
-        match &covered {
+        match &last_key {
             Some(last) => {
-                let walked = KeyRange::Span(rest.start().clone(), Some(successor(last)));
-                self.fill_cache(&walked, &items);
+                let page_range = KeyRange::Span(rest.start().clone(), Some(successor(last)));
+                self.fill_cache(&page_range, &items);
             }
             None => self.fill_cache(&rest, &items),
         }
 
         if let Some(overlay) = self.overlay {
-            items = overlaid(items, overlay, &rest, covered.as_ref());
+            items = overlaid(items, overlay, &rest, last_key.as_ref());
         }
-        self.rest = covered.and_then(|last| after(&rest, &last));
+        self.rest = last_key.and_then(|last| after(&rest, &last));
         Ok(items)
     }
 
@@ -519,8 +530,15 @@ impl<'a> Cursor<'a> {
 
     /// Reads a page at an older revision. Each key's version is found by walking back from its
     /// first indexed change after that revision, or else from its live version.
+    ///
+    /// A page covers only the keys for which both the index and the live keys have been read:
+    ///
+    /// 1. Scan the index. If that scan stops early, `undecided` is the first key that it has not
+    ///    settled.
+    /// 2. Read the live keys up to there. The next page starts where either read has stopped.
+    /// 3. Return the unchanged keys as they are, and follow the history of the others back.
     async fn old_page(&mut self, rest: KeyRange, revision: i64) -> Result<Vec<Item>> {
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let start = rest.start();
         let limit = self.page_limit().items;
         let cached = self
@@ -561,12 +579,13 @@ impl<'a> Cursor<'a> {
             }
             None => self.live_page(&decided).await?,
         };
-        let beyond = match live.last() {
+        let next_start = match live.last() {
             Some((key, _)) if more => Some(successor(key)),
             _ => undecided,
         };
 
         let mut items = Vec::with_capacity(live.len());
+        // Each changed key, with the later change from which to walk back.
         let mut chains = Vec::new();
         for (key, current) in live {
             if current.mod_revision <= revision {
@@ -580,10 +599,10 @@ impl<'a> Cursor<'a> {
                 chains.push((key, newest));
             }
         }
-        // The keys that remain in `changed` are not among the live keys. Those from `beyond` on
+        // The keys that remain in `changed` are not among the live keys. Those from `next_start` on
         // belong to a later page.
-        if let Some(beyond) = &beyond {
-            changed.split_off(beyond);
+        if let Some(next_start) = &next_start {
+            changed.split_off(next_start);
         }
         chains.extend(changed);
         if !chains.is_empty() {
@@ -591,8 +610,8 @@ impl<'a> Cursor<'a> {
             items.sort_unstable_by(|(a, _), (b, _)| a.cmp(b));
         }
 
-        self.rest = beyond.and_then(|key| at_or_after(&rest, key));
-        self.adapt_page_size(&items, begin.elapsed());
+        self.rest = next_start.and_then(|key| at_or_after(&rest, key));
+        self.adapt_page_size(&items, started_at.elapsed());
         Ok(items)
     }
 
@@ -603,7 +622,7 @@ impl<'a> Cursor<'a> {
         } else {
             1
         };
-        self.pages = if took < QUICK {
+        self.pages = if took < FAST_PAGE_TIME {
             OLD_PAGES_MAX.min(2 * self.pages)
         } else {
             1
@@ -653,17 +672,21 @@ impl<'a> Cursor<'a> {
     ) -> Result<Vec<Item>> {
         let mut items = Vec::with_capacity(chains.len());
         while !chains.is_empty() {
-            let at = chains.iter().map(|(_, at)| self.layout.history(*at));
-            let records = self.view()?.get_many(&at.collect::<Vec<_>>()).await?;
+            let keys = chains.iter().map(|(_, at)| self.layout.history(*at));
+            let records = self.view()?.get_many(&keys.collect::<Vec<_>>()).await?;
             let mut further = Vec::with_capacity(chains.len());
             for ((key, at), record) in chains.into_iter().zip(records) {
                 let change = Change::decode(at, record.ok_or_else(missing_change)?)?;
                 match (change.put, change.replaced) {
+                    // This is the version at `revision`.
                     (Some(put), _) if at.main <= revision => items.push((key, put)),
+                    // The key was created after `revision`.
                     (Some(put), _) if put.create_revision > revision => {}
+                    // The change is too new, so continue with the version that it replaced.
                     (_, Some(replaced)) if at.main > revision => {
                         further.push((key, replaced.revision))
                     }
+                    // The key did not exist at `revision`.
                     _ => {}
                 }
             }
@@ -682,15 +705,14 @@ async fn view_of(store: &Store, layout: &Layout, revision: i64) -> Result<View> 
     Ok(view)
 }
 
-/// Merges `overlay` into `items` through key `covered`, or to the end of the range if that is
-/// `None`.
+/// Merges `overlay` into `items` through `last_key`, or to the end of the range if that is `None`.
 fn overlaid(
     items: Vec<Item>,
     overlay: &KeyOverlay,
     range: &KeyRange,
-    covered: Option<&Bytes>,
+    last_key: Option<&Bytes>,
 ) -> Vec<Item> {
-    let upper = match (covered, range) {
+    let upper = match (last_key, range) {
         (Some(last), _) => Bound::Included(last),
         (None, KeyRange::Span(_, Some(end))) => Bound::Excluded(end),
         (None, _) => Bound::Unbounded,

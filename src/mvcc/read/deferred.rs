@@ -103,10 +103,10 @@ impl Source {
             later: Mutex::new(None),
         });
 
-        let held = Arc::downgrade(&source);
+        let weak_source = Arc::downgrade(&source);
         crate::runtime::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
-            if let Some(source) = held.upgrade() {
+            if let Some(source) = weak_source.upgrade() {
                 *source.first.lock() = None;
             }
         });
@@ -117,8 +117,8 @@ impl Source {
     /// it has all the blobs.
     async fn view(&self) -> Result<(View, i64)> {
         let first = self.first.lock().clone().map(|view| (view, 0));
-        if let Some(held) = first.or_else(|| self.later.lock().clone()) {
-            return Ok(held);
+        if let Some(kept_view) = first.or_else(|| self.later.lock().clone()) {
+            return Ok(kept_view);
         }
 
         let is_local = self.store.is_on_disk();
@@ -147,6 +147,7 @@ impl Source {
                 Err(Error::Store(StoreError::ViewExpired)) => {
                     (*self.first.lock(), *self.later.lock()) = (None, None);
                 }
+                // A blob is missing because a compaction has passed the revision being read.
                 Err(Error::CorruptRecord { .. }) if self.revision < compacted => {
                     return Err(Error::Compacted);
                 }

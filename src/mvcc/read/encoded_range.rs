@@ -26,6 +26,7 @@ pub const RESPONSE_BYTES_MAX: usize = i32::MAX as usize;
 /// How many items are prefetched into the CPU cache at a time, and how many bytes of each.
 const PREFETCH_ITEMS: usize = 16;
 const PREFETCH_BYTES: usize = 512;
+/// The size of a CPU cache line.
 const LINE_BYTES: usize = 64;
 
 /// A `RangeResponse` that is encoded incrementally.
@@ -272,6 +273,7 @@ fn prefetch(items: &[Item]) {
     let values = values.filter_map(|(_, current)| current.value.held());
     let lines =
         values.flat_map(|value| value[..value.len().min(PREFETCH_BYTES)].chunks(LINE_BYTES));
+    // Touch one byte of each cache line. `black_box` keeps the compiler from removing the reads.
     black_box(lines.fold(0, |sum, line| sum ^ line[0]));
 }
 

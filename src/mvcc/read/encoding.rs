@@ -28,20 +28,20 @@ fn field_len(tag: u32, length: usize) -> usize {
 
 /// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
 fn key_value_len(key: &Bytes, current: &Current) -> usize {
-    let of_bytes = |tag, length| match length {
+    let bytes_field_len = |tag, length| match length {
         0 => 0,
         length => field_len(tag, length),
     };
-    let of_number = |tag, field: i64| match field {
+    let number_field_len = |tag, field: i64| match field {
         0 => 0,
         field => int64::encoded_len(tag, &field),
     };
-    of_bytes(KEY, key.len())
-        + of_number(CREATE_REVISION, current.create_revision)
-        + of_number(MOD_REVISION, current.mod_revision)
-        + of_number(VERSION, current.version)
-        + of_bytes(VALUE, current.value.len_bytes() as usize)
-        + of_number(LEASE, current.lease)
+    bytes_field_len(KEY, key.len())
+        + number_field_len(CREATE_REVISION, current.create_revision)
+        + number_field_len(MOD_REVISION, current.mod_revision)
+        + number_field_len(VERSION, current.version)
+        + bytes_field_len(VALUE, current.value.len_bytes() as usize)
+        + number_field_len(LEASE, current.lease)
 }
 
 /// Encodes `items`, whose values must be in memory, between the other fields of `response`.

@@ -68,6 +68,8 @@ pub fn items_wanted(request: &RangeRequest) -> usize {
     if request.count_only {
         return 0;
     }
+    // A filter or a sort must see every key before the limit applies. Otherwise, one extra key shows
+    // whether there are more.
     let limit_applies_last = has_filter(request) || has_custom_order(request);
     match usize::try_from(request.limit) {
         Ok(limit @ 1..) if !limit_applies_last => limit.saturating_add(1),
@@ -118,13 +120,13 @@ pub async fn select(
         (order, _) => order,
     };
     let limit = usize::try_from(request.limit).unwrap_or(0);
-    let keep = items_wanted(request);
+    let wanted = items_wanted(request);
     let by_value = target == SortTarget::Value;
     let is_long_scan = may_take_long(request) && !cursor.is_cached();
 
     let mut kept = Vec::new();
     loop {
-        if kept.len() >= keep
+        if kept.len() >= wanted
             && let Some(count) = cursor.count().await?
         {
             response.count = count as i64;
@@ -141,13 +143,13 @@ pub async fn select(
             break;
         };
 
-        let before = kept.len();
+        let page_start = kept.len();
         let matching = page
             .into_iter()
             .filter(|(_, item)| matches_filter(request, item));
-        kept.extend(matching.take(keep - before));
+        kept.extend(matching.take(wanted - page_start));
         if request.keys_only && !by_value {
-            for (key, item) in &mut kept[before..] {
+            for (key, item) in &mut kept[page_start..] {
                 // etcd serves `keys_only` from its index, which has no leases.
                 item.value = Value::Inline(Bytes::new());
                 item.lease = 0;
@@ -157,7 +159,7 @@ pub async fn select(
                 }
             }
         }
-        reserve(&kept[before..], cursor.is_cached(), memory)?;
+        reserve(&kept[page_start..], cursor.is_cached(), memory)?;
     }
 
     if by_value {

@@ -44,7 +44,9 @@ pub struct Views<'a> {
     pub state: State,
     /// The first change whose predecessor may still have to be deleted.
     pub next: Revision,
+    /// How many times the read has started.
     attempts: usize,
+    /// How many views have been opened. From the second one on, this read has a hold.
     views: usize,
     /// When the current outage began. Reset when a view lasts until it expires.
     outage: Option<Instant>,
@@ -178,13 +180,13 @@ async fn read_progress(
     mut view: View,
 ) -> Result<(View, State, Revision)> {
     for _ in 0..EXPIRED_MAX {
-        let found = tokio::try_join!(lookup::state(&view, layout), retention::next(&view, layout));
-        match found {
+        let result = tokio::try_join!(lookup::state(&view, layout), retention::next(&view, layout));
+        match result {
             Err(Error::Store(StoreError::ViewExpired)) => {
                 view = store.view(Consistency::Linearizable).await?;
             }
-            found => {
-                let (state, next) = found?;
+            result => {
+                let (state, next) = result?;
                 return Ok((view, state, next));
             }
         }

@@ -44,7 +44,9 @@ pub struct RangeChunks {
     /// Whether values are read only for sorting and must be removed from the response.
     drops_values: bool,
     header: ResponseHeader,
-    read: vec::IntoIter<Item>,
+    /// The items of the current page that belong to no chunk yet.
+    page: vec::IntoIter<Item>,
+    /// The number of keys in the chunks so far.
     sent: i64,
 }
 
@@ -58,7 +60,7 @@ impl RangeChunks {
             request,
             drops_values,
             header,
-            read: vec::IntoIter::default(),
+            page: vec::IntoIter::default(),
             sent: 0,
         }
     }
@@ -71,7 +73,7 @@ impl RangeChunks {
         threads: &Threads,
         memory: Reservation,
     ) -> impl Stream<Item = Result<Bytes>> + Send + use<> {
-        let (chunks, taken) = mpsc::channel::<Encoding>(CHUNKS_AHEAD);
+        let (chunks, receiver) = mpsc::channel::<Encoding>(CHUNKS_AHEAD);
         threads.spawn(async move {
             let _memory = memory;
             tokio::select! {
@@ -84,16 +86,18 @@ impl RangeChunks {
         });
 
         // The box keeps the stream `Unpin`.
-        Box::pin(stream::try_unfold(taken, |mut taken| async move {
-            match taken.recv().await {
-                Some(encoding) => encoding.await.map(|chunk| Some((chunk, taken))),
+        Box::pin(stream::try_unfold(receiver, |mut receiver| async move {
+            match receiver.recv().await {
+                Some(encoding) => encoding.await.map(|chunk| Some((chunk, receiver))),
                 None => Ok(None),
             }
         }))
     }
 
+    /// Reads the chunks and passes each to a task that encodes it, until the last one or an error.
     async fn send(mut self, chunks: &mpsc::Sender<Encoding>) {
         let mut held_since = Instant::now();
+        // How much of the channel must be free before the next chunk is read.
         let mut free_slots = 1;
         loop {
             if held_since.elapsed() >= VIEW_AGE_MAX {
@@ -104,7 +108,7 @@ impl RangeChunks {
             let reserve = || chunks.reserve_many(free_slots);
             let permits = match tokio::time::timeout(IDLE_TIMEOUT, reserve()).await {
                 Ok(permits) => permits,
-                Err(_) => {
+                Err(_elapsed) => {
                     self.cursor.release_view();
                     reserve().await
                 }
@@ -149,9 +153,9 @@ impl RangeChunks {
     /// Takes the next item of the page, with its value in memory.
     async fn next_item(&mut self) -> Result<Option<Item>> {
         if !self.request.keys_only {
-            self.cursor.load_ahead(self.read.as_mut_slice()).await?;
+            self.cursor.load_ahead(self.page.as_mut_slice()).await?;
         }
-        let Some((key, mut item)) = self.read.next() else {
+        let Some((key, mut item)) = self.page.next() else {
             return Ok(None);
         };
 
@@ -196,7 +200,7 @@ impl RangeChunks {
                 break;
             };
             page.truncate(self.remaining());
-            self.read = page.into_iter();
+            self.page = page.into_iter();
         }
         Ok(Selection { items, response })
     }

@@ -39,7 +39,9 @@ struct Shared {
 
 #[derive(Default)]
 struct Rounds {
+    /// Whether a task is running [`ReadIndex::serve`].
     is_running: bool,
+    /// The reads that wait for the next round to start.
     waiting: Vec<oneshot::Sender<Result<State>>>,
 }
 
@@ -103,44 +105,44 @@ impl ReadIndex {
     /// Runs rounds for as long as reads wait.
     async fn serve(self, tailer: Arc<Tailer>) {
         let mut running = FuturesUnordered::new();
-        let mut due = Instant::now();
+        let mut next_start = Instant::now();
         loop {
             let may_start =
-                running.is_empty() || (running.len() < ROUNDS_MAX && due <= Instant::now());
+                running.is_empty() || (running.len() < ROUNDS_MAX && next_start <= Instant::now());
             if may_start {
                 let mut rounds = self.0.rounds.lock();
                 if !rounds.waiting.is_empty() {
                     running.push(self.round(&tailer, std::mem::take(&mut rounds.waiting)));
-                    due = Instant::now() + OVERLAP_AFTER;
+                    next_start = Instant::now() + OVERLAP_AFTER;
                 } else if running.is_empty() {
                     rounds.is_running = false;
                     return;
                 }
             }
 
-            let next = async {
+            let next_round_due = async {
                 while self.0.rounds.lock().waiting.is_empty() {
                     self.0.arrived.notified().await;
                 }
-                if due > Instant::now() {
-                    sleep_until(due).await;
+                if next_start > Instant::now() {
+                    sleep_until(next_start).await;
                 }
             };
             let has_room = running.len() < ROUNDS_MAX;
             tokio::select! {
                 biased;
                 _ = running.next() => {}
-                () = next, if has_room => {}
+                () = next_round_due, if has_room => {}
             }
         }
     }
 
     /// Reads the store once for all of `waiting`.
     async fn round(&self, tailer: &Tailer, waiting: Vec<oneshot::Sender<Result<State>>>) {
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let outcome = tailer.refresh().await;
         match &outcome {
-            Ok(_) => self.0.stats.look_times.note_time(begin.elapsed()),
+            Ok(_) => self.0.stats.look_times.note_time(started_at.elapsed()),
             Err(_) => self.0.stats.looks_failed.add(1),
         }
         for sender in waiting {

@@ -105,6 +105,7 @@ pub(crate) struct Extension<'a> {
     out: Writer<BufWriter<SpaceCheckedFile>>,
     /// Whether the changes have no versions and the revisions have gaps, as with kine (ADR 36).
     has_sparse_history: bool,
+    /// The position of the last change that was written.
     last: Revision,
     /// The lease and version of each live key that has a lease, and of every live key of a kine.
     keys: HashMap<Box<[u8]>, (i64, i64)>,
@@ -126,7 +127,7 @@ impl<'a> Extension<'a> {
         let mut out = Writer::new(buffered(file)).map_err(|error| failed(&error))?;
         out.bucket(bucket::KEY).map_err(|error| failed(&error))?;
         let ttls = base.leases()?;
-        let mut this = Self {
+        let mut extension = Self {
             base: &base.database,
             out,
             has_sparse_history,
@@ -150,11 +151,12 @@ impl<'a> Extension<'a> {
             if has_sparse_history && kv.key.is_empty() {
                 return Ok(());
             }
-            this.track(&kv, is_deletion);
+            extension.track(&kv, is_deletion);
+            // With the last slice of `record` gone, its conversion to a vector need not copy it.
             drop(kv);
-            this.write(at, is_deletion, record.into())
+            extension.write(at, is_deletion, record.into())
         })?;
-        Ok(this)
+        Ok(extension)
     }
 
     /// Adds the next change. A deletion has the version 0.
@@ -189,6 +191,7 @@ impl<'a> Extension<'a> {
         }
     }
 
+    /// Updates `keys` for a change.
     fn track(&mut self, kv: &KeyValue, is_deletion: bool) {
         let is_tracked = !is_deletion && (self.has_sparse_history || kv.lease != 0);
         if is_tracked {

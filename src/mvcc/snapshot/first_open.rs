@@ -40,19 +40,19 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
 
     let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
     let bump = view.get(&layout.meta(identity::META_PENDING_BUMP)).await?;
-    let begun = State {
+    let claimed = State {
         batch: State::initial(state.compresses()).batch,
         ..state
     };
-    if state != begun {
+    if state != claimed {
         // A mirror wrote last. Changing the state record makes its guard fail from now on.
-        let take = vec![Op::Set(layout.state(), begun.encode())];
-        if !write(store, layout, &state, take).await? {
+        let claim = vec![Op::Set(layout.state(), claimed.encode())];
+        if !write(store, layout, &state, claim).await? {
             return Ok(());
         }
     }
 
-    let mut initialized = begun;
+    let mut initialized = claimed;
     initialized.batch.sequence += 1;
     if is_standby && !initialized.may_be_standby() {
         initialized = initialized.with_format(standby::FORMAT, initialized.batch.writer);
@@ -62,46 +62,46 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     let start = writer_record::start_clock(store, layout, sequence, clock::now_ms());
     let now_ms = start.await?;
     // The leases of a standby start at its promotion.
-    if !is_standby && !start_leases(store, layout, &begun, now_ms).await? {
+    if !is_standby && !start_leases(store, layout, &claimed, now_ms).await? {
         return Ok(());
     }
 
     if let Some(record) = bump {
         // The restore has added the bump itself, for an earlier release that ignores this record.
-        let by = i64::from_be_bytes(identity::fixed(record, "bump")?);
-        let revision = revision_at_least(state.revision - by, by, clock::now_ms());
+        let added = i64::from_be_bytes(identity::fixed(record, "bump")?);
+        let revision = revision_at_least(state.revision - added, added, clock::now_ms());
         log_clock_warning(revision);
         initialized.revision = revision;
         initialized.compacted = revision;
     }
 
-    let mut last = identity::first_records(store, layout, &initialized);
-    last.push(retention::initial_progress(layout));
+    let mut final_ops = identity::first_records(store, layout, &initialized);
+    final_ops.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
-    last.push(Op::Set(layout.secret(), new_secret()));
-    last.push(Op::Clear(layout.meta(identity::META_SOURCE)));
-    last.push(Op::Clear(layout.meta(identity::META_BUMPED)));
-    last.push(Op::Clear(layout.meta(identity::META_PENDING_BUMP)));
-    write(store, layout, &begun, last).await.map(drop)
+    final_ops.push(Op::Set(layout.secret(), new_secret()));
+    final_ops.push(Op::Clear(layout.meta(identity::META_SOURCE)));
+    final_ops.push(Op::Clear(layout.meta(identity::META_BUMPED)));
+    final_ops.push(Op::Clear(layout.meta(identity::META_PENDING_BUMP)));
+    write(store, layout, &claimed, final_ops).await.map(drop)
 }
 
-/// Gives each lease its deadline. Returns `false` if the state record no longer equals `begun`.
-async fn start_leases(store: &Store, layout: &Layout, begun: &State, now_ms: i64) -> Result<bool> {
+/// Gives each lease its deadline. Returns `false` if the state record no longer equals `state`.
+async fn start_leases(store: &Store, layout: &Layout, state: &State, now_ms: i64) -> Result<bool> {
     let (mut from, end) = layout.subspace(b'l');
     loop {
         let view = store.view(Consistency::Linearizable).await?;
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        let mut dated = Vec::new();
+        let mut ops = Vec::new();
         for (key, record) in &page.items {
             let stored = LeaseRecord::decode(record.clone())?;
             let id = layout.lease_id(key)?;
             if let Some((lease, due)) = lease::dated(id, stored, now_ms) {
-                dated.push(Op::Set(key.clone(), lease.encode()));
-                dated.push(Op::Set(layout.due(due), Default::default()));
+                ops.push(Op::Set(key.clone(), lease.encode()));
+                ops.push(Op::Set(layout.due(due), Default::default()));
             }
         }
 
-        if !dated.is_empty() && !write(store, layout, begun, dated).await? {
+        if !ops.is_empty() && !write(store, layout, state, ops).await? {
             return Ok(false);
         }
         match page.items.last() {

@@ -42,6 +42,8 @@ async fn set_number(store: &Store, key: Bytes, number: i64) -> Result<(), Error>
     })
 }
 
+/// Returns the floor for an instance with the state record `state`, which may be missing or
+/// corrupt. The floor is the least revision at which the instance may continue.
 fn floor_of(state: Bytes, known: i64) -> i64 {
     let stored = State::decode(state).map_or(0, |state| state.revision);
     let floor = revision_after(stored.max(known), BUMP_MARGIN, clock::now_ms());

@@ -21,13 +21,13 @@ pub(crate) struct Listing {
     spool: BufWriter<SpaceCheckedFile>,
     spool_bytes: u64,
     snapshot: File,
-    places: Vec<Place>,
+    locations: Vec<Location>,
     leases: BTreeSet<i64>,
 }
 
 /// Where a key's record is in the spool. The fields are in the order by which keys are sorted.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct Location {
     mod_revision: i64,
     offset: u64,
     length: usize,
@@ -40,7 +40,7 @@ impl Listing {
             spool: buffered(tempfile::tempfile_in(directory)?),
             spool_bytes: 0,
             snapshot: tempfile::tempfile_in(directory)?,
-            places: Vec::new(),
+            locations: Vec::new(),
             leases: BTreeSet::new(),
         })
     }
@@ -49,7 +49,7 @@ impl Listing {
     pub(crate) fn add(&mut self, kv: &KeyValue) -> io::Result<()> {
         let record = kv.encode_to_vec();
         self.spool.write_all(&record)?;
-        self.places.push(Place {
+        self.locations.push(Location {
             mod_revision: kv.mod_revision,
             offset: self.spool_bytes,
             length: record.len(),
@@ -68,21 +68,21 @@ impl Listing {
         let mut out = Writer::new(buffered(self.snapshot))?;
 
         out.bucket(bucket::KEY)?;
-        self.places.sort_unstable();
+        self.locations.sort_unstable();
         // The source's order within a transaction is unknown, so its hash is not comparable. An
         // empty record says so, as it does after a revision bump.
-        self.places.push(Place {
+        self.locations.push(Location {
             mod_revision: revision,
-            ..Place::default()
+            ..Location::default()
         });
         for changes in self
-            .places
+            .locations
             .chunk_by(|a, b| a.mod_revision == b.mod_revision)
         {
-            for (sub, place) in (0..).zip(changes) {
-                let mut record = vec![0; place.length];
-                spool.read_exact_at(&mut record, place.offset)?;
-                out.put(revision_key(place.mod_revision, sub, false), record)?;
+            for (sub, location) in (0..).zip(changes) {
+                let mut record = vec![0; location.length];
+                spool.read_exact_at(&mut record, location.offset)?;
+                out.put(revision_key(location.mod_revision, sub, false), record)?;
             }
         }
 

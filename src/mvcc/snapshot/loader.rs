@@ -38,8 +38,9 @@ pub struct KeyspaceLoader<'a> {
     /// Each key's live version, which its next change replaces, and its lease. Keys are copied
     /// because a slice would pin the whole record.
     pub live: HashMap<Box<[u8]>, (Replaced, i64)>,
-    /// The approximate memory of `live`, and whether it has been emptied to limit that.
+    /// The approximate memory of `live`.
     live_bytes: usize,
+    /// Whether `live` has been emptied to limit its memory, so that it may lack live keys.
     has_forgotten: bool,
     /// The number of keys that the changes have created, less those that they have deleted.
     pub keys: isize,
@@ -120,9 +121,10 @@ impl<'a> KeyspaceLoader<'a> {
         for _ in 0..BATCH_ATTEMPTS_MAX {
             let read = async { self.store.view(consistency).await?.get_many(&keys).await };
             match read.await {
-                Ok(found) if found[0] == self.state => {
-                    return found[1].clone().map(Current::decode).transpose();
+                Ok(records) if records[0] == self.state => {
+                    return records[1].clone().map(Current::decode).transpose();
                 }
+                // The view failed or does not show the last commit yet.
                 Ok(_) | Err(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
                     consistency = Consistency::Linearizable
                 }
@@ -196,13 +198,13 @@ impl<'a> KeyspaceLoader<'a> {
         let value = if stored.value.len() <= BLOB_THRESHOLD_BYTES {
             Value::Inline(stored.value)
         } else {
-            let name = blob::restored_ref(at, &stored.value);
+            let blob_ref = blob::restored_ref(at, &stored.value);
             let layout = self.layout;
             let compresses = State::new(self.id).compresses();
-            for chunk in blob::stored_chunks(layout, &name, &stored.value, compresses) {
+            for chunk in blob::stored_chunks(layout, &blob_ref, &stored.value, compresses) {
                 self.add(chunk).await?;
             }
-            Value::Blob(name)
+            Value::Blob(blob_ref)
         };
 
         if stored.create_revision < 1 || stored.create_revision > at.main || stored.version < 1 {
@@ -288,12 +290,13 @@ impl<'a> KeyspaceLoader<'a> {
                 .view_and_get(&key, Consistency::Linearizable)
                 .await
             {
-                Ok((_, found)) if found.as_ref() == Some(&state) => return Ok(()),
-                Ok((_, found)) if found != before => {
+                Ok((_, stored)) if stored.as_ref() == Some(&state) => return Ok(()),
+                Ok((_, stored)) if stored != before => {
                     let message = "another process is writing to this keyspace: a server has opened \
                          it, or another copy into it has started";
                     return Err(StoreError::Fatal(message.into()).into());
                 }
+                // The batch is not known to be applied, so try again.
                 _ => {}
             }
         }

@@ -78,7 +78,7 @@ impl<'a> Expiry<'a> {
             }
 
             let pause = self.duties.write(&mut self.writer).await.min(POLL_INTERVAL);
-            let begin = Instant::now();
+            let started_at = Instant::now();
             let pause = match self.check().await {
                 Ok(until_due) => until_due.min(pause),
                 Err(Error::Stopped) => return,
@@ -90,7 +90,7 @@ impl<'a> Expiry<'a> {
                     }
                     if is_outage {
                         // Protect keep-alives that get through before the next scan.
-                        let since = *self.outage.get_or_insert(begin);
+                        let since = *self.outage.get_or_insert(started_at);
                         self.suspend_after_outage(since);
                     }
                     pause_after(&error, RETRY_PAUSE)
@@ -125,8 +125,8 @@ impl<'a> Expiry<'a> {
     async fn check(&mut self) -> Result<Duration> {
         let batch = self.publisher.state().batch;
         let now_ms = self.clock.now_ms();
-        if let (Some(host), Some((scanned, next_ms))) = (self.writer.host, self.scanned)
-            && scanned == batch
+        if let (Some(host), Some((scanned_batch, next_ms))) = (self.writer.host, self.scanned)
+            && scanned_batch == batch
             && next_ms.is_none_or(|next_ms| next_ms > now_ms)
         {
             host.check_available(&self.job.store).await?;
@@ -138,6 +138,7 @@ impl<'a> Expiry<'a> {
         self.scan(batch).await
     }
 
+    /// Records that the store has just responded, which ends any outage.
     fn confirm(&mut self) {
         self.clock.confirm();
         if let Some(since) = self.outage.take() {
@@ -161,7 +162,7 @@ impl<'a> Expiry<'a> {
             checkpoint_interval(left_ms, age, self.writer.write_time)
         };
 
-        let begin = Instant::now();
+        let started_at = Instant::now();
         if self.clock.since_stamp() >= interval
             && let Err(error) = self.writer.commit_no_op().await
         {
@@ -171,7 +172,7 @@ impl<'a> Expiry<'a> {
             0 => POLL_INTERVAL,
             _ => Duration::from_millis(left_ms),
         };
-        pause.saturating_sub(begin.elapsed())
+        pause.saturating_sub(started_at.elapsed())
     }
 
     /// Expires one page of due leases. Returns the longest time until the next scan.
@@ -204,6 +205,7 @@ impl<'a> Expiry<'a> {
             if entry.due_ms <= now_ms {
                 due.push(entry);
             } else if !self.publisher.renewals.contains(entry.lease) {
+                // Leases in memory are skipped, because their entries are only upper bounds.
                 next_ms = Some(entry.due_ms);
                 break;
             }
@@ -226,6 +228,7 @@ impl<'a> Expiry<'a> {
                 }
                 self.scanned = Some((batch, next_ms));
             }
+            // Leases are due, but expiry is suspended.
             Some(first) if first.due_ms > until_ms => next_ms = Some(first.due_ms),
             Some(_) => {
                 due.retain(|entry| entry.due_ms <= until_ms);

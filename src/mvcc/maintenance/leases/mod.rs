@@ -71,5 +71,6 @@ pub(crate) async fn write_deadlines(job: &Job, publisher: &Publisher, sequencer:
 
     publisher.renewals.close();
     let mut writer = Writer::new(job, publisher, sequencer, None);
+    // A pause of zero means that more leases are due.
     while primary::write_due(&mut writer).await.is_zero() {}
 }

@@ -32,6 +32,7 @@ const STABLE_MS: i64 = 10_000;
 /// What a server does about the record of another primary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Decision {
+    /// Leave the record as it is.
     Keep,
     /// Decide again once expiry is no longer suspended.
     Wait,
@@ -47,7 +48,9 @@ struct Facts {
     leadership: Leadership,
     /// The term in which this server was last the primary.
     own_term: Option<u64>,
+    /// Whether lease expiry is suspended.
     is_suspended: bool,
+    /// The time on the lease clock.
     now_ms: i64,
 }
 
@@ -82,13 +85,15 @@ fn decide(facts: &Facts) -> Decision {
 
 /// The progress of the primary's duties since the last leader change.
 pub(super) struct Duties {
+    /// The term in which this server was last the primary.
     own_term: Option<u64>,
     /// Whether the leases of the previous primary have been adopted.
     has_adopted: bool,
     /// How long they stay in memory without a renewal.
     stays: Duration,
-    /// When the last round of extensions began, and the leases that it has yet to extend.
+    /// When the last round of extensions began.
     extended: Instant,
+    /// The leases that this round has yet to extend.
     to_extend: Vec<i64>,
 }
 
@@ -182,9 +187,9 @@ impl Duties {
             return pause;
         }
 
-        let rest = self.to_extend.len().saturating_sub(CHECKS_MAX);
+        let deferred_count = self.to_extend.len().saturating_sub(CHECKS_MAX);
         // If this check fails, the lease's next renewal is written once its bound is near.
-        check(writer, &self.to_extend.split_off(rest)).await;
+        check(writer, &self.to_extend.split_off(deferred_count)).await;
         Duration::ZERO
     }
 }

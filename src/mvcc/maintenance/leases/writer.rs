@@ -49,13 +49,13 @@ impl<'a> Writer<'a> {
         &mut self,
         writes: Vec<impl Future<Output = Result<Response>>>,
     ) -> Vec<Result<Response>> {
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let outcomes = tokio::select! {
             biased;
             outcomes = join_all(writes) => outcomes,
             never = self.run_clock(), if !self.has_timed_out => match never {},
         };
-        self.write_time = begin.elapsed();
+        self.write_time = started_at.elapsed();
         self.has_timed_out = outcomes
             .iter()
             .any(|outcome| matches!(outcome, Err(Error::Timeout)));

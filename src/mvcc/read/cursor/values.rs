@@ -29,11 +29,11 @@ impl Cursor<'_> {
         Box::pin(self.stored_value(&item.value)).await
     }
 
-    async fn stored_value(&self, of: &Value) -> Result<Bytes> {
-        let read = async { lookup::value(&self.blob_view()?, &self.layout, of).await };
+    async fn stored_value(&self, value: &Value) -> Result<Bytes> {
+        let read = async { lookup::value(&self.blob_view()?, &self.layout, value).await };
         match read.await {
             Err(Error::Store(StoreError::ViewExpired)) => {
-                lookup::value(&self.renew_blob_view().await?, &self.layout, of).await
+                lookup::value(&self.renew_blob_view().await?, &self.layout, value).await
             }
             result => result,
         }
