@@ -249,8 +249,10 @@ impl Overlay {
 
         self.check_deadline()?;
         let view = self.base.view().await?;
-        let page = first_attached(view, &self.layout, lease, &at.1, until, PAGE).await?;
-        let next = page.0.first().cloned();
+        let (_, from) = &at;
+        let page = first_attached(view, &self.layout, lease, from, until, PAGE).await?;
+        let (keys, _) = &page;
+        let next = keys.first().cloned();
         self.leases.cache_page(at, page);
         Ok(next)
     }

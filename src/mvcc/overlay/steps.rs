@@ -132,11 +132,15 @@ impl Steps {
             }
 
             // The state shows whether this attempt or an earlier one has committed.
-            match self.open_view().await?.1 {
-                found if found == after => return Ok(()),
-                found if found == self.state => sleep(RETRY_PAUSE).await,
-                _ => break,
+            let (_, stored) = self.open_view().await?;
+            if stored == after {
+                return Ok(());
             }
+            if stored != self.state {
+                // Another sequencer has changed the state.
+                break;
+            }
+            sleep(RETRY_PAUSE).await;
         }
         Err(Error::Timeout)
     }

@@ -155,7 +155,13 @@ impl Overlay {
 
     /// Lets the batch raise the keyspace to the format with compressed values, unless it has that.
     pub(crate) fn enable_compression(&mut self) {
-        if !self.state.compresses() && self.new_format.replace(COMPRESSED_FORMAT).is_none() {
+        if self.state.compresses() {
+            return;
+        }
+
+        let is_first_raise = self.new_format.is_none();
+        self.new_format = Some(COMPRESSED_FORMAT);
+        if is_first_raise {
             self.ops
                 .push(identity::format(&self.layout, COMPRESSED_FORMAT));
         }

@@ -105,8 +105,11 @@ impl Tailer {
             *last_time = Instant::now();
         }
         let has_readers = last_time.elapsed() < READER_IDLE_TIMEOUT;
-        self.has_readers
-            .send_if_modified(|before| std::mem::replace(before, has_readers) != has_readers);
+        self.has_readers.send_if_modified(|flag| {
+            let is_changed = *flag != has_readers;
+            *flag = has_readers;
+            is_changed
+        });
     }
 
     /// Tails the store until the instance is deleted, restored or given a newer format, and returns
@@ -115,7 +118,9 @@ impl Tailer {
         let mut previous_state = None;
         loop {
             let state = self.publisher.state();
-            let is_idle = self.job.runs_everywhere && previous_state.replace(state) == Some(state);
+            // A tenant is idle if nothing has been published since the previous iteration.
+            let is_idle = self.job.runs_everywhere && previous_state == Some(state);
+            previous_state = Some(state);
 
             // Subscribe before reading, so that no write after the read is missed.
             let changed = if is_idle || self.relaying() == NO_WRITER {
@@ -550,7 +555,8 @@ impl Tailer {
                 .iter()
                 .map(|(_, change)| (change.key.clone(), change.put.clone().map(Previous::Known)));
             versions_before.extend(updated);
-            let revision = transaction[0].0.main;
+            let (first_change, _) = &transaction[0];
+            let revision = first_change.main;
             commits.push(Commit { revision, events });
         }
         Some((commits, missing))

@@ -54,7 +54,9 @@ impl RangeChunks {
     /// Creates the chunk source without reading anything.
     pub fn new(cursor: Cursor<'static>, mut request: RangeRequest, header: ResponseHeader) -> Self {
         let drops_values = request.keys_only && request.sort_target() == SortTarget::Value;
-        request.keys_only &= !drops_values;
+        if drops_values {
+            request.keys_only = false;
+        }
         Self {
             cursor,
             request,

@@ -79,7 +79,9 @@ impl ReadIndex {
             if rounds.is_running && rounds.waiting.len() == 1 {
                 self.0.arrived.notify_one();
             }
-            !std::mem::replace(&mut rounds.is_running, true)
+            let was_running = rounds.is_running;
+            rounds.is_running = true;
+            !was_running
         };
         if is_first && let Some(tailer) = &self.0.tailer {
             crate::runtime::task::spawn(self.clone().serve(tailer.clone()));

@@ -36,9 +36,10 @@ pub(crate) async fn expire_forever(
     let mut leader = None;
     loop {
         let leader_change = async {
-            let is_new_leader = |now: &Leadership| {
-                let before = std::mem::replace(&mut leader, now.leader);
-                leader.is_some() && leader != before && job.has_peers()
+            let is_new_leader = |current: &Leadership| {
+                let previous = leader;
+                leader = current.leader;
+                leader.is_some() && leader != previous && job.has_peers()
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
