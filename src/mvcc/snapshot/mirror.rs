@@ -183,7 +183,7 @@ impl<'a> Mirror<'a> {
         let kv = kv.ok_or(corrupt_file("event without a key"))?;
         let view = &self.store.view(Consistency::Linearizable).await?;
         let current = view.get(&self.layout.current(&kv.key)).await?;
-        let found = match current.map(Current::decode).transpose()? {
+        let actual = match current.map(Current::decode).transpose()? {
             Some(current) => {
                 let value = lookup::value(view, self.layout, &current.value).await?;
                 Some(current.to_key_value(kv.key.clone(), value))
@@ -193,7 +193,7 @@ impl<'a> Mirror<'a> {
 
         let is_deletion = r#type == EventType::Delete as i32;
         let expected = if is_deletion { None } else { Some(kv) };
-        if found != expected {
+        if actual != expected {
             return Err(Error::Diverged);
         }
         Ok(())
@@ -211,6 +211,8 @@ impl<'a> Mirror<'a> {
         let mut at = Revision::first_of(self.state.revision);
         for Event { r#type, kv, .. } in events {
             let kv = kv.ok_or(corrupt_file("event without a key"))?;
+
+            // The event must start the next revision, or continue one that this call has started.
             if kv.mod_revision > at.main + 1 {
                 return Err(refused(
                     "the source skipped changes, as older etcd versions do during a \
@@ -260,11 +262,11 @@ impl<'a> Mirror<'a> {
         let keys: Vec<_> = keys.collect::<HashSet<_>>().into_iter().collect();
 
         self.loader.live.clear();
-        for keys in keys.chunks(KEYS_AT_ONCE) {
+        for chunk in keys.chunks(KEYS_AT_ONCE) {
             let (view, _) =
                 lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
-            let records: Vec<_> = keys.iter().map(|key| self.layout.current(key)).collect();
-            for (key, record) in keys.iter().zip(view.get_many(&records).await?) {
+            let store_keys: Vec<_> = chunk.iter().map(|key| self.layout.current(key)).collect();
+            for (key, record) in chunk.iter().zip(view.get_many(&store_keys).await?) {
                 if let Some(record) = record {
                     let current = Current::decode(record)?;
                     let known = (current.as_replaced(), current.lease);
@@ -283,8 +285,8 @@ impl<'a> Mirror<'a> {
     /// Fails if the store cannot be written or another process has taken over the keyspace.
     pub async fn set_present(&mut self, leases: &[Lease], alarms: &[AlarmMember]) -> Result<()> {
         let ids: HashSet<_> = leases.iter().map(|lease| lease.id).collect();
-        let before = std::mem::take(&mut self.leases);
-        for id in before.difference(&ids) {
+        let old_ids = std::mem::take(&mut self.leases);
+        for id in old_ids.difference(&ids) {
             self.loader.add(Op::Clear(self.layout.lease(*id))).await?;
             self.end_if_full().await?;
         }
@@ -302,8 +304,8 @@ impl<'a> Mirror<'a> {
     /// Replaces the alarms, and commits the pending operations.
     async fn set_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
         let is_corrupt = |id| {
-            let mut own = alarms.iter().filter(|alarm| alarm.member_id == id);
-            own.any(|alarm| alarm.alarm() == AlarmType::Corrupt)
+            let mut member_alarms = alarms.iter().filter(|alarm| alarm.member_id == id);
+            member_alarms.any(|alarm| alarm.alarm() == AlarmType::Corrupt)
         };
         let alarms = Vec::from_iter(
             alarms
@@ -353,11 +355,11 @@ impl<'a> Mirror<'a> {
     /// Fails if the store cannot be read or a record is corrupt.
     pub async fn hash(&self, compacted: i64) -> Result<u32> {
         let beginning = Revision::first_of(0);
-        let mut hashing = KvHasher::new(self.layout, self.state.revision, compacted, beginning);
+        let mut hasher = KvHasher::new(self.layout, self.state.revision, compacted, beginning);
         loop {
             let (view, _) =
                 lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
-            match hashing.resume(&view, self.layout).await {
+            match hasher.resume(&view, self.layout).await {
                 // Hashing resumes in a new view.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 result => return result.map(|result| result.hash),
@@ -405,8 +407,8 @@ async fn check_resumable(view: &View, layout: &Layout, source: u64) -> Result<()
              be copied into: use a new data directory or another --instance",
         ));
     }
-    let known = view.get(&layout.meta(identity::META_SOURCE)).await?;
-    if known.is_some_and(|known| known[..] != source.to_be_bytes()) {
+    let stored_source = view.get(&layout.meta(identity::META_SOURCE)).await?;
+    if stored_source.is_some_and(|stored_source| stored_source[..] != source.to_be_bytes()) {
         return Err(refused(
             "this keyspace is a copy of another cluster: use a new data directory or \
              another --instance",

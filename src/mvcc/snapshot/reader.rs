@@ -54,6 +54,7 @@ pub(crate) struct Entry {
     pub(crate) lease: i64,
     pub(crate) value_bytes: u32,
     record_bytes: u32,
+    /// Where the record starts: in [`Index::inline`] for a tiny database, and otherwise in the file.
     position: u64,
 }
 
@@ -105,6 +106,7 @@ impl SnapshotReader {
 
     /// Returns the revision that a read at `revision` sees, where 0 is the latest one.
     pub(crate) fn resolve(&self, revision: i64) -> Result<i64> {
+        // An index of an empty range checks the revision and finds the latest one, but holds no keys.
         let nothing = KeyRange::Span(Bytes::new(), Some(Bytes::new()));
         Ok(self.index(&nothing, revision)?.revision)
     }
@@ -162,11 +164,14 @@ impl SnapshotReader {
 
     /// Reads the version that an entry of `index` refers to.
     pub(crate) fn read(&self, index: &Index, entry: &Entry) -> Result<KeyValue> {
-        let at = entry.position;
+        let position = entry.position;
         let length = entry.record_bytes as usize;
-        let record = match index.inline.get(at as usize..at as usize + length) {
+        let record = match index
+            .inline
+            .get(position as usize..position as usize + length)
+        {
             Some(record) => record.to_vec(),
-            None => self.database.read_at(at, length)?,
+            None => self.database.read_at(position, length)?,
         };
         let kv = KeyValue::decode(Bytes::from(record));
         kv.map_err(|_| corrupt_file("invalid key-value record"))
@@ -203,6 +208,8 @@ impl SnapshotReader {
 /// Sorts entries by key, and keeps the last of each key unless it is a deletion.
 fn keep_live(entries: &mut Vec<Entry>) {
     entries.sort_by(|a, b| a.key.cmp(&b.key));
+    // The sort is stable, so the versions of a key stay in revision order. `dedup_by` keeps the
+    // earlier of two entries, so the later one is swapped into its place.
     entries.dedup_by(|later, earlier| {
         let is_same = later.key == earlier.key;
         if is_same {

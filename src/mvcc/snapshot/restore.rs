@@ -161,11 +161,11 @@ async fn check_limits(store: &Store, layout: &Layout, database: &Arc<Database>) 
     let layout = layout.clone();
     let limits = store.limits();
     // Use a blocking thread, because the checks read from disk.
-    let checking = crate::runtime::task::spawn_blocking(move || {
+    let task = crate::runtime::task::spawn_blocking(move || {
         check_roles(&database, limits.value_bytes)?;
         check_keys(&database, &layout, limits.key_bytes)
     });
-    checking.await.unwrap_or(Err(Error::Stopped))
+    task.await.unwrap_or(Err(Error::Stopped))
 }
 
 /// Loads the changes of a file, and calls `progress` with the bytes read so far.
@@ -183,11 +183,11 @@ async fn load_changes(
         memory_limit_bytes() / 8
     };
 
-    while let Some((at, value)) = changes.next().await? {
+    while let Some((key, value)) = changes.next().await? {
         done_bytes += value.len() as u64;
         progress(done_bytes);
 
-        let (at, is_deletion) = revision(&at).ok_or(corrupt_file("invalid revision"))?;
+        let (at, is_deletion) = revision(&key).ok_or(corrupt_file("invalid revision"))?;
         let stored =
             KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
         loader.prepare(&stored, live_bytes_max).await?;
@@ -207,11 +207,11 @@ async fn load_leases(
     while let Some((_, lease)) = leases.next().await? {
         let stored =
             StoredLease::decode(lease).map_err(|_| corrupt_file("invalid lease record"))?;
-        let left = match stored.remaining_ttl {
+        let left_seconds = match stored.remaining_ttl {
             0 => stored.ttl,
-            left => left,
+            left_seconds => left_seconds,
         };
-        let lease = lease::undated(stored.ttl, left);
+        let lease = lease::undated(stored.ttl, left_seconds);
         loader.set(layout.lease(stored.id), lease.encode()).await?;
         count += 1;
     }
@@ -254,13 +254,13 @@ pub async fn rules(
     layout: &Layout,
     database: &Arc<Database>,
 ) -> Result<AuthState> {
-    for (bucket, first) in [
+    for (bucket, prefix) in [
         (bucket::AUTH_ROLES, layout.role("")),
         (bucket::AUTH_USERS, layout.user("")),
     ] {
         let mut rules = read(database, bucket);
         while let Some((name, value)) = rules.next().await? {
-            let mut key = BytesMut::from(&first[..]);
+            let mut key = BytesMut::from(&prefix[..]);
             key.put_slice(&name);
             loader.set(key.freeze(), value).await?;
         }
@@ -348,20 +348,22 @@ pub fn check_key(key: &[u8], layout: &Layout, key_bytes_max: usize) -> Result<()
     Err(StoreError::Fatal(message.into()).into())
 }
 
+/// Returns whether the instance has no records, apart from its limits.
 async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
     let view = store.view(Consistency::Linearizable).await?;
-    let two = PageLimit {
+    // Two records are enough, because at most one of them can be the limits.
+    let limit = PageLimit {
         items: 2,
         bytes: usize::MAX,
     };
     let mut end = layout.prefix().to_vec();
     end.push(0xff);
-    let found = view
-        .scan(layout.prefix(), &end, two, Direction::Forward)
+    let page = view
+        .scan(layout.prefix(), &end, limit, Direction::Forward)
         .await?;
     // The tenant's limits may have been set before the restore.
     let limits_key = layout.meta(limits::META);
-    Ok(found.items.iter().all(|(key, _)| *key == limits_key))
+    Ok(page.items.iter().all(|(key, _)| *key == limits_key))
 }
 
 /// A stream of a bucket's records.
@@ -387,14 +389,14 @@ impl Records {
 /// Reads a bucket on a blocking thread. A missing bucket is treated as empty, because older etcd
 /// versions have fewer buckets.
 fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
-    let (chunks, read) = mpsc::channel(1);
+    let (chunks, receiver) = mpsc::channel(1);
     let database = database.clone();
     crate::runtime::task::spawn_blocking(move || {
         let mut chunk = Vec::new();
         let mut bytes = 0;
-        let walked = database.bucket(bucket).and_then(|found| match found {
+        let walked = database.bucket(bucket).and_then(|opened| match opened {
             None => Ok(()),
-            Some(found) => found.walk(|key, value, _| {
+            Some(opened) => opened.walk(|key, value, _| {
                 chunk.push((Bytes::copy_from_slice(key), Bytes::copy_from_slice(value)));
                 bytes += key.len() + value.len();
                 if bytes < CHUNK_BYTES {
@@ -410,7 +412,7 @@ fn read(database: &Arc<Database>, bucket: &'static str) -> Records {
     });
 
     Records {
-        chunks: read,
+        chunks: receiver,
         chunk: Vec::new().into_iter(),
     }
 }

@@ -75,22 +75,22 @@ pub async fn save(
     temp_dir: &Path,
 ) -> Result<File> {
     let (view, _) = newest_view(store).await?;
-    let (parts, mut unwritten) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
+    let (parts, mut receiver) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
 
-    let writing = async move {
+    let write_file = async move {
         let file = tempfile::tempfile_in(temp_dir).map_err(write_error)?;
         let mut file = SpaceCheckedFile(file);
-        while let Some(part) = unwritten.recv().await {
+        while let Some(part) = receiver.recv().await {
             file.write_all(&part?.bytes).map_err(write_error)?;
         }
         Ok(file.0)
     };
-    let sending = async move {
+    let send_parts = async move {
         let memory = Reservation::up_to(usize::MAX);
         send(store, layout, view, about, &parts, memory).await
     };
 
-    let (file, sent): (Result<File>, _) = tokio::join!(writing, sending);
+    let (file, sent): (Result<File>, _) = tokio::join!(write_file, send_parts);
     file.and_then(|file| sent.map(|()| file))
 }
 
@@ -129,14 +129,14 @@ pub(crate) async fn send(
     mut memory: Reservation,
 ) -> Result<()> {
     let mut views = Views::begin(store, layout, view).await?;
-    let sending = async {
+    let both_passes = async {
         views.hold().await?;
         let (outline, others) = measure(&mut views, layout, about, &mut memory).await?;
         memory.trim();
         send_measured(&mut views, layout, Outlet { outline, parts }, others).await
     };
     let sent = tokio::select! {
-        sent = sending => sent,
+        sent = both_passes => sent,
         () = parts.closed() => Err(Error::Stopped),
     };
     views.end().await;
@@ -145,12 +145,15 @@ pub(crate) async fn send(
 
 /// What the first pass finds out.
 struct Outline {
+    /// The revision of the snapshot.
     revision: i64,
+    /// The size of the whole file.
     bytes: u64,
+    /// bbolt's meta pages, with which the file starts.
     meta_pages: Vec<u8>,
 }
 
-/// Makes the first pass.
+/// Makes the first pass, which encodes the snapshot only to learn its size and its meta pages.
 async fn measure(
     views: &mut Views<'_>,
     layout: &Layout,
@@ -160,11 +163,11 @@ async fn measure(
     let mut changes = Changes::begin(layout)?;
     loop {
         let Views { view, state, .. } = &*views;
-        let copying = async {
+        let attempt = async {
             changes.copy(view, layout, state.revision, None).await?;
             other_buckets(view, layout, state, about, memory).await
         };
-        match copying.await {
+        match attempt.await {
             Ok(others) => {
                 let pages = changes.finish(others.clone())?;
                 let outline = Outline {
@@ -184,7 +187,7 @@ async fn measure(
     }
 }
 
-/// Makes the second pass.
+/// Makes the second pass, which encodes the snapshot again and sends it.
 async fn send_measured(
     views: &mut Views<'_>,
     layout: &Layout,
@@ -197,6 +200,7 @@ async fn send_measured(
         meta_pages,
     } = &outlet.outline;
     let mut changes = Changes::begin(layout)?;
+    // The writer fills in the meta pages last, but they must be sent first.
     changes.out.file_mut().unsent[..meta_pages.len()].copy_from_slice(meta_pages);
 
     loop {
@@ -207,6 +211,7 @@ async fn send_measured(
         match copied {
             Ok(()) => break,
             Err(error @ Error::SnapshotUnwritten(_)) => return Err(error),
+            // Continue in a new view, unless a compaction has deleted history in the meantime.
             Err(error) if views.renew(error.clone()).await? => {}
             Err(_) => return Err(overtaken()),
         }
@@ -251,10 +256,13 @@ impl Outlet<'_> {
 /// The output of the bbolt writer, which seeks only to fill in the meta pages at the end.
 #[derive(Default)]
 struct Pages {
+    /// The bytes that have been encoded but not sent.
     unsent: BytesMut,
     /// The size of all pages so far.
     bytes: u64,
+    /// The meta pages, once the writer has filled them in.
     meta: Vec<u8>,
+    /// Whether the writer has gone back to the start of the file, to write the meta pages.
     is_at_start: bool,
 }
 
@@ -435,8 +443,8 @@ async fn scan_prefix(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
     let mut records = Vec::new();
     loop {
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
-        let found = page.items.iter();
-        records.extend(found.map(|(key, value)| (key[prefix.len()..].to_vec(), value.to_vec())));
+        let items = page.items.iter();
+        records.extend(items.map(|(key, value)| (key[prefix.len()..].to_vec(), value.to_vec())));
         match page.items.last() {
             Some((key, _)) if page.more => from = successor(key),
             _ => return Ok(records),

@@ -30,6 +30,7 @@ impl Settings {
     }
 }
 
+/// A request to restore a snapshot into the instance `name`.
 pub(crate) struct Restore {
     pub(crate) store: Store,
     pub(crate) name: String,
@@ -99,8 +100,8 @@ impl Restore {
         // The restore has failed. Remove the copy, and also the instance if that only reserves the
         // name.
         store.remove_instance(&copy).await?;
-        let left = catalog::details(store, name, catalog::layout(store, name).await?).await?;
-        if left.suspension == Some(Suspension::ByRestore) && left.entry.revision.is_none() {
+        let instance = catalog::details(store, name, catalog::layout(store, name).await?).await?;
+        if instance.suspension == Some(Suspension::ByRestore) && instance.entry.revision.is_none() {
             store.remove_instance(name).await?;
         }
         Err(error)
@@ -115,26 +116,31 @@ impl Restore {
                 Suspension::save(Some(Suspension::ByRestore), &self.store, &layout).await?;
                 Ok(layout)
             }
-            found => found,
+            result => result,
         }
     }
 
+    /// Restores `database` into the instance `copy`, and gives that the settings that it needs to
+    /// replace the tenant.
     async fn load(&self, copy: &str, database: Arc<Database>) -> Result<Restored> {
         let Self { store, name, .. } = self;
-        let replaced = self.check().await?;
+        let replaced_revision = self.check().await?;
 
-        let bump = if self.bump > 0 || replaced.is_some() {
+        let bump = if self.bump > 0 || replaced_revision.is_some() {
             Bump::COMPACTED
         } else {
             Bump::default()
         };
-        let given = if self.is_default_bump { 0 } else { self.bump };
+        let operator_bump = if self.is_default_bump { 0 } else { self.bump };
         let raise = |newest| {
             let now_ms = clock::now_ms();
-            raised(newest, self.bump, replaced, now_ms)
-                .max(revision_at_least(newest, given, now_ms))
+            raised(newest, self.bump, replaced_revision, now_ms).max(revision_at_least(
+                newest,
+                operator_bump,
+                now_ms,
+            ))
         };
-        let restoring = restore_with_progress(
+        let restore = restore_with_progress(
             store,
             copy,
             database,
@@ -143,26 +149,26 @@ impl Restore {
             raise,
             |_, _| {},
         );
-        let restored = restoring.await?;
+        let restored = restore.await?;
         log_clock_warning(restored.revision);
 
         // Clients may have written to the instance while the copy was being loaded.
         let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
-        if replaced.is_none() && old.is_written {
+        if replaced_revision.is_none() && old.is_written {
             return Err(Error::InstanceExists);
         }
-        if replaced.is_some() && old.entry.revision >= Some(restored.revision) {
+        if replaced_revision.is_some() && old.entry.revision >= Some(restored.revision) {
             let reason = "the instance's revision has passed the copy's: run the command again";
             return Err(StoreError::Unavailable(reason.into()).into());
         }
 
-        let kept = Settings {
+        let old_settings = Settings {
             overrides: old.entry.overrides,
             is_suspended: old.suspension == Some(Suspension::ByOperator),
         };
         let settings = match self.settings {
-            Some(settings) if replaced.is_none() => settings,
-            _ => kept,
+            Some(settings) if replaced_revision.is_none() => settings,
+            _ => old_settings,
         };
         settings.save(store, copy).await?;
         Ok(restored)
@@ -178,11 +184,17 @@ async fn replace(original: &Original<'_>, copy: &str) -> Result<bool> {
         replaced => return replaced,
     }
 
-    let before = Suspension::load(&store.view(Consistency::Linearizable).await?, layout).await?;
-    Suspension::save(before.or(Some(Suspension::ByOperator)), store, layout).await?;
+    let old_suspension =
+        Suspension::load(&store.view(Consistency::Linearizable).await?, layout).await?;
+    Suspension::save(
+        old_suspension.or(Some(Suspension::ByOperator)),
+        store,
+        layout,
+    )
+    .await?;
     let replaced = original.replace_with(copy).await;
     if replaced != Ok(true) {
-        Suspension::save(before, store, layout).await?;
+        Suspension::save(old_suspension, store, layout).await?;
     }
     replaced
 }

@@ -58,15 +58,15 @@ pub async fn list(store: &Store) -> Result<Vec<Entry>> {
 }
 
 pub(crate) async fn list_details(store: &Store) -> Result<Vec<Details>> {
-    let mut found = store.instances().await?;
-    found.sort_unstable();
+    let mut instances = store.instances().await?;
+    instances.sort_unstable();
 
-    let mut entries = Vec::with_capacity(found.len());
-    for chunk in found.chunks(CONCURRENT_READS) {
-        let chunk = chunk
+    let mut entries = Vec::with_capacity(instances.len());
+    for chunk in instances.chunks(CONCURRENT_READS) {
+        let reads = chunk
             .iter()
             .map(|(name, prefix)| details(store, name, Layout::new(prefix.clone())));
-        entries.extend(try_join_all(chunk).await?);
+        entries.extend(try_join_all(reads).await?);
     }
     Ok(entries)
 }
@@ -132,6 +132,7 @@ pub async fn allow(
     entry(store, name, layout).await
 }
 
+/// Returns the layout of the instance `name`, or fails with [`Error::InstanceNotFound`].
 pub(crate) async fn layout(store: &Store, name: &str) -> Result<Layout> {
     let prefix = store.find_instance(name).await?;
     Ok(Layout::new(prefix.ok_or(Error::InstanceNotFound)?))
@@ -149,6 +150,7 @@ async fn entry(store: &Store, name: &str, layout: Layout) -> Result<Entry> {
     Ok(details(store, name, layout).await?.entry)
 }
 
+/// Reads the description of an instance from the store, without opening it.
 pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result<Details> {
     let view = store.view(Consistency::Linearizable).await?;
     let estimated = store.estimated_size(layout.prefix()).await?;

@@ -43,6 +43,7 @@ pub struct Overrides {
 impl Overrides {
     /// Returns the effective limits after applying these overrides to `default`.
     pub fn over(self, default: TenantLimits) -> TenantLimits {
+        // An override of 0 removes the limit.
         let limit = |value: Option<u64>, default| match value {
             None => default,
             Some(limit) => Some(limit).filter(|limit| *limit > 0),

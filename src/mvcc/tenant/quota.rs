@@ -81,6 +81,7 @@ impl Used {
             .is_some_and(|measured| measured.elapsed() < FRESH_FOR)
     }
 
+    /// Returns the space that would be used after a write of `cost` bytes.
     fn with(&self, cost: u64) -> u64 {
         self.bytes.saturating_add(cost)
     }

@@ -31,7 +31,9 @@ pub struct KeptValues {
 /// A token bucket. It starts full, and its level is negative after a large request.
 #[derive(Debug, Clone, Copy, Default)]
 struct Bucket {
+    /// The number of tokens.
     level: f64,
+    /// When tokens were last added, or `None` before the first use.
     filled: Option<Instant>,
 }
 
@@ -54,18 +56,18 @@ impl Rates {
         let Buckets { requests, bytes } = &mut *buckets;
 
         // Charge both buckets or neither, so that a rejected request uses no tokens.
-        let mut wanted = [
+        let mut charges = [
             (requests, limits.requests_per_second, 1.0),
             (bytes, bytes_rate, write_bytes as f64),
         ];
-        let has_tokens = wanted
+        let has_tokens = charges
             .iter_mut()
             .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_tokens(rate as f64, now)));
         if !has_tokens {
             return false;
         }
 
-        for (bucket, rate, amount) in wanted {
+        for (bucket, rate, amount) in charges {
             if rate.is_some() {
                 bucket.level -= amount;
             }
@@ -104,6 +106,8 @@ impl KeptValues {
 }
 
 impl Bucket {
+    /// Adds the tokens gained since the last call, at `rate` per second, and returns whether any
+    /// are available.
     fn has_tokens(&mut self, rate: f64, now: Instant) -> bool {
         let gained = self.filled.map_or(rate, |filled| {
             now.saturating_duration_since(filled).as_secs_f64() * rate

@@ -59,6 +59,7 @@ impl Original<'_> {
     /// Frees the space of unfinished copies and of a replaced keyspace.
     pub(crate) async fn discard_copies(&self) -> Result<()> {
         if !self.copies().await?.is_empty() {
+            // Beginning a copy deletes the earlier ones. The new name is never used.
             self.begin_copy().await?;
         }
         Ok(self.store.sweep().await?)

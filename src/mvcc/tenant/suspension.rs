@@ -9,6 +9,7 @@ use futures_util::{Stream, StreamExt};
 const META: &str = "suspended";
 const BY_RESTORE: &str = "restore";
 
+/// Why an instance is suspended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Suspension {
     ByOperator,
@@ -33,6 +34,7 @@ impl Suspension {
         follow_record(store, layout.meta(META)).map(|record| record.is_some())
     }
 
+    /// Suspends an instance, or lifts its suspension if `value` is `None`.
     pub(crate) async fn save(value: Option<Self>, store: &Store, layout: &Layout) -> Result<()> {
         let key = layout.meta(META);
         let op = match value {

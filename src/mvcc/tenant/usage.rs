@@ -27,7 +27,7 @@ const META: &str = "size";
 /// The metadata record that holds the revision up to which compaction had deleted when the size was
 /// measured. It is separate because older builds reject a longer size record.
 const META_DELETED: &str = "size deleted";
-/// Measurements for writes take at most one part in this many of the time.
+/// Measurements for writes take at most `1 / MEASURING_SHARE` of the time.
 const MEASURING_SHARE: u32 = 10;
 /// The corresponding limit for size queries, which may be repeated across many instances.
 const QUERY_SHARE: u32 = 100;
@@ -52,8 +52,10 @@ pub struct Size {
     measuring: tokio::sync::Mutex<JoinSet<Result<u64>>>,
 }
 
+/// The running total.
 #[derive(Debug, Default)]
 struct Sum {
+    /// The size, or `None` until it has been measured or loaded.
     known: Option<Known>,
     /// Bytes added by commits since the last measurement started, or `None` if unknown.
     added: Option<u64>,
@@ -166,19 +168,19 @@ impl Size {
     pub async fn get(&self, store: &Store, layout: &Layout, deleted: i64) -> Result<u64> {
         loop {
             let known = self.sum.lock().known;
-            let measured = self.measured(store, layout, deleted);
+            let measurement = self.measured(store, layout, deleted);
             match known {
                 Some(known) if known.deleted >= deleted || known.is_early(QUERY_SHARE) => {
                     return Ok(known.bytes);
                 }
                 Some(known) => {
-                    return match tokio::time::timeout(MEASURE_TIMEOUT, measured).await {
+                    return match tokio::time::timeout(MEASURE_TIMEOUT, measurement).await {
                         Ok(Ok(Some(bytes))) => Ok(bytes),
                         _ => Ok(known.bytes),
                     };
                 }
                 None => {
-                    if let Some(bytes) = measured.await? {
+                    if let Some(bytes) = measurement.await? {
                         return Ok(bytes);
                     }
                 }
@@ -218,20 +220,21 @@ impl Size {
 
 /// Measures the keys under `prefix` and records the result.
 async fn measure(sum: Arc<Mutex<Sum>>, store: Store, prefix: Bytes, deleted: i64) -> Result<u64> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     sum.lock().added = Some(0);
     let estimated = store.estimated_size(&prefix).await?;
-    let found = match estimated {
+    let measured_bytes = match estimated {
         Some(bytes) => bytes,
         None => store.size(&prefix).await?,
     };
 
     let mut sum = sum.lock();
     // Concurrent writes may be counted twice, which is better than missing them.
-    let bytes = found + sum.added.unwrap_or_default();
+    let bytes = measured_bytes + sum.added.unwrap_or_default();
+    // If changes were skipped during the measurement, the size stays unknown.
     sum.known = sum.added.map(|added| Known {
         bytes,
-        measured: Some((Instant::now(), began.elapsed())),
+        measured: Some((Instant::now(), started_at.elapsed())),
         // An estimate can include deleted data for a while.
         is_exact: added == 0 && estimated.is_none(),
         deleted,

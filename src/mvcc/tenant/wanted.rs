@@ -21,20 +21,20 @@ const PAGE: PageLimit = PageLimit {
 };
 
 /// Asks for the tenant `name`.
-pub(crate) async fn ask(store: &Store, own: &Layout, name: &str) -> Result<()> {
+pub(crate) async fn ask(store: &Store, host_layout: &Layout, name: &str) -> Result<()> {
     let nonce = crate::runtime::random::random::<u64>().to_be_bytes();
     let last = [&nonce[..], name.as_bytes()].concat();
-    let request = own.meta(&[REQUESTS[0], name].concat());
+    let request = host_layout.meta(&[REQUESTS[0], name].concat());
     let ops = vec![
         Op::Set(request, Bytes::new()),
-        Op::Set(own.meta(META), last.into()),
+        Op::Set(host_layout.meta(META), last.into()),
     ];
     write(store, ops).await
 }
 
 /// Passes the name in each waiting request to `open`, and removes the request.
-pub(crate) async fn take(store: &Store, own: &Layout, open: impl Fn(&str)) -> Result<()> {
-    let [start, end] = REQUESTS.map(|bound| own.meta(bound));
+pub(crate) async fn take(store: &Store, host_layout: &Layout, open: impl Fn(&str)) -> Result<()> {
+    let [start, end] = REQUESTS.map(|bound| host_layout.meta(bound));
     loop {
         let view = store.view(Consistency::Linearizable).await?;
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
@@ -60,9 +60,10 @@ async fn write(store: &Store, ops: Vec<Op>) -> Result<()> {
 }
 
 /// Yields the name in the last request whenever further ones have been made.
-pub(crate) fn follow(store: Store, own: &Layout) -> impl Stream<Item = String> + use<> {
+pub(crate) fn follow(store: Store, host_layout: &Layout) -> impl Stream<Item = String> + use<> {
+    // The record as last seen. The first value of the stream is not a change, so it is skipped.
     let mut last = None;
-    follow_record(store, own.meta(META)).filter_map(move |record| {
+    follow_record(store, host_layout.meta(META)).filter_map(move |record| {
         let previous = last.replace(record.clone());
         let is_new = previous.is_some_and(|previous| previous != record);
         if !is_new {

@@ -15,8 +15,8 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
     let mut is_missing = true;
     match KeyRange::new(compare.key.clone(), compare.range_end.clone()) {
         KeyRange::Point(key) => {
-            if let Some(found) = overlay.get(&key).await? {
-                return holds_for(overlay, compare, &found).await;
+            if let Some(current) = overlay.get(&key).await? {
+                return holds_for(overlay, compare, &current).await;
             }
         }
         range => {
@@ -29,9 +29,11 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
                     if targets_value(compare) {
                         items.load_ahead(page.as_mut_slice()).await?;
                     }
-                    let Some((_, found)) = page.next() else { break };
+                    let Some((_, current)) = page.next() else {
+                        break;
+                    };
                     is_missing = false;
-                    if !holds_for(overlay, compare, &found).await? {
+                    if !holds_for(overlay, compare, &current).await? {
                         return Ok(false);
                     }
                 }
@@ -52,35 +54,35 @@ pub(super) fn targets_value(compare: &Compare) -> bool {
 
 /// Returns whether a compare holds for an existing key. A blob is read only if the compare targets
 /// the value.
-async fn holds_for(overlay: &Overlay, compare: &Compare, found: &Current) -> Result<bool> {
+async fn holds_for(overlay: &Overlay, compare: &Compare, current: &Current) -> Result<bool> {
     let value = if targets_value(compare) {
-        overlay.value(&found.value).await?
+        overlay.value(&current.value).await?
     } else {
         Bytes::new()
     };
     // No compare target uses the key itself.
-    let found = found.to_key_value(Bytes::new(), value);
-    Ok(compare_one(compare, &found))
+    let kv = current.to_key_value(Bytes::new(), value);
+    Ok(compare_one(compare, &kv))
 }
 
-fn compare_one(compare: &Compare, found: &KeyValue) -> bool {
+fn compare_one(compare: &Compare, kv: &KeyValue) -> bool {
     use CompareTarget as Target;
     use TargetUnion as Wanted;
 
     // An operand that is missing, or that belongs to another target, counts as 0 or as empty.
     let ordering = match (Target::try_from(compare.target), &compare.target_union) {
-        (Ok(Target::Version), Some(Wanted::Version(wanted))) => found.version.cmp(wanted),
-        (Ok(Target::Version), _) => found.version.cmp(&0),
+        (Ok(Target::Version), Some(Wanted::Version(wanted))) => kv.version.cmp(wanted),
+        (Ok(Target::Version), _) => kv.version.cmp(&0),
         (Ok(Target::Create), Some(Wanted::CreateRevision(wanted))) => {
-            found.create_revision.cmp(wanted)
+            kv.create_revision.cmp(wanted)
         }
-        (Ok(Target::Create), _) => found.create_revision.cmp(&0),
-        (Ok(Target::Mod), Some(Wanted::ModRevision(wanted))) => found.mod_revision.cmp(wanted),
-        (Ok(Target::Mod), _) => found.mod_revision.cmp(&0),
-        (Ok(Target::Lease), Some(Wanted::Lease(wanted))) => found.lease.cmp(wanted),
-        (Ok(Target::Lease), _) => found.lease.cmp(&0),
-        (Ok(Target::Value), Some(Wanted::Value(wanted))) => found.value.cmp(wanted),
-        (Ok(Target::Value), _) => found.value.cmp(&Bytes::new()),
+        (Ok(Target::Create), _) => kv.create_revision.cmp(&0),
+        (Ok(Target::Mod), Some(Wanted::ModRevision(wanted))) => kv.mod_revision.cmp(wanted),
+        (Ok(Target::Mod), _) => kv.mod_revision.cmp(&0),
+        (Ok(Target::Lease), Some(Wanted::Lease(wanted))) => kv.lease.cmp(wanted),
+        (Ok(Target::Lease), _) => kv.lease.cmp(&0),
+        (Ok(Target::Value), Some(Wanted::Value(wanted))) => kv.value.cmp(wanted),
+        (Ok(Target::Value), _) => kv.value.cmp(&Bytes::new()),
         (Err(_), _) => Ordering::Equal,
     };
 

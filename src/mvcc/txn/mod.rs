@@ -182,6 +182,7 @@ pub fn collect_single_key(key: &Bytes, range_end: &Bytes, keys: &mut Vec<Bytes>)
 /// Appends the single keys and the leases that a transaction may read, as far as they are known
 /// before evaluation. Returns whether it reads nothing else.
 pub fn collect_reads(request: &TxnRequest, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
+    // `only_keys` stays set while every read is of a single key or a lease that has been appended.
     let mut only_keys = true;
     for compare in &request.compare {
         only_keys &= collect_single_key(&compare.key, &compare.range_end, keys);
@@ -276,6 +277,7 @@ impl Path {
     }
 }
 
+/// Evaluates the compares of a transaction, and of the nested ones in the branch that it takes.
 async fn choose_path(overlay: &mut Overlay, request: &TxnRequest) -> Result<Path> {
     let mut succeeded = true;
     for compare in &request.compare {
@@ -297,6 +299,7 @@ async fn choose_path(overlay: &mut Overlay, request: &TxnRequest) -> Result<Path
     Ok(path)
 }
 
+/// Fails if any operation on `path` would be rejected, before the first one changes anything.
 async fn precheck(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result<()> {
     let mut nested = path.nested.iter();
     for op in path.ops(request) {
@@ -345,6 +348,7 @@ fn keeps_value_or_lease(put: &PutRequest) -> bool {
     put.ignore_value || put.ignore_lease
 }
 
+/// Executes the operations on `path`, which must have passed [`precheck`].
 async fn run(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> Result<TxnResponse> {
     let mut responses = Vec::with_capacity(path.ops(request).len());
     let mut nested = path.nested.iter();
@@ -428,6 +432,7 @@ async fn do_delete(
             }
         }
         KeyRange::Span(mut start, end) => loop {
+            // A range that is written in steps takes one iteration for each step.
             let rest = KeyRange::Span(start.clone(), end.clone());
             let mut last = None;
             match delete_some(overlay, request, rest, &mut last, &mut response).await {

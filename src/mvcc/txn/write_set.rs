@@ -37,12 +37,12 @@ impl<'a> WriteSet<'a> {
             let Some(Request::RequestTxn(txn)) = &op.request else {
                 continue;
             };
-            let then = Self::of(&txn.success)?;
-            let otherwise = Self::of(&txn.failure)?;
+            let success = Self::of(&txn.success)?;
+            let failure = Self::of(&txn.failure)?;
             // Only one of the two branches runs, so they may share keys.
-            all.add_puts(union(then.puts, otherwise.puts))?;
-            all.deletes.merge(then.deletes);
-            all.deletes.merge(otherwise.deletes);
+            all.add_puts(union(success.puts, failure.puts))?;
+            all.deletes.merge(success.deletes);
+            all.deletes.merge(failure.deletes);
         }
 
         let puts = ops.iter().filter_map(|op| match &op.request {
@@ -77,6 +77,7 @@ impl<'a> Deletes<'a> {
         // nothing.
     }
 
+    /// Adds a range, and merges it with all those that it overlaps or touches.
     fn add_span(&mut self, mut start: &'a [u8], mut end: &'a [u8]) {
         while let Some((other_start, other_end)) = self.spans.range(..=end).next_back()
             && *other_end >= start

@@ -86,19 +86,19 @@ impl CatchUpQueue {
         revision_bytes: usize,
     ) -> Option<Cohort> {
         let page = page_revisions as i64;
-        let (last, _) = self.waiting.last_key_value()?;
+        let (last_cursor, _) = self.waiting.last_key_value()?;
         let is_sweep = !self.is_sweeping;
         if is_sweep && self.waiting.range(self.sweep.clone()).next().is_none() {
-            self.sweep = 0..last + 1;
+            self.sweep = 0..last_cursor + 1;
         }
 
         let start = if is_sweep {
             self.sweep.start
         } else {
-            last + 1 - page
+            last_cursor + 1 - page
         };
-        let (&from, here) = self.waiting.range(start..).next()?;
-        let first = here.first()?;
+        let (&from, at_cursor) = self.waiting.range(start..).next()?;
+        let first = at_cursor.first()?;
         let was_synced = first.was_synced;
         let history = first.history.clone();
         if is_sweep {
@@ -112,15 +112,16 @@ impl CatchUpQueue {
             && let Some((cursor, _)) = self.waiting.range(from..end).next()
         {
             let cursor = *cursor;
-            let mut here = self.waiting.remove(&cursor).unwrap_or_default();
+            let mut at_cursor = self.waiting.remove(&cursor).unwrap_or_default();
             let remaining = COHORT_WATCHERS - watchers.len();
-            let rest = here.split_off(remaining.min(here.len()));
-            if !rest.is_empty() {
-                self.waiting.insert(cursor, rest);
+            let excess = at_cursor.split_off(remaining.min(at_cursor.len()));
+            if !excess.is_empty() {
+                self.waiting.insert(cursor, excess);
             }
-            watchers.append(&mut here);
+            watchers.append(&mut at_cursor);
         }
 
+        // One read serves only watchers that agree on `was_synced`. The others wait again.
         let (watchers, others): (Vec<_>, Vec<_>) = watchers
             .into_iter()
             .partition(|watcher| watcher.was_synced == was_synced);
@@ -233,7 +234,7 @@ impl Cohort {
                 oldest,
                 complete_from,
             }) => {
-                let step = |watcher: UnsyncedWatcher| {
+                let with_outcome = |watcher: UnsyncedWatcher| {
                     let is_whole = complete_from <= Revision::first_of(watcher.cursor);
                     if watcher.was_synced && !is_whole {
                         return (watcher, Outcome::Compacted);
@@ -242,7 +243,7 @@ impl Cohort {
                     (watcher, Outcome::Ready)
                 };
                 let watchers = self.watchers.into_iter();
-                (watchers.map(step).collect(), Some(oldest))
+                (watchers.map(with_outcome).collect(), Some(oldest))
             }
             Err(error) => (self.fail(error).await, None),
         }
@@ -255,13 +256,13 @@ impl Cohort {
             Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
                 tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
-                let step = |watcher| (watcher, Outcome::Ready);
-                self.watchers.into_iter().map(step).collect()
+                let with_outcome = |watcher| (watcher, Outcome::Ready);
+                self.watchers.into_iter().map(with_outcome).collect()
             }
             _ => {
                 let from = self.span.from;
                 tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
-                let step = |watcher: UnsyncedWatcher| {
+                let with_outcome = |watcher: UnsyncedWatcher| {
                     if watcher.cursor == from {
                         return (watcher, Outcome::Corrupt);
                     }
@@ -269,7 +270,7 @@ impl Cohort {
                     // without the first.
                     (watcher, Outcome::Ready)
                 };
-                self.watchers.into_iter().map(step).collect()
+                self.watchers.into_iter().map(with_outcome).collect()
             }
         }
     }
@@ -351,7 +352,7 @@ impl Cohort {
         compacted: &HashSet<usize>,
         refused: &HashSet<usize>,
     ) -> Vec<(UnsyncedWatcher, Outcome)> {
-        let step = |(index, mut watcher): (usize, UnsyncedWatcher)| {
+        let with_outcome = |(index, mut watcher): (usize, UnsyncedWatcher)| {
             if compacted.contains(&index) {
                 return (watcher, Outcome::Compacted);
             }
@@ -361,7 +362,11 @@ impl Cohort {
             watcher.cursor = watcher.cursor.max(next);
             (watcher, Outcome::Ready)
         };
-        self.watchers.into_iter().enumerate().map(step).collect()
+        self.watchers
+            .into_iter()
+            .enumerate()
+            .map(with_outcome)
+            .collect()
     }
 
     /// Queues the delivery for the cursor of each of one group's watchers, and returns
@@ -371,16 +376,17 @@ impl Cohort {
         members: impl Iterator<Item = &'a usize>,
         delivery_from: impl Fn(i64) -> Arc<Delivery>,
     ) -> Vec<usize> {
-        let mut alike = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
+        let mut by_cursor_and_stream = BTreeMap::<(i64, StreamId), Vec<usize>>::new();
         for index in members {
             let unsynced = &self.watchers[*index];
             let key = (unsynced.cursor, unsynced.stream);
-            alike.entry(key).or_default().push(*index);
+            by_cursor_and_stream.entry(key).or_default().push(*index);
         }
 
         let mut refused = Vec::new();
+        // The entries are ordered by cursor, so consecutive streams can reuse the last delivery.
         let mut shared = None::<(i64, Arc<Delivery>)>;
-        for ((cursor, _), indices) in alike {
+        for ((cursor, _), indices) in by_cursor_and_stream {
             let delivery = match &shared {
                 Some((from, delivery)) if *from == cursor => delivery.clone(),
                 _ => delivery_from(cursor),

@@ -35,6 +35,7 @@ pub(super) struct Dispatcher {
     recent: recent::Recent,
     /// The commits up to this revision may lack previous versions that a new watcher wants.
     partial_until: i64,
+    /// The synced watchers, grouped by selector and then by stream.
     live: Groups<HashMap<StreamId, Member>>,
     streams: HashMap<StreamId, Stream>,
     /// Watchers of future revisions, by start revision.
@@ -43,6 +44,7 @@ pub(super) struct Dispatcher {
     behind: CatchUpQueue,
     /// The unsynced watchers of fast clients while memory is tight. They still get whole pages.
     preferred: CatchUpQueue,
+    /// The number of catch-up reads in progress.
     catch_ups: usize,
     progress: progress::Progress,
 }
@@ -204,6 +206,7 @@ impl Dispatcher {
         counts
     }
 
+    /// Delivers the commits that led to `state`, and advances to that state.
     fn published(&mut self, state: State, commits: Vec<Commit>) {
         debug_assert!(
             state.batch.sequence > self.state.batch.sequence,
@@ -228,7 +231,7 @@ impl Dispatcher {
             return;
         }
 
-        let missed = self.state.revision + 1;
+        let first_missed = self.state.revision + 1;
         self.state = *state;
         self.forget_recent();
 
@@ -236,7 +239,7 @@ impl Dispatcher {
         for (stream, entry) in &self.streams {
             for (watch_id, watcher) in &entry.watchers {
                 let from = match watcher.phase {
-                    Phase::Live => missed,
+                    Phase::Live => first_missed,
                     Phase::Future if watcher.start_revision <= revision => watcher.start_revision,
                     _ => continue,
                 };
@@ -249,7 +252,8 @@ impl Dispatcher {
         for (stream, watch_id, from) in unsynced {
             // A standby can skip fewer revisions than `JUMP_MIN`. A watcher that was waiting for a
             // skipped revision has seen a history that was lost.
-            let may_be_skipped = state.may_be_standby() && missed < from && from < state.compacted;
+            let may_be_skipped =
+                state.may_be_standby() && first_missed < from && from < state.compacted;
             self.fall_behind(stream, watch_id, from, !may_be_skipped);
         }
     }
@@ -330,6 +334,7 @@ impl Dispatcher {
         self.recent.last(missed)
     }
 
+    /// Makes the watchers live that have been waiting for `revision` or an earlier one.
     fn start_future(&mut self, revision: i64) {
         let later = self.future.split_off(&(revision + 1));
         let starting = std::mem::replace(&mut self.future, later);
@@ -395,6 +400,8 @@ impl Dispatcher {
         }
     }
 
+    /// Confirms a new watcher to its client. Depending on its start revision, the watcher is then
+    /// live, waits for a future revision, or catches up.
     fn create(&mut self, stream: StreamId, watch_id: i64, watcher: Watcher) {
         let start_revision = watcher.start_revision;
         if watcher.selector.prev_kv && (1..=self.partial_until).contains(&start_revision) {

@@ -120,6 +120,7 @@ fn add(commits: &mut Vec<Commit>, revision: i64, event: Event) {
     }
 }
 
+/// A change that the scan has found and that at least one watcher wants.
 struct Found {
     revision: Revision,
     change: Change,
@@ -211,11 +212,11 @@ impl Scanned {
 /// Returns the first change to each key in each revision, or an empty map if no transaction wrote a
 /// key twice.
 fn first_changes(page: &[Found]) -> HashMap<(i64, &Bytes), &Found> {
-    let is_again = |found: &Found| {
+    let is_second_write = |found: &Found| {
         let replaced = found.change.replaced;
         replaced.is_some_and(|version| version.revision.main == found.revision.main)
     };
-    if !page.iter().any(is_again) {
+    if !page.iter().any(is_second_write) {
         return HashMap::new();
     }
 
@@ -233,6 +234,7 @@ struct Reader<'a> {
     /// The state of the first view.
     state: State,
     view: View,
+    /// Whether `view` has replaced the first view, so that compaction may have deleted from it.
     is_renewed: bool,
 }
 
@@ -306,16 +308,19 @@ impl Reader<'_> {
         }
 
         let (found, mut next) = self.scan(groups).await?;
+        // A page is a large revision if its first `LARGE_CHANGES` changes all belong to one revision.
         let last = found.get(LARGE_CHANGES - 1);
-        if last.is_some_and(|one| one.revision.main == found[0].revision.main) {
-            let mut keys = Vec::from_iter(found.iter().map(|one| one.change.key.clone()));
+        if last.is_some_and(|last| last.revision.main == found[0].revision.main) {
+            let mut keys = Vec::from_iter(found.iter().map(|watched| watched.change.key.clone()));
             keys.sort_unstable();
             on_large(&keys, next);
         }
 
         let before = self.page_previous_versions(&found).await?;
-        if let Some(beyond) = found.get(before.len()) {
-            next = beyond.revision.main;
+        // If not all changes fit, the page ends before the first one that does not. If none fits,
+        // the first revision is oversized.
+        if let Some(first_left_out) = found.get(before.len()) {
+            next = first_left_out.revision.main;
             if before.is_empty() {
                 return Ok(Page::Oversized(Oversized::new(self, next)));
             }
@@ -357,7 +362,7 @@ impl Reader<'_> {
         let mut start = layout.history(Revision::first_of(span.from));
         let mut scanned = Scanned::default();
         let mut last_scanned = span.from;
-        let begin = Instant::now();
+        let started_at = Instant::now();
 
         while start < end {
             let page = self.view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
@@ -399,7 +404,7 @@ impl Reader<'_> {
                 Some((key, _)) if page.more => start = successor(key),
                 _ => break,
             }
-            if begin.elapsed() >= PAGE_READ_TIME {
+            if started_at.elapsed() >= PAGE_READ_TIME {
                 // End the page at the current revision, which may have more records.
                 newest = last_scanned;
                 end = changes::after(layout, newest);
@@ -416,51 +421,53 @@ impl Reader<'_> {
     async fn page_previous_versions(&mut self, found: &[Found]) -> Result<Vec<Previous>> {
         let span = self.span;
         let first_changes = first_changes(found);
-        let mut all = Vec::with_capacity(found.len());
-        let mut last = span.from;
-        let mut bytes = 0u64;
+        let mut versions = Vec::with_capacity(found.len());
+        let mut last_revision = span.from;
+        let mut page_bytes = 0u64;
         let mut revision_start = 0;
         let mut revision_bytes = 0u64;
 
-        while all.len() < found.len() {
-            let rest = &found[all.len()..];
+        while versions.len() < found.len() {
+            let rest = &found[versions.len()..];
             let main = rest[0].revision.main;
-            let alike = rest.iter().take(REVISION_LOADS_AT_ONCE);
-            let alike = alike.take_while(|one| one.revision.main == main).count();
-            let batch = &rest[..alike.max(LOADS_AT_ONCE).min(rest.len())];
+            let same_revision = rest.iter().take(REVISION_LOADS_AT_ONCE);
+            let same_revision = same_revision
+                .take_while(|watched| watched.revision.main == main)
+                .count();
+            let batch = &rest[..same_revision.max(LOADS_AT_ONCE).min(rest.len())];
 
             let before = self.previous_versions(Some(&first_changes), batch).await?;
-            for (one, before) in batch.iter().zip(before) {
-                let revision = one.revision.main;
-                if bytes >= span.page_bytes as u64 && revision != last {
-                    return Ok(all);
+            for (watched, before) in batch.iter().zip(before) {
+                let revision = watched.revision.main;
+                if page_bytes >= span.page_bytes as u64 && revision != last_revision {
+                    return Ok(versions);
                 }
-                if revision != last {
-                    last = revision;
-                    revision_start = all.len();
+                if revision != last_revision {
+                    last_revision = revision;
+                    revision_start = versions.len();
                     revision_bytes = 0;
                 }
 
                 let before_bytes = before.0.as_ref().map_or(0, value_bytes);
-                bytes = bytes.saturating_add(before_bytes);
+                page_bytes = page_bytes.saturating_add(before_bytes);
                 revision_bytes = revision_bytes
-                    .saturating_add(one.memory_bytes())
+                    .saturating_add(watched.memory_bytes())
                     .saturating_add(before_bytes);
 
                 // A single event cannot be divided.
-                if revision_bytes > span.revision_bytes as u64 && all.len() > revision_start {
-                    all.truncate(revision_start);
-                    return Ok(all);
+                if revision_bytes > span.revision_bytes as u64 && versions.len() > revision_start {
+                    versions.truncate(revision_start);
+                    return Ok(versions);
                 }
-                all.push(before);
+                versions.push(before);
             }
 
-            if batch.iter().any(|one| one.wanted.prev_kv) {
+            if batch.iter().any(|watched| watched.wanted.prev_kv) {
                 // Give priority to other tasks on this thread.
                 tokio::task::yield_now().await;
             }
         }
-        Ok(all)
+        Ok(versions)
     }
 
     /// For each change that needs `prev_kv`, returns the version before its transaction and whether
@@ -476,6 +483,7 @@ impl Reader<'_> {
         let layout = &self.history.layout;
 
         let mut before = vec![(None, false); batch.len()];
+        // The index of each change in `batch` that needs a read, and the version to read next.
         let mut chains = Vec::<(usize, Revision)>::new();
         for (index, found) in batch.iter().enumerate() {
             let main = found.revision.main;
@@ -538,8 +546,8 @@ impl Reader<'_> {
     /// Replaces the expired view, unless a new compaction is deleting from the page. The new view has
     /// all the page's records, except those that an earlier compaction has deleted since.
     async fn renew_view(&mut self) -> Result<()> {
-        let opening = self.history.open_view(Consistency::Linearizable);
-        let (view, State { compacted, .. }) = opening.await?;
+        let open = self.history.open_view(Consistency::Linearizable);
+        let (view, State { compacted, .. }) = open.await?;
         if compacted >= self.span.from
             && compacted != self.state.compacted
             && retention::may_have_reached(&view, &self.history.layout, self.span.from).await?

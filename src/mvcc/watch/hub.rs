@@ -373,20 +373,24 @@ pub(super) enum Message {
         /// Released once the request has been handled.
         permit: OwnedSemaphorePermit,
     },
+    /// A stream's outbox has space again.
     Drained(StreamId),
     /// Watchers that return separately from the rest of their cohort, because they needed nothing
     /// from its read or have waited for memory.
     Passed(Vec<UnsyncedWatcher>),
+    /// A catch-up read has finished, with an outcome for each of its watchers.
     Stepped {
         watchers: Vec<(UnsyncedWatcher, Outcome)>,
         /// The store's compacted revision, if it has passed any of these watchers.
         compacted: Option<i64>,
         /// Whether this was the sweep's read, so that the next one may start.
         is_sweep: bool,
+        /// Whether the watchers came from the dispatcher's queue for fast clients.
         is_preferred: bool,
     },
     StreamClosed(StreamId),
     Count(oneshot::Sender<WatcherCounts>),
+    /// See [`Hub::owes`].
     Owes(i64, oneshot::Sender<bool>),
     Close(Error),
 }
@@ -457,8 +461,8 @@ impl Inbox {
             // Merge consecutive gaps into one message.
             Some(Message::Published {
                 state: last,
-                commits: none,
-            }) if none.is_empty() && commits.is_empty() => *last = state,
+                commits: last_commits,
+            }) if last_commits.is_empty() && commits.is_empty() => *last = state,
             _ => {
                 if !is_full {
                     queue.commits += commits.len();
@@ -530,6 +534,7 @@ impl Inbox {
             std::mem::take(&mut queue.messages)
         };
         for message in unprocessed.into_iter().chain(waiting) {
+            // Pushing to a closed inbox ends the stream of an `Open` message, and drops any other.
             self.push(message);
         }
     }

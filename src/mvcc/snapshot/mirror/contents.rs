@@ -16,12 +16,12 @@ const PAGE: PageLimit = PageLimit {
 impl Mirror<'_> {
     /// Returns the live version of each key.
     pub(crate) async fn live_versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {
-        let mut found = Vec::with_capacity(keys.len());
-        for keys in keys.chunks(KEYS_AT_ONCE) {
+        let mut versions = Vec::with_capacity(keys.len());
+        for chunk in keys.chunks(KEYS_AT_ONCE) {
             let view = self.store.view(Consistency::Linearizable).await?;
-            let currents = lookup::currents(&view, self.layout, keys).await?;
-            for (key, current) in keys.iter().zip(currents) {
-                found.push(match current {
+            let currents = lookup::currents(&view, self.layout, chunk).await?;
+            for (key, current) in chunk.iter().zip(currents) {
+                versions.push(match current {
                     Some(current) => {
                         let value = lookup::value(&view, self.layout, &current.value).await?;
                         Some(current.to_key_value(key.clone(), value))
@@ -30,7 +30,7 @@ impl Mirror<'_> {
                 });
             }
         }
-        Ok(found)
+        Ok(versions)
     }
 
     /// Returns the number of live keys.

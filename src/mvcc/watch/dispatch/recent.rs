@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 
+/// The latest commits of one hub, oldest first.
 pub(super) struct Recent {
     commits: VecDeque<Arc<Commit>>,
     bytes: usize,
@@ -61,6 +62,7 @@ impl Recent {
         self.resize(0);
     }
 
+    /// Sets the size of this hub's commits, and updates the total of all hubs.
     fn resize(&mut self, bytes: usize) {
         // The addition wraps, so it also subtracts.
         let change = bytes.wrapping_sub(std::mem::replace(&mut self.bytes, bytes));

@@ -87,6 +87,7 @@ impl Dispatcher {
         }
     }
 
+    /// Schedules a stream's parked watchers, because its outbox has space again.
     pub(super) fn drained(&mut self, stream: StreamId) {
         if let Some(entry) = self.streams.get_mut(&stream) {
             for unsynced in std::mem::take(&mut entry.parked) {
@@ -95,6 +96,7 @@ impl Dispatcher {
         }
     }
 
+    /// Handles the outcomes of a finished catch-up read.
     pub(super) fn stepped(
         &mut self,
         watchers: Vec<(UnsyncedWatcher, Outcome)>,

@@ -91,10 +91,10 @@ impl Oversized {
             view: Mutex::new((!reader.is_renewed).then_some(reader.view)),
         });
 
-        let held = Arc::downgrade(&oversized);
+        let weak = Arc::downgrade(&oversized);
         crate::runtime::task::spawn(async move {
             tokio::time::sleep(VIEW_AGE_MAX).await;
-            if let Some(oversized) = held.upgrade() {
+            if let Some(oversized) = weak.upgrade() {
                 *oversized.view.lock() = None;
             }
         });
@@ -122,7 +122,7 @@ impl Oversized {
         groups: &Groups<M>,
         memory: &Memory,
     ) -> Result<HashMap<GroupId, StoredEvents>> {
-        let mut all = HashMap::new();
+        let mut by_group = HashMap::new();
         let mut next = Some(self.start());
         while let Some(position) = next {
             let _permit = page_permit(memory, false).await?;
@@ -130,14 +130,14 @@ impl Oversized {
 
             for (group, events) in groups.pick(&piece.commit) {
                 if let Some((selector, _)) = groups.group(group) {
-                    let new = || StoredEvents {
+                    let new_events = || StoredEvents {
                         source: self.clone(),
                         selector: selector.clone(),
                         bytes: 0,
                         is_incomplete: false,
                         has_large_events: false,
                     };
-                    let stored = all.entry(group).or_insert_with(new);
+                    let stored = by_group.entry(group).or_insert_with(new_events);
                     stored.bytes += events_len(&events);
                     stored.has_large_events |= events
                         .iter()
@@ -146,14 +146,16 @@ impl Oversized {
             }
 
             for (group, _) in groups.pick(&piece.incomplete) {
-                all.entry(group)
+                by_group
+                    .entry(group)
                     .and_modify(|stored| stored.is_incomplete = stored.selector.prev_kv);
             }
             next = piece.next;
         }
-        Ok(all)
+        Ok(by_group)
     }
 
+    /// Reads the piece at `position`, and retries in a new view if the store fails transiently.
     async fn piece<M>(
         &self,
         position: Position,
@@ -178,10 +180,12 @@ impl Oversized {
         Err(StoreError::ViewExpired.into())
     }
 
+    /// Returns a reader with the first view, or with a new one once that has been dropped. Fails if
+    /// a compaction since the first view may have deleted a part of the revision.
     async fn reader(&self) -> Result<Reader<'_>> {
-        let held = self.view.lock().clone();
-        let is_renewed = held.is_none();
-        let view = match held {
+        let first_view = self.view.lock().clone();
+        let is_renewed = first_view.is_none();
+        let view = match first_view {
             Some(view) => view,
             None => {
                 let (view, state) = self.history.open_view(Consistency::Linearizable).await?;
@@ -313,6 +317,7 @@ pub(in super::super) struct Pieces {
 impl Pieces {
     pub fn new(events: &StoredEvents) -> Self {
         let mut groups = Groups::default();
+        // This adds a group for the selector, which needs no members.
         groups.members_of(&events.selector);
         Self {
             source: events.source.clone(),
