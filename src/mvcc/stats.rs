@@ -4,8 +4,10 @@ use crate::stats::{Counter, Histogram};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// First bucket bound and bucket count of the commit and poll latency histograms.
-const TIMES: (Duration, usize) = (Duration::from_micros(100), 17);
+/// First bucket bound of the commit and poll latency histograms.
+const FIRST_TIME_BOUND: Duration = Duration::from_micros(100);
+/// Bucket count of those histograms.
+const TIME_BOUNDS: usize = 17;
 /// Bucket count of the batch size histogram. The first bound is 1.
 const BATCH_BOUNDS: usize = 11;
 /// Bucket count of the histogram of a batch's round trips. The first bound is 1.
@@ -125,7 +127,7 @@ pub struct Stats {
 
 impl Default for Stats {
     fn default() -> Self {
-        let times = || Histogram::of_times(TIMES.0, TIMES.1);
+        let times = || Histogram::of_times(FIRST_TIME_BOUND, TIME_BOUNDS);
         Self {
             ranges: Counter::default(),
             puts: Counter::default(),

@@ -130,9 +130,13 @@ pub async fn follow_forever(job: Job, default: TenantLimits, limits: watch::Send
     let mut records = pin!(follow_record(job.store, job.layout.meta(META)));
     while let Some(record) = records.next().await {
         match record.map(Overrides::decode).transpose() {
-            Ok(found) => {
-                let found = found.unwrap_or_default().over(default);
-                limits.send_if_modified(|known| std::mem::replace(known, found) != found);
+            Ok(overrides) => {
+                let effective = overrides.unwrap_or_default().over(default);
+                limits.send_if_modified(|current| {
+                    let is_changed = *current != effective;
+                    *current = effective;
+                    is_changed
+                });
             }
             // Keep the previous limits.
             Err(error) => tracing::debug!(%error, "could not reload the instance's limits"),

@@ -122,7 +122,9 @@ impl Size {
         sum.added = sum.added.map(|added| added + bytes);
         if let Some(known) = &mut sum.known {
             known.bytes += bytes;
-            known.is_exact &= bytes == 0;
+            if bytes > 0 {
+                known.is_exact = false;
+            }
         }
     }
 

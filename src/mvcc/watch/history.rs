@@ -238,8 +238,14 @@ struct Reader<'a> {
     is_renewed: bool,
 }
 
-/// A change's previous version, and whether compaction has deleted that version.
-type Previous = (Option<Current>, bool);
+/// What is known of the version that a change has replaced.
+#[derive(Clone, Default)]
+struct Previous {
+    /// The version, unless there was none, no watcher wants it, or it has been deleted.
+    version: Option<Current>,
+    /// Whether compaction has deleted the version.
+    is_deleted: bool,
+}
 
 impl History {
     /// Reads one page of the events in `span` that `groups` watch. If the page is a large revision,
@@ -334,8 +340,8 @@ impl Reader<'_> {
             let events = self.events(rest, VALUES_BYTES).await?;
             let batch;
             (batch, rest) = rest.split_at(events.len());
-            for ((found, (_, is_gone)), event) in batch.iter().zip(events) {
-                if *is_gone {
+            for ((found, previous), event) in batch.iter().zip(events) {
+                if previous.is_deleted {
                     add(&mut incomplete, found.revision.main, event.clone());
                 }
                 add(&mut commits, found.revision.main, event);
@@ -448,7 +454,7 @@ impl Reader<'_> {
                     revision_bytes = 0;
                 }
 
-                let before_bytes = before.0.as_ref().map_or(0, value_bytes);
+                let before_bytes = before.version.as_ref().map_or(0, value_bytes);
                 page_bytes = page_bytes.saturating_add(before_bytes);
                 revision_bytes = revision_bytes
                     .saturating_add(watched.memory_bytes())
@@ -482,7 +488,7 @@ impl Reader<'_> {
         let state = self.state;
         let layout = &self.history.layout;
 
-        let mut before = vec![(None, false); batch.len()];
+        let mut before = vec![Previous::default(); batch.len()];
         // The index of each change in `batch` that needs a read, and the version to read next.
         let mut chains = Vec::<(usize, Revision)>::new();
         for (index, found) in batch.iter().enumerate() {
@@ -514,13 +520,19 @@ impl Reader<'_> {
                 let main = batch[index].revision.main;
                 let key = &batch[index].change.key;
                 let Some(record) = record else {
-                    before[index] = (None, main <= state.compacted);
+                    before[index] = Previous {
+                        version: None,
+                        is_deleted: main <= state.compacted,
+                    };
                     continue;
                 };
 
                 let change = Change::decode(at, record)?;
                 if at.main != main || change.put.is_none() {
-                    before[index] = (change.detached().put, false);
+                    before[index] = Previous {
+                        version: change.detached().put,
+                        is_deleted: false,
+                    };
                     continue;
                 }
 
@@ -570,9 +582,9 @@ impl Reader<'_> {
         let mut count = 0;
         let mut bytes = 0;
         while bytes < bytes_max
-            && let Some((found, (before, _))) = changes.get(count)
+            && let Some((found, previous)) = changes.get(count)
         {
-            for version in found.change.put.iter().chain(before) {
+            for version in found.change.put.iter().chain(&previous.version) {
                 bytes += value_bytes(version);
                 values.push(version.value.clone());
             }
@@ -596,7 +608,7 @@ impl Reader<'_> {
             values => values?.into_iter(),
         };
 
-        let event = |(found, (before, _)): &(Found, Previous)| {
+        let event = |(found, previous): &(Found, Previous)| {
             let key = &found.change.key;
             let mut key_value = |version: &Current| {
                 version.to_key_value(key.clone(), values.next().unwrap_or_default())
@@ -615,7 +627,7 @@ impl Reader<'_> {
             Event {
                 r#type: kind as i32,
                 kv: Some(kv),
-                prev_kv: before.as_ref().map(key_value),
+                prev_kv: previous.version.as_ref().map(key_value),
             }
         };
         Ok(changes[..count].iter().map(event).collect())

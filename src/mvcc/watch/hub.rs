@@ -197,8 +197,10 @@ impl Hub {
             }
 
             self.newest.store(Arc::new(state));
-            self.compacted.send_if_modified(|last| {
-                std::mem::replace(last, state.compacted) != state.compacted
+            self.compacted.send_if_modified(|compacted| {
+                let is_changed = *compacted != state.compacted;
+                *compacted = state.compacted;
+                is_changed
             });
             *last = state;
             true

@@ -126,8 +126,12 @@ impl Dispatcher {
         };
 
         for (stream, period) in &mut progress.periods {
-            if std::mem::replace(&mut period.revision, revision) != revision
-                && let Some(entry) = self.streams.get(stream)
+            if period.revision == revision {
+                continue;
+            }
+            period.revision = revision;
+
+            if let Some(entry) = self.streams.get(stream)
                 && entry.watchers.len() <= WATCHERS_MAX
             {
                 let owed = entry

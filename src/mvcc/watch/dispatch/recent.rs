@@ -65,7 +65,8 @@ impl Recent {
     /// Sets the size of this hub's commits, and updates the total of all hubs.
     fn resize(&mut self, bytes: usize) {
         // The addition wraps, so it also subtracts.
-        let change = bytes.wrapping_sub(std::mem::replace(&mut self.bytes, bytes));
+        let change = bytes.wrapping_sub(self.bytes);
+        self.bytes = bytes;
         self.resources.recent.bytes.fetch_add(change, Relaxed);
     }
 }

@@ -139,9 +139,12 @@ impl Oversized {
                     };
                     let stored = by_group.entry(group).or_insert_with(new_events);
                     stored.bytes += events_len(&events);
-                    stored.has_large_events |= events
+                    if events
                         .iter()
-                        .any(|event| event_bytes(event) > SMALL_EVENT_BYTES);
+                        .any(|event| event_bytes(event) > SMALL_EVENT_BYTES)
+                    {
+                        stored.has_large_events = true;
+                    }
                 }
             }
 
@@ -274,7 +277,7 @@ impl Reader<'_> {
         let lacking = events
             .iter()
             .zip(&changes)
-            .filter(|(_, (_, (_, is_gone)))| *is_gone);
+            .filter(|(_, (_, previous))| previous.is_deleted);
         Ok(Piece {
             incomplete: Commit {
                 revision,
