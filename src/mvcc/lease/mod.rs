@@ -67,7 +67,8 @@ pub async fn grant(
 
     let ttl_seconds = request.ttl.max(MIN_TTL_SECONDS);
     let deadline_ms = deadline_ms(overlay, ttl_seconds);
-    // How long the lease stays in memory if it is never renewed. `Duration::MAX` means its whole TTL.
+    // How long the lease stays in memory if it is never renewed. `Duration::MAX` means its whole
+    // TTL.
     let stays = if ttl_seconds <= SHORT_TTL_SECONDS {
         Duration::MAX
     } else {

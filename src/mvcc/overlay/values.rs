@@ -131,8 +131,8 @@ impl Overlay {
 
         let layout = self.layout.clone();
         let compresses = self.options.compresses && self.state.compresses();
-        // `held` is what stays in memory: the stored chunk of a short blob, or else the whole value.
-        // The saving is the length of the value minus that of each stored chunk.
+        // `held` is what stays in memory: the stored chunk of a short blob, or else the whole
+        // value. The saving is the length of the value minus that of each stored chunk.
         let mut held = value.clone();
         self.ops.saved_bytes += value.len();
         let mut compressed = compressed.into_iter();

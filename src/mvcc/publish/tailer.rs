@@ -54,7 +54,8 @@ pub struct Tailer {
     job: Job,
     pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
-    /// Lets one task at a time *pull*, which is to read new changes from the store and publish them.
+    /// Lets one task at a time *pull*, which is to read new changes from the store and publish
+    /// them.
     pulling: tokio::sync::Mutex<()>,
     /// The newest view of another Raft member that waits for `pulling`, with its state.
     newest_waiting: Mutex<Weak<(View, State)>>,
@@ -364,7 +365,8 @@ impl Tailer {
                 self.adjust_clocks(view, state, last?).await?;
             }
 
-            // If the changes were too many or took too long to read, publish the state without them.
+            // If the changes were too many or took too long to read, publish the state without
+            // them.
             let batch = match pulled.unwrap_or(Ok(None))? {
                 Some(changes) => self.committed(known.revision, *state, changes),
                 None => self.committed(NO_REVISION, *state, Vec::new()),

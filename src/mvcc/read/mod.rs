@@ -68,8 +68,8 @@ pub fn items_wanted(request: &RangeRequest) -> usize {
     if request.count_only {
         return 0;
     }
-    // A filter or a sort must see every key before the limit applies. Otherwise, one extra key shows
-    // whether there are more.
+    // A filter or a sort must see every key before the limit applies. Otherwise, one extra key
+    // shows whether there are more.
     let limit_applies_last = has_filter(request) || has_custom_order(request);
     match usize::try_from(request.limit) {
         Ok(limit @ 1..) if !limit_applies_last => limit.saturating_add(1),

@@ -54,7 +54,8 @@ pub(crate) struct Entry {
     pub(crate) lease: i64,
     pub(crate) value_bytes: u32,
     record_bytes: u32,
-    /// Where the record starts: in [`Index::inline`] for a tiny database, and otherwise in the file.
+    /// Where the record starts: in [`Index::inline`] for a tiny database, and otherwise in the
+    /// file.
     position: u64,
 }
 
@@ -106,7 +107,8 @@ impl SnapshotReader {
 
     /// Returns the revision that a read at `revision` sees, where 0 is the latest one.
     pub(crate) fn resolve(&self, revision: i64) -> Result<i64> {
-        // An index of an empty range checks the revision and finds the latest one, but holds no keys.
+        // An index of an empty range checks the revision and finds the latest one, but holds no
+        // keys.
         let nothing = KeyRange::Span(Bytes::new(), Some(Bytes::new()));
         Ok(self.index(&nothing, revision)?.revision)
     }

@@ -314,7 +314,8 @@ impl Reader<'_> {
         }
 
         let (found, mut next) = self.scan(groups).await?;
-        // A page is a large revision if its first `LARGE_CHANGES` changes all belong to one revision.
+        // A page is a large revision if its first `LARGE_CHANGES` changes all belong to one
+        // revision.
         let last = found.get(LARGE_CHANGES - 1);
         if last.is_some_and(|last| last.revision.main == found[0].revision.main) {
             let mut keys = Vec::from_iter(found.iter().map(|watched| watched.change.key.clone()));
