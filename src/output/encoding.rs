@@ -133,7 +133,8 @@ pub(crate) fn shell_bytes(bytes: &[u8]) -> String {
             format!("'{}'", text.replace('\'', r"'\''"))
         }
         _ => {
-            // An escaped quote would end the argument in a shell that lacks this form.
+            // Use the form `$'...'`, which has escapes. An escaped quote would end the argument in
+            // a shell that lacks this form, so `\'` is written as `\x27`.
             let escaped = bytes.escape_ascii().to_string().replace('\'', "x27");
             format!("$'{escaped}'")
         }

@@ -60,6 +60,7 @@ fn block(text: &str) -> Option<String> {
         return None;
     }
 
+    // `|` keeps the final line break of a block, and `|-` removes it.
     match text.strip_suffix('\n') {
         Some(lines) => Some(format!("|\n{lines}")),
         None => Some(format!("|-\n{text}")),

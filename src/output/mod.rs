@@ -70,16 +70,16 @@ pub fn yaml(output: &impl Serialize) -> anyhow::Result<String> {
 
 /// Renders the text that follows a field name: a scalar on the same line, or a block below it.
 fn render_value(value: &Value) -> String {
-    let inner = |value: &Value| render_value(value).replace('\n', "\n  ");
+    let indented = |value: &Value| render_value(value).replace('\n', "\n  ");
     match value {
         Value::Sequence(items) if !items.is_empty() => {
-            let item = |item: &Value| format!("\n- {}", inner(item).trim_start());
+            let item = |item: &Value| format!("\n- {}", indented(item).trim_start());
             items.iter().map(item).collect()
         }
         Value::Mapping(fields) if !fields.is_empty() => {
             let field = |(name, value): (&Value, &Value)| {
                 let name = name.as_str().unwrap_or_default();
-                format!("\n{name}:{}", inner(value))
+                format!("\n{name}:{}", indented(value))
             };
             fields.iter().map(field).collect()
         }

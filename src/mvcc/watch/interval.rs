@@ -1,15 +1,16 @@
 //! An interval index that finds the ranges containing a key.
 //!
-//! Single keys are stored in a hash map. Spans are stored in a treap ordered by start and then end.
-//! Each node records the greatest end in its subtree, so subtrees that end at or before the key are
-//! skipped.
+//! Single keys are stored in a hash map. Spans are stored in a treap, a binary search tree that
+//! random priorities keep balanced. It is ordered by start and then end. Each node records the
+//! greatest end in its subtree, so a search skips subtrees that end at or before the key.
 
 use crate::mvcc::keyspace::KeyRange;
 use bytes::Bytes;
 use std::cmp::Ordering;
 use std::collections::HashMap;
 
-/// A map from distinct ranges to values that supports stabbing queries.
+/// A map from distinct ranges to values. It supports stabbing queries, which find all ranges that
+/// contain a given key.
 #[derive(Debug)]
 pub(super) struct IntervalIndex<T> {
     points: HashMap<Bytes, T>,
@@ -63,7 +64,7 @@ impl<T: Default> IntervalIndex<T> {
         match range {
             KeyRange::Point(key) => self.points.entry(key.clone()).or_default(),
             KeyRange::Span(start, end) => {
-                let end = bound(end);
+                let end = span_end(end);
                 if find(&mut self.spans, start, &end).is_none() {
                     let (left, right) = split(self.spans.take(), start, &end);
                     let node = Node::leaf(start.clone(), end.clone());
@@ -83,7 +84,7 @@ impl<T> IntervalIndex<T> {
     pub fn get_mut(&mut self, range: &KeyRange) -> Option<&mut T> {
         match range {
             KeyRange::Point(key) => self.points.get_mut(key),
-            KeyRange::Span(start, end) => find(&mut self.spans, start, &bound(end)),
+            KeyRange::Span(start, end) => find(&mut self.spans, start, &span_end(end)),
         }
     }
 
@@ -91,7 +92,7 @@ impl<T> IntervalIndex<T> {
     pub fn remove(&mut self, range: &KeyRange) -> Option<T> {
         match range {
             KeyRange::Point(key) => self.points.remove(key),
-            KeyRange::Span(start, end) => remove(&mut self.spans, start, &bound(end)),
+            KeyRange::Span(start, end) => remove(&mut self.spans, start, &span_end(end)),
         }
     }
 
@@ -119,6 +120,7 @@ impl<T: Default> Node<T> {
 }
 
 impl<T> Node<T> {
+    /// Returns where the span `(start, end)` sorts relative to this node: `Less` is to its left.
     fn order(&self, start: &[u8], end: &End) -> Ordering {
         start
             .cmp(self.start.as_ref())
@@ -126,8 +128,8 @@ impl<T> Node<T> {
     }
 
     fn update_furthest(&mut self) {
-        let below = [&self.left, &self.right];
-        let furthest = below
+        let children = [&self.left, &self.right];
+        let furthest = children
             .into_iter()
             .flatten()
             .map(|child| &child.furthest)
@@ -138,7 +140,7 @@ impl<T> Node<T> {
     }
 }
 
-fn bound(end: &Option<Bytes>) -> End {
+fn span_end(end: &Option<Bytes>) -> End {
     end.clone().map_or(End::Open, End::Before)
 }
 
@@ -192,9 +194,9 @@ fn remove<T>(tree: &mut Tree<T>, start: &[u8], end: &End) -> Option<T> {
         Ordering::Less => remove(&mut node.left, start, end),
         Ordering::Greater => remove(&mut node.right, start, end),
         Ordering::Equal => {
-            let found = *tree.take()?;
-            *tree = merge(found.left, found.right);
-            return Some(found.value);
+            let removed_node = *tree.take()?;
+            *tree = merge(removed_node.left, removed_node.right);
+            return Some(removed_node.value);
         }
     };
     node.update_furthest();

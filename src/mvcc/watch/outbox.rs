@@ -31,6 +31,7 @@ pub(super) struct Delivery {
     pub events: Vec<Event>,
     /// The events of an oversized revision, in place of `events`.
     pub stored: Option<Box<StoredEvents>>,
+    /// The size that the delivery counts against the limits of an outbox.
     bytes: usize,
     encoded: OnceLock<Bytes>,
 }
@@ -142,6 +143,10 @@ impl Inner {
     }
 
     /// Returns whether the server has memory for `bytes` more in this outbox.
+    ///
+    /// While memory is tight, what may be queued beyond [`TIGHT_BYTES`] depends on the client. A
+    /// slow one would hold the memory for long, so it gets none. One of unknown speed gets one
+    /// delivery at a time.
     fn has_memory_for(&self, bytes: usize) -> bool {
         let memory = self.memory.memory();
         if self.bytes + bytes <= TIGHT_BYTES || !memory.is_tight() {
@@ -193,6 +198,8 @@ impl Outbox {
         })
     }
 
+    /// Queues `delivery`, or returns `false` if it does not fit. `watch_ids` is called with the
+    /// queue locked, so that no cancellation can be queued between that call and the push.
     fn try_push(&self, delivery: Arc<Delivery>, watch_ids: impl FnOnce() -> Arc<Vec<i64>>) -> bool {
         let mut inner = self.inner.lock();
         if self.is_full(&inner) || !inner.has_memory_for(delivery.bytes) {
@@ -215,14 +222,15 @@ impl Outbox {
     }
 
     fn is_full(&self, inner: &Inner) -> bool {
-        let may_exceed = || {
+        let may_exceed_bytes_max = || {
             let memory = inner.memory.memory();
             inner.bytes / FAST_FACTOR < self.bytes_max
                 && inner.bytes < memory.buffer_bytes()
                 && inner.speed.get() == Speed::Fast
                 && !memory.is_tight()
         };
-        inner.items.len() >= self.items_max || (inner.bytes >= self.bytes_max && !may_exceed())
+        inner.items.len() >= self.items_max
+            || (inner.bytes >= self.bytes_max && !may_exceed_bytes_max())
     }
 
     /// Queues a response even if the queue is full. The excess is small, because requests are read
@@ -359,8 +367,9 @@ impl Outbox {
     /// hysteresis keeps a slow reader's watchers from switching between synced and unsynced on every
     /// entry.
     fn is_low(&self, inner: &Inner) -> bool {
-        let is_half = inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2;
-        is_half && (inner.bytes == 0 || !inner.memory.memory().is_tight())
+        let is_at_most_half_full =
+            inner.items.len() <= self.items_max / 2 && inner.bytes <= self.bytes_max / 2;
+        is_at_most_half_full && (inner.bytes == 0 || !inner.memory.memory().is_tight())
     }
 }
 

@@ -110,8 +110,8 @@ pub(super) fn complete(
     }
 
     let store = history.store.clone();
-    let opening = async move { store.view(Consistency::Serializable).await };
-    let mut view = Box::pin(maybe_done(opening));
+    let open_view = async move { store.view(Consistency::Serializable).await };
+    let mut view = Box::pin(maybe_done(open_view));
     // Poll once, so that a local store opens the view now, before a compaction can delete the
     // values. Servers that share a store delay such deletions instead.
     let _ = view.as_mut().now_or_never();
@@ -146,10 +146,10 @@ async fn fill(
     if let Some(view) = &view
         && !stored.is_empty()
     {
-        let keys = Vec::from_iter(stored.iter().map(|(_, at)| layout.history(*at)));
+        let keys = Vec::from_iter(stored.iter().map(|(_, revision)| layout.history(*revision)));
         let records = view.get_many(&keys).await?;
-        for ((key, at), record) in stored.into_iter().zip(records) {
-            let change = Change::decode(at, record.ok_or(Error::Compacted)?)?.detached();
+        for ((key, revision), record) in stored.into_iter().zip(records) {
+            let change = Change::decode(revision, record.ok_or(Error::Compacted)?)?.detached();
             versions.push((key, change.put.ok_or_else(lookup::missing_change)?));
         }
     }
@@ -181,14 +181,14 @@ fn replace_placeholders(
 ) {
     let mut complete = HashMap::default();
     for ((key, version), value) in versions.into_iter().zip(values) {
-        let whole = version.to_key_value(key.clone(), value);
-        complete.insert((key, version.mod_revision), whole);
+        let prev_kv = version.to_key_value(key.clone(), value);
+        complete.insert((key, version.mod_revision), prev_kv);
     }
 
     let events = commits.iter_mut().flat_map(|commit| &mut commit.events);
     for previous in events.filter_map(|event| event.prev_kv.as_mut()) {
-        if let Some(whole) = complete.get(&(previous.key.clone(), previous.mod_revision)) {
-            previous.clone_from(whole);
+        if let Some(prev_kv) = complete.get(&(previous.key.clone(), previous.mod_revision)) {
+            previous.clone_from(prev_kv);
         }
     }
 }

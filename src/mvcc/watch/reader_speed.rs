@@ -22,6 +22,9 @@ pub(super) enum Speed {
 }
 
 /// How promptly the reader of one stream has come back for more.
+///
+/// The reader takes a response from the outbox, sends it, and returns for the next one. Sending
+/// waits for the client, so the time from `took` to `returned` shows how fast the client reads.
 #[derive(Debug, Default)]
 pub(super) struct ReaderSpeed {
     /// When the reader took the response that it is still sending.

@@ -13,7 +13,7 @@ use std::collections::{HashMap, HashSet};
 /// Range bounds are truncated to this length, which is longer than any key.
 const BOUND_BYTES: usize = 1 << 16;
 
-fn bound(key: &Bytes) -> Bytes {
+fn truncate_bound(key: &Bytes) -> Bytes {
     key.slice(..key.len().min(BOUND_BYTES))
 }
 
@@ -37,9 +37,9 @@ impl Selector {
         let key = if request.key.is_empty() {
             Bytes::from_static(&[0])
         } else {
-            bound(&request.key)
+            truncate_bound(&request.key)
         };
-        let range = KeyRange::new(key, bound(&request.range_end));
+        let range = KeyRange::new(key, truncate_bound(&request.range_end));
         if range.is_empty() {
             return None;
         }
@@ -71,6 +71,7 @@ impl Selector {
             .collect()
     }
 
+    /// Returns `event` as the watcher receives it, with `prev_kv` only if that was requested.
     fn present(&self, event: &Event) -> Event {
         Event {
             r#type: event.r#type,
@@ -95,11 +96,12 @@ fn is_put(event: &Event) -> bool {
 /// Returns whether an event creates its key. Such an event has no previous version, even if the
 /// same transaction deleted the key first.
 fn is_create(event: &Event) -> bool {
-    let first = |kv: &crate::pb::mvccpb::KeyValue| kv.create_revision == kv.mod_revision;
-    is_put(event) && event.kv.as_ref().is_some_and(first)
+    let is_first_version = |kv: &crate::pb::mvccpb::KeyValue| kv.create_revision == kv.mod_revision;
+    is_put(event) && event.kv.as_ref().is_some_and(is_first_version)
 }
 
-/// Watchers grouped by selector, so that an event is matched once per group.
+/// Watchers grouped by selector, so that an event is matched once per group. `M` is what the owner
+/// keeps about the members of a group, such as their number.
 #[derive(Debug)]
 pub(super) struct Groups<M> {
     index: IntervalIndex<Vec<GroupId>>,
@@ -135,17 +137,17 @@ impl<M> Default for Groups<M> {
 impl<M: Default> Groups<M> {
     /// Returns the members of the group for `selector`, creating an empty group if needed.
     pub fn members_of(&mut self, selector: &Selector) -> &mut M {
-        let here = self.index.entry(&selector.range);
+        let ids_of_range = self.index.entry(&selector.range);
         let groups = &self.groups;
-        let known = here.iter().copied().find(|id| {
+        let existing_id = ids_of_range.iter().copied().find(|id| {
             groups
                 .get(id)
                 .is_some_and(|group| group.selector == *selector)
         });
 
-        let id = known.unwrap_or_else(|| {
+        let id = existing_id.unwrap_or_else(|| {
             self.next_id += 1;
-            here.push(self.next_id);
+            ids_of_range.push(self.next_id);
             self.next_id
         });
         let group = self.groups.entry(id).or_insert_with(|| Group {
@@ -159,19 +161,19 @@ impl<M: Default> Groups<M> {
 impl<M> Groups<M> {
     /// Removes the group for `selector`.
     pub fn remove(&mut self, selector: &Selector) {
-        let Some(here) = self.index.get_mut(&selector.range) else {
+        let Some(ids_of_range) = self.index.get_mut(&selector.range) else {
             return;
         };
 
         let groups = &mut self.groups;
-        here.retain(|id| match groups.get(id) {
+        ids_of_range.retain(|id| match groups.get(id) {
             Some(group) if group.selector != *selector => true,
             _ => {
                 groups.remove(id);
                 false
             }
         });
-        if here.is_empty() {
+        if ids_of_range.is_empty() {
             self.index.remove(&selector.range);
         }
     }
@@ -202,9 +204,9 @@ impl<M> Groups<M> {
 
     /// Adds the groups whose ranges contain `key` to `matched`. Returns whether one of them is new.
     pub fn add_matching(&self, key: &[u8], matched: &mut HashSet<GroupId>) -> bool {
-        let before = matched.len();
+        let count_before = matched.len();
         self.index.stab(key, |ids| matched.extend(ids));
-        matched.len() > before
+        matched.len() > count_before
     }
 
     /// Returns what the groups need from a change to `key`, or `None` if no group matches.

@@ -62,6 +62,7 @@ type Requests = Pin<Box<dyn Stream<Item = (WatchRequest, Permitted)> + Send>>;
 /// The result of a request's permission check.
 pub type Permitted = Result<(), Error>;
 
+/// The state of one watch stream.
 struct Session {
     context: WatchContext,
     stream: StreamId,
@@ -75,6 +76,7 @@ struct Session {
     ticks: Interval,
     /// The delivery being sent, its recipients, and the index of the next recipient.
     sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
+    /// The remaining fragments of the response being sent.
     fragments: VecDeque<WatchResponse>,
     /// The oversized revision being sent.
     oversized: Option<Box<Oversized>>,
@@ -84,6 +86,8 @@ struct Session {
     _memory: OwnedSemaphorePermit,
 }
 
+/// A revision with too many events to hold in memory. They are read from the store in pieces while
+/// they are sent.
 struct Oversized {
     pieces: Pieces,
     /// The response without events, if the watcher accepts fragments.
@@ -91,6 +95,7 @@ struct Oversized {
 }
 
 struct Watcher {
+    /// Whether the client accepts a large response in fragments.
     fragment: bool,
     progress_notify: bool,
     /// Whether the watcher received no event since the last tick.
@@ -125,6 +130,11 @@ impl Session {
         }
     }
 
+    /// Returns the next piece to send, or `None` once the stream has ended.
+    ///
+    /// A response that has been begun is finished first: its fragments, then the rest of an
+    /// oversized revision, then the other recipients of the same events. Only then does this wait
+    /// for the outbox, a request or the progress timer.
     async fn next(&mut self) -> Option<Result<WatchPiece, Error>> {
         loop {
             if self.ended {
@@ -159,7 +169,7 @@ impl Session {
                         if drained {
                             self.context.hub.drained(self.stream);
                         }
-                        if let Some(response) = self.open(item) {
+                        if let Some(response) = self.begin_item(item) {
                             return Some(Ok(WatchPiece::Whole(WatchOutput::Own(response))));
                         }
                     }
@@ -176,7 +186,9 @@ impl Session {
         }
     }
 
-    fn open(&mut self, item: Item) -> Option<WatchResponse> {
+    /// Begins to send an entry of the outbox. A control response is returned at once. Events are
+    /// left in `self.sending`, because each recipient gets a message of its own.
+    fn begin_item(&mut self, item: Item) -> Option<WatchResponse> {
         match item {
             Item::Events {
                 watch_ids,
@@ -289,6 +301,7 @@ impl Session {
         Some(WatchPiece::Head(response, stored.bytes))
     }
 
+    /// Passes a request on to the hub. `None` means that the client has half-closed the stream.
     async fn handle(&mut self, request: Option<(WatchRequest, Permitted)>) {
         let Some((request, permitted)) = request else {
             self.requests = None;
@@ -356,8 +369,8 @@ impl Session {
     }
 
     fn reserve(&self, bytes: usize) -> Result<WatcherMemory, Error> {
-        let of_instance = self.context.reserve(bytes).ok_or(Error::TooManyRequests)?;
-        let of_connection = self.account.as_ref().map(|account| {
+        let instance_memory = self.context.reserve(bytes).ok_or(Error::TooManyRequests)?;
+        let connection_memory = self.account.as_ref().map(|account| {
             account
                 .reserve(Share::Calls, bytes)
                 .map_err(|refusal| match refusal {
@@ -365,7 +378,7 @@ impl Session {
                     Refusal::Server(share) => account.memory().reject(share),
                 })
         });
-        Ok((of_instance, of_connection.transpose()?))
+        Ok((instance_memory, connection_memory.transpose()?))
     }
 
     fn free_id(&mut self) -> i64 {
@@ -427,6 +440,7 @@ fn fragments(mut response: WatchResponse, max_bytes: usize) -> VecDeque<WatchRes
 
     for event in events {
         let event_bytes = event.encoded_len();
+        // In a response, an event is preceded by a one-byte field tag and by its length.
         let field_bytes = 1 + prost::length_delimiter_len(event_bytes) + event_bytes;
         if bytes > empty_bytes && bytes + field_bytes >= max_bytes {
             fragments.push_back(response.clone());

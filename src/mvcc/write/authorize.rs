@@ -134,6 +134,8 @@ impl Authorizer<'_> {
                 .next_attached(id, &from, until.as_ref())
                 .await?
             {
+                // This fails if the caller may not write the key. Otherwise the search continues at
+                // the end of the permitted range.
                 match self.rules.reach(self.caller, Need::Write, &key)? {
                     Some(end) => from = end,
                     None => break,

@@ -68,9 +68,9 @@ impl Evaluation {
         // The timer leaves out the first prefetch and the opening of the view. All requests share
         // those costs, so a distant quorum should not shrink the batch.
         let mut started: Option<Instant> = None;
-        let first = self.responses.len();
+        let first_index = self.responses.len();
         // Index of the first request whose keys have not been prefetched.
-        let mut prefetched = first;
+        let mut prefetched = first_index;
         while let Some(pending) = waiting.get(self.responses.len())
             && !self.is_full_for(pending, limits)
         {
@@ -82,7 +82,7 @@ impl Evaluation {
             }
 
             if self.responses.len() == prefetched {
-                if prefetched > first {
+                if prefetched > first_index {
                     self.overlay.forget_unchanged();
                 }
                 prefetched = self.prefetch(waiting, limits).await?;
@@ -106,6 +106,7 @@ impl Evaluation {
                 Err(Error::Timeout)
             } else if let Some(write) = &pending.internal {
                 let applied = Box::pin(write.apply(&mut self.overlay)).await;
+                // An internal write is queued with `Call::no_op`, so it gets that call's response.
                 applied.map(|()| Response::LeaseExpire(false))
             } else {
                 duplicates::evaluate(&pending.call, pending.id, &mut self.overlay).await
@@ -164,7 +165,7 @@ impl Evaluation {
         match self.overlay.prefetch_with(keys, leases, uncached).await {
             // Each request then reads what it needs, which may not be the corrupt part.
             Err(Error::Store(StoreError::Unreadable(_))) => {}
-            prefetched => prefetched?,
+            result => result?,
         }
         self.overlay
             .prefetch_attached(&to_authorize, &revoked)
@@ -177,6 +178,9 @@ impl Evaluation {
         self.overlay.bytes() > limits.bytes || self.overlay.expanded_bytes() > limits.expanded_bytes
     }
 
+    /// Returns whether `pending` must wait for the next batch. That is so if this batch has reached
+    /// a limit, if the request is written in steps and this batch is not one of them, or if the
+    /// request reads at a revision that this batch has yet to commit.
     pub(super) fn is_full_for(&self, pending: &Pending, limits: BatchLimits) -> bool {
         self.responses.len() >= limits.requests
             || self.has_enough_bytes(limits)

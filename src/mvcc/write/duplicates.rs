@@ -40,19 +40,22 @@ pub(super) async fn evaluate(
         let record = overlay.session(id.session).await?;
         let record = record.filter(|record| id.number >= record.oldest);
         if let Some(revision) = record.ok_or(SESSION_EXPIRED)?.executed.get(&id.number) {
+            // Another copy has been executed. The record has no response, only the revision from
+            // which a usual one can be rebuilt. If there is none, the client gets the same error as
+            // for any write with an unknown outcome.
             let response = revision.and_then(|revision| usual_response(&call.request, revision));
             return response.ok_or(Error::LeaderLost);
         }
     }
 
-    let before = overlay.state.revision;
+    let revision_before = overlay.state.revision;
     let response = call.evaluate(overlay).await;
     let revision = overlay.state.revision;
 
     // A first copy without an effect needs no commit. A retry does, or the first copy could succeed
     // after the client has been told of a failed compare.
     if let Some(id) = id
-        && (id.is_retry || revision != before || response.as_ref().is_ok_and(has_effect))
+        && (id.is_retry || revision != revision_before || response.as_ref().is_ok_and(has_effect))
     {
         let is_usual =
             (response.as_ref()).is_ok_and(|response| is_usual(response, &call.request, revision));
@@ -109,7 +112,7 @@ fn usual_response(request: &Request, revision: i64) -> Option<Response> {
         deleted: 1,
         prev_kvs: Vec::new(),
     };
-    let nested = |op: &RequestOp| {
+    let response_to_op = |op: &RequestOp| {
         let response = Some(match op.request.as_ref()? {
             request_op::Request::RequestPut(_) => response_op::Response::ResponsePut(put()),
             request_op::Request::RequestDeleteRange(_) => {
@@ -126,7 +129,11 @@ fn usual_response(request: &Request, revision: i64) -> Option<Response> {
         Request::Txn(txn) => Response::Txn(TxnResponse {
             header: Some(header(revision)),
             succeeded: true,
-            responses: txn.success.iter().map(nested).collect::<Option<_>>()?,
+            responses: txn
+                .success
+                .iter()
+                .map(response_to_op)
+                .collect::<Option<_>>()?,
         }),
         Request::LeaseGrant(grant) => Response::LeaseGrant(LeaseGrantResponse {
             id: grant.id,
@@ -140,6 +147,7 @@ fn usual_response(request: &Request, revision: i64) -> Option<Response> {
     })
 }
 
+/// Returns whether [`usual_response`] can rebuild `response` from the request and the revision.
 fn is_usual(response: &Response, request: &Request, revision: i64) -> bool {
     use Response::*;
     match (response, &usual_response(request, revision)) {

@@ -28,6 +28,7 @@ pub(crate) async fn require(job: &Job, tailer: Option<&Tailer>, format: u32) -> 
         let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
         let record = view.get(&layout.meta(identity::META_FORMAT)).await?;
         if identity::number(record.ok_or(Error::InstanceDeleted)?)? >= format {
+            // An earlier attempt may have changed the state record, which must be published.
             if attempt > 0
                 && let Some(tailer) = tailer
             {
@@ -66,7 +67,7 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
     };
 
     // No client waits for compression, and a stopped member may be about to be rolled back.
-    let stopped = || {
+    let stopped_member = || {
         if format == COMPRESSED_FORMAT {
             raft.disconnected_member()
         } else {
@@ -76,9 +77,13 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 
     // A member whose disk lags has no connection to those that have joined since.
     let mut members = raft.members_at(view).await?.members.into_values();
-    let joined = members.find(|member| !raft.members().borrow().members.contains_key(&member.id));
+    let new_member =
+        members.find(|member| !raft.members().borrow().members.contains_key(&member.id));
 
-    let older = raft.member_older_than(format).or_else(stopped).or(joined);
+    let older = raft
+        .member_older_than(format)
+        .or_else(stopped_member)
+        .or(new_member);
     Ok(older.map(|member| {
         if member.name.is_empty() {
             format!("{:x}", member.id)

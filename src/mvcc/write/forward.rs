@@ -208,10 +208,10 @@ pub async fn connect_forever(
         link_wait.follow_leadership(&job);
 
         let is_follower = !leadership.is_leader && leadership.is_heard;
-        let other = leadership
+        let other_leader = leadership
             .leader
             .filter(|leader| is_follower && *leader != member_id);
-        let Some(leader) = other else {
+        let Some(leader) = other_leader else {
             match wait_for_change(&mut job, leadership, member_id).await {
                 Ok(()) => continue,
                 Err(_) => return,
@@ -225,22 +225,24 @@ pub async fn connect_forever(
                 logged_reason = None;
                 linked_to = Some(leader);
 
-                let is_change = use_link(&mut job, &link, &links, &mut link_wait, &tailer).await;
-                if is_change {
+                let has_leadership_changed =
+                    use_link(&mut job, &link, &links, &mut link_wait, &tailer).await;
+                if has_leadership_changed {
                     continue;
                 }
             }
             Err(reason) => {
                 link_wait.end();
                 // It is normal that the leader has not opened a tenant, so that is not logged.
-                let is_usual = job.runs_everywhere && reason == NOT_REGISTERED;
+                let is_unopened_tenant = job.runs_everywhere && reason == NOT_REGISTERED;
                 // A new leader takes over the tenants that its predecessor had open.
-                let previous = linked_to.take_if(|linked| is_usual || *linked != leader);
-                if previous.is_some_and(|linked| linked != leader) {
+                let previous_leader =
+                    linked_to.take_if(|linked| is_unopened_tenant || *linked != leader);
+                if previous_leader.is_some_and(|linked| linked != leader) {
                     tailer.publisher.leader_wanted.notify_one();
                 }
 
-                if !is_usual && logged_reason.as_ref() != Some(&reason) {
+                if !is_unopened_tenant && logged_reason.as_ref() != Some(&reason) {
                     tracing::info!(leader, reason, "cannot forward writes to the leader");
                     logged_reason = Some(reason);
                 }
@@ -289,12 +291,12 @@ async fn use_link(
     links.send_replace(Some(link.clone()));
     link_wait.end();
 
-    let is_change = tokio::select! {
+    let has_leadership_changed = tokio::select! {
         biased;
         changed = job.leadership.changed() => changed.is_ok(),
         () = link.closed() => false,
     };
-    let grace = if is_change {
+    let grace = if has_leadership_changed {
         LEADER_CHANGE_GRACE
     } else {
         LOST_LEADER_GRACE
@@ -306,15 +308,15 @@ async fn use_link(
     // Requests in flight keep the link alive until their responses arrive.
     links.send_replace(None);
     tailer.end_relay();
-    is_change
+    has_leadership_changed
 }
 
 /// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has
-/// had a conflict or has lost the previous leader. `own` is the layout of the server's own
+/// had a conflict or has lost the previous leader. `host_layout` is the layout of the server's own
 /// instance.
 pub(crate) async fn ask_for_leader_forever(
     mut job: Job,
-    own: Layout,
+    host_layout: Layout,
     name: String,
     publisher: Arc<Publisher>,
 ) {
@@ -328,7 +330,7 @@ pub(crate) async fn ask_for_leader_forever(
             continue;
         };
 
-        if let Err(error) = wanted::ask(&job.store, &own, &name).await {
+        if let Err(error) = wanted::ask(&job.store, &host_layout, &name).await {
             tracing::debug!(%error, "could not ask the leader to open the instance");
         }
 
@@ -370,18 +372,19 @@ async fn connect(
 ) -> Result<Arc<dyn Link>, String> {
     // A Raft member almost always has the leader's record already. A linearizable read would have
     // to wait for the new leader's first commit, so it is made only if that record does not work.
-    let mut tried = None;
+    let mut failed_attempt = None;
     if job.store.member().is_some()
         && let Ok(record) = find_leader(job, leader, Consistency::Serializable).await
     {
         match peers.connect(record.clone(), tailer.clone()).await {
             Ok(link) => return Ok(link),
-            Err(reason) => tried = Some((record.token, reason)),
+            Err(reason) => failed_attempt = Some((record.token, reason)),
         }
     }
 
     let record = find_leader(job, leader, Consistency::Linearizable).await?;
-    match tried {
+    // The same token means the same record, which need not be tried a second time.
+    match failed_attempt {
         Some((token, reason)) if token == record.token => Err(reason),
         _ => peers.connect(record, tailer.clone()).await,
     }
@@ -392,12 +395,12 @@ async fn find_leader(
     leader: u64,
     consistency: Consistency,
 ) -> Result<PeerRecord, String> {
-    let found = async {
+    let lookup = async {
         let view = job.store.view(consistency).await?;
         registry::find(&view, &job.layout, leader).await
     };
-    let found = found.await.map_err(|error| error.to_string())?;
-    let mut record = found.ok_or(NOT_REGISTERED)?;
+    let registered = lookup.await.map_err(|error| error.to_string())?;
+    let mut record = registered.ok_or(NOT_REGISTERED)?;
 
     // The Raft membership has the current peer URLs, which may differ from the leader's flags.
     if let Some(raft) = job.store.member()

@@ -1,9 +1,10 @@
 //! Decides how long a batch waits for more requests before it is committed.
 //!
-//! When commits are slow, closed-loop clients split into two alternating groups: one is being
-//! committed while the other queues up, so each batch is half the size it could be. The clients
-//! that just got their responses will soon send again, so the batch waits for them, for a fraction
-//! of the commit latency. If they do not arrive, the next few batches wait less.
+//! When commits are slow, clients that wait for each response before they send the next request
+//! split into two alternating groups: one is being committed while the other queues up, so each
+//! batch is half the size it could be. The clients that just got their responses will soon send
+//! again, so the batch waits for them (it *lingers*), for a fraction of the commit latency. If they
+//! do not arrive, the next few batches wait less.
 
 use std::time::Duration;
 

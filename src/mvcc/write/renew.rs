@@ -1,4 +1,4 @@
-//! Renews leases in memory, beside the sequencer, so that keep-alives do not wait for a commit.
+//! Renews leases in memory, without the sequencer, so that keep-alives do not wait for a commit.
 //!
 //! The keep-alives that arrive together share one linearizable view. It shows that this server is
 //! still the primary, and what the callers are permitted.
@@ -140,6 +140,8 @@ pub(crate) async fn run(
     }
 }
 
+/// Renews the leases of `round` against one view. A keep-alive that is not permitted or cannot be
+/// renewed in memory is dropped, so that its caller submits it as a write.
 async fn renew_all(
     job: &Job,
     publisher: &Arc<Publisher>,

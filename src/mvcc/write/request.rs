@@ -175,8 +175,8 @@ impl Request {
     /// Appends the single keys and the leases that the request will read, as far as they are known
     /// before evaluation. Returns whether it reads nothing but those keys.
     pub fn collect_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) -> bool {
-        let earlier = leases.len();
-        self.collect_point_reads(keys, leases) && leases.len() == earlier
+        let leases_before = leases.len();
+        self.collect_point_reads(keys, leases) && leases.len() == leases_before
     }
 
     /// Like [`collect_reads`](Self::collect_reads), but returns whether the request reads nothing

@@ -26,12 +26,14 @@ pub(crate) struct Session {
 struct Numbers {
     /// The ID of the session, once its record is stored.
     session: Option<u64>,
+    /// The number of the latest write.
     last: u64,
-    /// At most [`forward::MAX_IN_FLIGHT`] writes, whose clients wait.
+    /// The numbers of the writes whose clients still wait: at most [`forward::MAX_IN_FLIGHT`].
     pending: BTreeSet<u64>,
 }
 
-/// The session's record remembers a write for as long as this exists.
+/// A write that has been given a number. The session's record remembers the write for as long as
+/// this value exists.
 pub(super) struct Numbered {
     pub(super) id: RequestId,
     session: Arc<Session>,

@@ -44,6 +44,8 @@ impl<'a> Scale<'a> {
             let last = (high.log10().ceil() as i32).max(first + 1);
             (first..=last).map(|power| 10f64.powi(power)).collect()
         } else {
+            // Choose the smallest round step, such as 10, 20, 50 or 100, that needs no more than
+            // `INTERVALS_MAX` intervals.
             let decade = 10f64.powf((high / INTERVALS_MAX).log10().floor());
             let mut steps = [1.0, 2.0, 5.0].into_iter().map(|factor| factor * decade);
             let step = steps.find(|step| high / step <= INTERVALS_MAX);
@@ -55,7 +57,7 @@ impl<'a> Scale<'a> {
         Self { axis, ticks }
     }
 
-    /// Returns the position of a value, given those of the ends.
+    /// Returns the coordinate of `value` on an axis that is drawn from the coordinate `from` to `to`.
     fn place(&self, value: f64, from: f64, to: f64) -> f64 {
         let scaled = |value: f64| {
             if self.axis.is_logarithmic {
@@ -79,8 +81,8 @@ impl<'a> Scale<'a> {
 /// Draws a line chart with a legend.
 pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
     let points = series.iter().flat_map(|series| &series.lines).flatten();
-    let across = Scale::new(x, points.clone().map(|point| point.0));
-    let up = Scale::new(y, points.map(|point| point.1));
+    let x_scale = Scale::new(x, points.clone().map(|point| point.0));
+    let y_scale = Scale::new(y, points.map(|point| point.1));
 
     let x_title = escape(x.title);
     let y_title = escape(y.title);
@@ -92,15 +94,15 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
         HEIGHT - 6.0
     );
 
-    for (tick, label) in across.labels() {
-        let x = across.place(tick, LEFT, RIGHT);
+    for (tick, label) in x_scale.labels() {
+        let x = x_scale.place(tick, LEFT, RIGHT);
         svg += &format!(
             "<path d=\"M{x:.1} {TOP}V{BOTTOM}\"/>\
              <text x=\"{x:.1}\" y=\"{BOTTOM}\" dy=\"17\" text-anchor=\"middle\">{label}</text>\n"
         );
     }
-    for (tick, label) in up.labels() {
-        let y = up.place(tick, BOTTOM, TOP);
+    for (tick, label) in y_scale.labels() {
+        let y = y_scale.place(tick, BOTTOM, TOP);
         svg += &format!(
             "<path d=\"M{LEFT} {y:.1}H{RIGHT}\"/>\
              <text x=\"{LEFT}\" y=\"{y:.1}\" dx=\"-6\" dy=\"4\" text-anchor=\"end\">{label}</text>\n"
@@ -113,8 +115,8 @@ pub(crate) fn lines(x: &Axis, y: &Axis, series: &[Series<'_>]) -> Markup {
         for line in &series.lines {
             // The first point is repeated, so that a line with one point shows as a dot.
             let places = line.first().into_iter().chain(line).map(|(x, y)| {
-                let x = across.place(*x, LEFT, RIGHT);
-                let y = up.place(*y, BOTTOM, TOP);
+                let x = x_scale.place(*x, LEFT, RIGHT);
+                let y = y_scale.place(*y, BOTTOM, TOP);
                 format!("{x:.1},{y:.1} ")
             });
             let places: String = places.collect();

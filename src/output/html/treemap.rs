@@ -157,48 +157,49 @@ fn squarify(weights: &[f64], aspect: f64) -> Vec<Tile> {
         height: 1.0,
     };
     let mut tiles = Vec::new();
-    let mut rest = areas.as_slice();
-    while !rest.is_empty() {
-        let side = free.width.min(free.height).max(f64::EPSILON);
-        let thickness = |strip: &[f64]| strip.iter().sum::<f64>() / side;
-        let worst = |strip: &[f64]| {
+    let mut unplaced = areas.as_slice();
+    while !unplaced.is_empty() {
+        let shorter_side = free.width.min(free.height).max(f64::EPSILON);
+        let thickness = |strip: &[f64]| strip.iter().sum::<f64>() / shorter_side;
+        let worst_ratio = |strip: &[f64]| {
             let square = thickness(strip).powi(2);
             let ratios = strip.iter().map(|area| (area / square).max(square / area));
             ratios.fold(0.0, f64::max)
         };
-        let length = (1..rest.len()).find(|n| worst(&rest[..=*n]) > worst(&rest[..*n]));
-        let (strip, others) = rest.split_at(length.unwrap_or(rest.len()));
+        let strip_tiles = (1..unplaced.len())
+            .find(|n| worst_ratio(&unplaced[..=*n]) > worst_ratio(&unplaced[..*n]));
+        let (strip, others) = unplaced.split_at(strip_tiles.unwrap_or(unplaced.len()));
 
-        let across = thickness(strip);
+        let strip_thickness = thickness(strip);
         let is_column = free.width >= free.height;
-        let mut along = 0.0;
-        for length in strip.iter().map(|area| area / across) {
+        let mut offset = 0.0;
+        for length in strip.iter().map(|area| area / strip_thickness) {
             tiles.push(if is_column {
                 Tile {
                     x: free.x,
-                    y: free.y + along,
-                    width: across,
+                    y: free.y + offset,
+                    width: strip_thickness,
                     height: length,
                 }
             } else {
                 Tile {
-                    x: free.x + along,
+                    x: free.x + offset,
                     y: free.y,
                     width: length,
-                    height: across,
+                    height: strip_thickness,
                 }
             });
-            along += length;
+            offset += length;
         }
 
         if is_column {
-            free.x += across;
-            free.width -= across;
+            free.x += strip_thickness;
+            free.width -= strip_thickness;
         } else {
-            free.y += across;
-            free.height -= across;
+            free.y += strip_thickness;
+            free.height -= strip_thickness;
         }
-        rest = others;
+        unplaced = others;
     }
     tiles
 }

@@ -54,11 +54,11 @@ pub fn matching(alarms: Vec<AlarmMember>, request: &AlarmRequest) -> Vec<AlarmMe
 /// deactivated.
 pub async fn change(overlay: &mut Overlay, request: &AlarmRequest) -> Result<AlarmResponse> {
     let mut alarms = decode(overlay.meta(META).await?)?;
-    let named = AlarmMember {
+    let requested = AlarmMember {
         member_id: request.member_id,
         alarm: request.alarm,
     };
-    let index = alarms.iter().position(|alarm| *alarm == named);
+    let index = alarms.iter().position(|alarm| *alarm == requested);
 
     let mut response = AlarmResponse::default();
     match (AlarmAction::try_from(request.action), index) {
@@ -68,16 +68,18 @@ pub async fn change(overlay: &mut Overlay, request: &AlarmRequest) -> Result<Ala
                 if alarms.len() >= ALARMS_MAX {
                     return Err(Error::TooManyAlarms);
                 }
-                alarms.push(named);
+                alarms.push(requested);
                 store(overlay, &alarms);
             }
-            response.alarms.push(named);
+            response.alarms.push(requested);
         }
         (Ok(AlarmAction::Deactivate), Some(index)) => {
             alarms.remove(index);
             store(overlay, &alarms);
-            response.alarms.push(named);
+            response.alarms.push(requested);
         }
+        // The remaining cases change nothing: deactivating an alarm that is not active, activating
+        // the type NONE, and an unknown action.
         _ => {}
     }
     Ok(response)

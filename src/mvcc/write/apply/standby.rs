@@ -151,7 +151,8 @@ impl Update {
             }
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
-            // Another update came first.
+            // These no longer apply, because another update came first. `Bump` and `Compress` were
+            // handled above.
             Self::Skip { .. }
             | Self::Checkpoint { .. }
             | Self::FormerSource(_)
@@ -169,8 +170,9 @@ impl Update {
 }
 
 async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> Result<()> {
-    // The members that a recovery has removed may have been promoted, and have served further revisions.
-    let recovered = identity::floor(overlay.meta(META_FLOOR).await?)?;
+    // The members that a recovery has removed may have been promoted, and have served further
+    // revisions. The recovery has recorded a floor, so that those are not used again.
+    let recovery_floor = identity::floor(overlay.meta(META_FLOOR).await?)?;
 
     // No copy that is being made may replace a keyspace that accepts writes.
     overlay.set_meta(META_NEW_COPY, Bytes::new());
@@ -182,8 +184,8 @@ async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> R
 
     match step {
         Step::Force { bump: 0, .. } => set_floor(overlay, 0),
-        Step::Force { floor, .. } => skip_to(overlay, floor.max(recovered)),
-        _ => skip_to(overlay, recovered),
+        Step::Force { floor, .. } => skip_to(overlay, floor.max(recovery_floor)),
+        _ => skip_to(overlay, recovery_floor),
     }
     Ok(())
 }
@@ -192,6 +194,7 @@ fn set_floor(overlay: &mut Overlay, floor: i64) {
     overlay.set_meta(META_FLOOR, Bytes::copy_from_slice(&floor.to_be_bytes()));
 }
 
+/// Advances to `revision` without any change, and marks all history before it as compacted.
 fn skip_to(overlay: &mut Overlay, revision: i64) {
     if revision > overlay.state.revision {
         overlay.state.revision = revision;
@@ -199,6 +202,7 @@ fn skip_to(overlay: &mut Overlay, revision: i64) {
     }
 }
 
+/// Applies the changes of one revision of the source, unless this keyspace has it already.
 async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
     let next = overlay.state.revision + 1;
     let Some(first) = changes.first().filter(|kv| kv.mod_revision >= next) else {
@@ -239,7 +243,8 @@ async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()
 }
 
 async fn prefetch(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()> {
-    // Reads from memory or a local disk never suspend.
+    // Reads from memory or a local disk never suspend, so a large revision would keep other tasks
+    // from running on this thread.
     tokio::task::yield_now().await;
     overlay.check_deadline()?;
 
@@ -272,7 +277,9 @@ async fn copy_rules(overlay: &mut Overlay, rules: &Rules) -> Result<()> {
     let previous = overlay.rules().await?;
     if rules.state.is_after(previous.state) {
         let mut rules = rules.clone();
-        // Disabling authentication ends all simple tokens, and it takes one revision.
+        // Disabling authentication ends all simple tokens, and it takes one revision. If the visible
+        // changes do not account for all new revisions, it may have been disabled and enabled
+        // again, so the secret is replaced.
         let revisions = rules.state.revision - previous.state.revision;
         let stayed_enabled = previous.state.enabled && revisions <= rules.changes_since(&previous);
         rules.secret = if stayed_enabled {

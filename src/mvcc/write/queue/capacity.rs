@@ -72,12 +72,14 @@ impl Handle {
         self.bytes_max - self.bytes.available_permits()
     }
 
+    /// Reserves the request's bytes in the queue, if that is possible without waiting.
     pub(super) fn try_permit(&self, call: &Call) -> Result<OwnedSemaphorePermit, TryAcquireError> {
         let bytes = self.bytes.clone();
         bytes.try_acquire_many_owned(self.counted_bytes(call))
     }
 
-    /// Returns the size that the request counts against the limit of the queue.
+    /// Returns the size that the request counts against the limit of the queue. It is capped at
+    /// that limit, or a larger request would wait forever.
     fn counted_bytes(&self, call: &Call) -> u32 {
         call.size_bytes.min(self.bytes_max) as u32
     }
@@ -87,7 +89,7 @@ impl Handle {
     pub fn reserve_backlog(&self, call: &Call) -> Result<Option<SemaphorePermit<'_>>> {
         match self.reserve_backlog_bytes(call.size_bytes) {
             Err(_) if waits_for_capacity(call) => Ok(None),
-            held => held.map(Some),
+            reservation => reservation.map(Some),
         }
     }
 
@@ -96,8 +98,8 @@ impl Handle {
         // Charge a minimum size, so that the backlog holds no more requests than the queue.
         let min_bytes = MAX_BACKLOG_BYTES / MAX_QUEUED_REQUESTS;
         let backlog_bytes = bytes.clamp(min_bytes, MAX_BACKLOG_BYTES) as u32;
-        let slot = self.backlog.try_acquire_many(backlog_bytes);
-        slot.map_err(|_| Error::TooManyRequests)
+        let reservation = self.backlog.try_acquire_many(backlog_bytes);
+        reservation.map_err(|_| Error::TooManyRequests)
     }
 
     /// Reserves the request's share of [`MAX_QUEUED_BYTES`]. While the request waits for that

@@ -52,8 +52,10 @@ impl Future for Queued {
         match unconstrained(&mut self.outcome).poll_unpin(context) {
             Poll::Ready(Ok(Outcome::Completed(response))) => Poll::Ready(Some(response)),
             Poll::Ready(Ok(Outcome::Redirected(..))) => Poll::Ready(None),
+            // The sequencer has dropped the request without a reply.
             Poll::Ready(Err(_)) => Poll::Ready(Some(Err(Error::Stopped))),
             Poll::Pending => {
+                // The deadline is extended for as long as a large transaction makes progress.
                 while unconstrained(&mut self.deadline)
                     .poll_unpin(context)
                     .is_ready()
@@ -87,6 +89,7 @@ impl Handle {
         }
     }
 
+    /// Waits for capacity and stages large values, then queues the request and awaits its response.
     async fn accept_forwarded_slowly(
         self,
         call: Call,
@@ -113,7 +116,8 @@ impl Handle {
     }
 }
 
-/// Returns the outcome of a forwarded request that could not be queued.
+/// Returns the outcome of a forwarded request that could not be queued. If this server is stopping,
+/// that is `None`, so that the sender can execute the request elsewhere.
 fn refused(error: Error) -> Option<Result<Response>> {
     match error {
         Error::Stopped => None,

@@ -65,9 +65,11 @@ pub struct Handle {
     queue: mpsc::Sender<Pending>,
     /// Queue slots for this server's own clients.
     slots: QueueSlots,
+    /// One permit for each byte of the requests that may wait for a response.
     bytes: Arc<Semaphore>,
     /// The number of permits of `bytes`.
     bytes_max: usize,
+    /// One permit for each byte of the requests that may wait for permits of `bytes`.
     backlog: Arc<Semaphore>,
     /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
@@ -149,6 +151,7 @@ impl Handle {
             .await
     }
 
+    /// Waits for the response until the timeout, which each step of a large transaction restarts.
     async fn await_in_time(&self, submission: Routed) -> Result<Response> {
         let mut response = pin!(self.await_response(submission));
         let mut deadline = Instant::now() + self.timeout;
@@ -202,6 +205,7 @@ impl Handle {
         queued.map(|()| outcome).map_err(|_| Error::Stopped)
     }
 
+    /// Returns an empty permit, for a request that does not count against the byte limit.
     fn no_bytes(&self) -> Result<OwnedSemaphorePermit> {
         let permit = self.bytes.clone().try_acquire_many_owned(0);
         permit.map_err(|_| Error::Stopped)
@@ -241,6 +245,8 @@ impl Handle {
         }
     }
 
+    /// Waits for the response to a routed request. A request that had to wait, or that has come
+    /// back unapplied from the leader or the sequencer, is submitted again.
     async fn await_response(&self, submission: Routed) -> Result<Response> {
         let (call, permit) = match submission {
             Either::Left(mut submission) => {
@@ -253,7 +259,7 @@ impl Handle {
             }
             Either::Right(Submission::Queued(outcome)) => match outcome.await {
                 Ok(Outcome::Completed(response)) => return response,
-                Ok(Outcome::Redirected(back, permit)) => (back, Some(permit)),
+                Ok(Outcome::Redirected(call, permit)) => (call, Some(permit)),
                 Err(_) => return Err(Error::Stopped),
             },
             Either::Right(Submission::Refused(error)) => return Err(error),
@@ -264,6 +270,8 @@ impl Handle {
         Box::pin(self.submit_slowly(call, permit)).await
     }
 
+    /// Submits a request, with waits for capacity and for the link to the leader. It goes back and
+    /// forth between the leader and this server's sequencer until one of them responds.
     async fn submit_slowly(
         &self,
         mut call: Call,
@@ -283,7 +291,7 @@ impl Handle {
             }
             match self.execute_here(call, None, permit).await? {
                 Outcome::Completed(response) => return response,
-                Outcome::Redirected(back, bytes) => (call, permit) = (back, bytes),
+                Outcome::Redirected(returned, bytes) => (call, permit) = (returned, bytes),
             }
         }
     }

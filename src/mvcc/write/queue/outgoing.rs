@@ -122,13 +122,17 @@ impl Handle {
     }
 
     /// Returns the result of a write whose leader may be gone, from whichever copy is executed.
+    ///
+    /// The response to the first copy may still arrive while a retry is under way. Either result
+    /// counts only if it proves that the other copy will not be executed. Returns `None` if neither
+    /// does.
     async fn recover(
         &self,
         call: &Call,
         id: RequestId,
         first: &mut oneshot::Receiver<ForwardOutcome>,
     ) -> Option<Result<Response>> {
-        let first = async {
+        let first_response = async {
             if first.is_terminated() {
                 return None;
             }
@@ -139,7 +143,7 @@ impl Handle {
 
         tokio::select! {
             biased;
-            Some(response) = first => Some(Ok(response)),
+            Some(response) = first_response => Some(Ok(response)),
             Some(result) = retry => Some(result),
             else => None,
         }
@@ -151,16 +155,16 @@ impl Handle {
             is_retry: true,
             ..id
         });
-        let mut current = self.link.clone();
+        let mut current_link = self.link.clone();
         loop {
             self.wait_for_link(call).await;
-            let link = current.borrow_and_update().clone();
+            let link = current_link.borrow_and_update().clone();
             let link = link.filter(|link| link.detects_duplicates());
             if let Some(outcome) = link.map(|link| link.call_with_id(call.clone(), id)) {
                 let outcome = tokio::select! {
                     biased;
                     outcome = outcome => outcome.ok(),
-                    Ok(()) = current.changed() => continue,
+                    Ok(()) = current_link.changed() => continue,
                 };
                 if let Some(result) = outcome.and_then(|outcome| self.result_of(outcome)) {
                     return result;
@@ -175,6 +179,7 @@ impl Handle {
         }
     }
 
+    /// Returns the leader's result, if it has responded, and records the state that came with it.
     fn result_of(&self, outcome: ForwardOutcome) -> Option<Result<Response>> {
         let ForwardOutcome::Answered(result, state) = outcome else {
             return None;

@@ -22,6 +22,7 @@ pub struct Pending {
     /// A write that is executed in place of the call.
     pub(crate) internal: Option<Box<Internal>>,
     pub(super) reply: oneshot::Sender<Outcome>,
+    /// The request's share of the queue's byte limit, held until it has a response.
     pub(super) bytes: OwnedSemaphorePermit,
     /// The request's queue slot, held until the sequencer dequeues it.
     pub(super) slot: Option<OwnedSemaphorePermit>,

@@ -23,17 +23,18 @@ pub enum BaseKind {
 
 impl Sequencer {
     /// Continues the speculative evaluation or begins a new one. Returns the next step instead if
-    /// resolving an earlier attempt has completed the requests.
+    /// resolving an earlier attempt has completed the requests. With `may_lag`, the evaluation may
+    /// start from a state that misses other servers' latest writes.
     pub(super) async fn begin(
         &mut self,
         kind: BaseKind,
-        is_lagging: bool,
+        may_lag: bool,
         waiting: &mut VecDeque<Pending>,
     ) -> Result<ControlFlow<Step, Evaluation>> {
         let evaluation = if let Some(evaluation) = self.take_evaluated() {
             evaluation
         } else if self.unresolved.is_empty() && kind != BaseKind::View {
-            self.context.begin_evaluation(is_lagging).await?
+            self.context.begin_evaluation(may_lag).await?
         } else {
             let store = &self.context.job.store;
             let view = store.view(Consistency::Linearizable).await?;

@@ -1,5 +1,9 @@
 //! Backoff for servers that write to the store concurrently. Only one batch can follow a given
 //! state, so the others conflict.
+//!
+//! A server that commits back to back can win every time, and then sees no conflict that would make
+//! it yield. A server that keeps losing therefore writes the record [`META_STARVED`]. The busy
+//! server reads that record now and then, and pauses long enough for the other to commit.
 
 use super::Context;
 use crate::error::Result;
@@ -38,13 +42,14 @@ pub struct Contention {
     /// The current back-to-back commits.
     busy: Option<Busy>,
     /// A read of [`META_STARVED`] that is in progress.
-    looking: Option<JoinHandle<Result<bool>>>,
+    starvation_check: Option<JoinHandle<Result<bool>>>,
     /// When this server last wrote that record.
-    asked: Option<Instant>,
+    asked_at: Option<Instant>,
     /// Whether the other servers get a turn after the next commit.
     owes_turn: bool,
 }
 
+/// A run of commits without a long gap between them.
 #[derive(Clone, Copy)]
 struct Busy {
     first_batch: u64,
@@ -56,11 +61,11 @@ impl Contention {
     /// Asks the server that keeps winning to pause. The write has no guard, so it cannot lose.
     pub fn ask_for_turn(&mut self, context: &Context) {
         if context.job.store.is_on_disk()
-            || self.asked.is_some_and(|at| at.elapsed() < BUSY_MAX / 2)
+            || self.asked_at.is_some_and(|at| at.elapsed() < BUSY_MAX / 2)
         {
             return;
         }
-        self.asked = Some(Instant::now());
+        self.asked_at = Some(Instant::now());
 
         let seen = context.publisher.state().batch.sequence.to_be_bytes();
         let Job { store, layout, .. } = context.job.clone();
@@ -115,16 +120,17 @@ impl Contention {
         });
         busy.last_at = now;
 
-        if let Some(looking) = self.looking.take_if(|task| task.is_finished()) {
-            self.owes_turn = matches!(looking.await, Ok(Ok(true)));
-        } else if now - busy.first_at >= BUSY_MAX && self.looking.is_none() {
-            let looking = is_starved_since(context.job.clone(), busy.first_batch);
+        if let Some(check) = self.starvation_check.take_if(|task| task.is_finished()) {
+            self.owes_turn = matches!(check.await, Ok(Ok(true)));
+        } else if now - busy.first_at >= BUSY_MAX && self.starvation_check.is_none() {
+            let check = is_starved_since(context.job.clone(), busy.first_batch);
             self.busy = None;
-            self.looking = Some(crate::runtime::task::spawn(looking));
+            self.starvation_check = Some(crate::runtime::task::spawn(check));
         }
     }
 }
 
+/// Returns whether a server that has seen `batch`, or a later one, has asked for a pause.
 async fn is_starved_since(job: Job, batch: u64) -> Result<bool> {
     let view = job.store.view(Consistency::Serializable).await?;
     let record = view.get(&job.layout.meta(META_STARVED)).await?;

@@ -15,9 +15,12 @@ use tokio::time::Instant;
 
 pub(super) type Commit = BoxFuture<'static, Result<(), ApplyError>>;
 
+/// A batch in flight, with what is needed to act on its outcome.
 pub(super) struct Sent {
     pub(super) attempt: Attempt,
+    /// When the commit started.
     pub(super) at: Instant,
+    /// The size of the batch with its values uncompressed.
     pub(super) expanded_bytes: usize,
     pub(super) oversize: Oversize,
 }
@@ -40,6 +43,7 @@ impl InFlight {
         );
 
         if let std::task::Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
+            // A finished future must not be polled again, so keep its outcome in a new one.
             commit = ready(outcome).boxed();
         }
         self.batches.push_back(batch);

@@ -1,4 +1,7 @@
 //! Writes a request that does not fit in one batch, and recovers if that is interrupted (ADR 4).
+//!
+//! Such a request is committed in several batches, called *steps*, which become visible together as
+//! one revision. Between the first step and the last, the state is *partial* and other writes wait.
 
 use super::{Sequencer, Step, respond, undo};
 use crate::error::{Error, Result};
@@ -20,11 +23,11 @@ const ABANDONED_AFTER: Duration = Duration::from_secs(5);
 /// Returns whether a request can have many changes and has so far been tried in one batch.
 pub fn may_be_split(pending: &Pending) -> bool {
     let request = &pending.call.request;
-    let has_many = matches!(
+    let may_have_many_changes = matches!(
         request,
         Request::Delete(_) | Request::Txn(_) | Request::LeaseRevoke(_)
     );
-    pending.mode == Mode::OneBatch && (has_many || is_expiry(request))
+    pending.mode == Mode::OneBatch && (may_have_many_changes || is_expiry(request))
 }
 
 /// Returns whether the request deletes keys only if their lease has expired.
@@ -45,12 +48,12 @@ impl Sequencer {
         let job = &self.context.job;
         let tailer = self.context.tailer.as_deref();
         self.context.publisher.last_step.record();
-        let required = format::require(job, tailer, FENCED_FORMAT).await;
+        let format_raised = format::require(job, tailer, FENCED_FORMAT).await;
 
         let Some(pending) = waiting.get_mut(index) else {
             return Ok(Step::Retry);
         };
-        match required {
+        match format_raised {
             Ok(()) => pending.mode = Mode::Steps,
             Err(Error::OlderServer { .. }) if is_expiry(&pending.call.request) => {
                 pending.mode = Mode::Parts;
@@ -77,11 +80,11 @@ impl Sequencer {
         let before = evaluation.before;
         let mut steps = self.begin_steps(before);
         // The first step is empty, so that it is quick enough to get ahead of other writers.
-        let first = async {
+        let first_step = async {
             steps.commit(Vec::new()).await?;
             steps.view().await
         };
-        let view = match first.await {
+        let view = match first_step.await {
             Ok(view) => view,
             Err(Error::Timeout) => return Ok(Some(Step::Conflict(1))),
             Err(error) => return retry_unless_fatal(error).map(Some),
@@ -152,6 +155,8 @@ impl Sequencer {
         steps.close(id).await
     }
 
+    /// Prepares steps that follow `state`, and remembers their writer ID. If this sequencer has
+    /// written `state` as a step too, that ID is kept, so that `wait_or_undo` recognizes both.
     fn begin_steps(&mut self, state: State) -> Steps {
         let steps = Steps::new(
             self.context.job.clone(),

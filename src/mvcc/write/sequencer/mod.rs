@@ -243,10 +243,10 @@ impl Sequencer {
         receiver: &mut Receiver,
         base_kind: BaseKind,
     ) -> Result<Step> {
-        let is_lagging = base_kind == BaseKind::Known
+        let may_lag = base_kind == BaseKind::Known
             && self.context.tailer.is_some()
             && self.unresolved.is_empty();
-        let mut evaluation = match self.begin(base_kind, is_lagging, waiting).await? {
+        let mut evaluation = match self.begin(base_kind, may_lag, waiting).await? {
             ControlFlow::Continue(evaluation) => evaluation,
             ControlFlow::Break(step) => return Ok(step),
         };
@@ -281,7 +281,8 @@ impl Sequencer {
             if let Some(unpublished) = unpublished {
                 unpublished.publish(&self.context);
             }
-            if is_lagging {
+            if may_lag {
+                // No guard will validate these responses, so evaluate again on the newest state.
                 return Ok(Step::Retry);
             }
             self.context.stats.count(&evaluation.overlay.tally);
@@ -289,7 +290,7 @@ impl Sequencer {
             return Ok(Step::Done);
         }
 
-        let may_be_stale = is_lagging && !is_large;
+        let may_be_stale = may_lag && !is_large;
         self.commit(evaluation, may_be_stale, unpublished, waiting, receiver)
             .await
     }

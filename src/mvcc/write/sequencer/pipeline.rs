@@ -40,16 +40,16 @@ impl Sequencer {
 
         loop {
             next.extend(waiting, limits);
-            let space = wanted.saturating_sub(waiting.len());
+            let missing_requests = wanted.saturating_sub(waiting.len());
             let needs_read = next.is_reading() && next.evaluation.responses.len() < wanted;
-            let is_complete = space == 0 && !needs_read;
+            let is_complete = missing_requests == 0 && !needs_read;
             if is_complete || next.evaluation.has_enough_bytes(limits) {
                 break;
             }
 
             tokio::select! {
                 biased;
-                Some(_) = receive(receiver, &mut received, space) => waiting.extend(received.drain(..)),
+                Some(_) = receive(receiver, &mut received, missing_requests) => waiting.extend(received.drain(..)),
                 () = next.finish_read() => {
                     next.evaluation.overlay.count_round_trip();
                 }
@@ -84,6 +84,7 @@ impl Sequencer {
                     self.context.stats.set_at_work(waiting.len());
                 }
                 Some(outcome) => return (outcome, next),
+                // The next batch is due before the first one has an outcome.
                 None => {
                     if let Some(next) = next.take() {
                         in_flight.send(self.prepare(next, true, false)).await;
@@ -109,8 +110,8 @@ impl Sequencer {
         }
 
         let mut next = Speculation::after(&self.context, batches, evaluated.take());
-        let due = self.send_interval().zip(batches.back());
-        let due = due.map(|(interval, last)| last.at + interval);
+        let interval_and_last = self.send_interval().zip(batches.back());
+        let due = interval_and_last.map(|(interval, last)| last.at + interval);
         let limits = self.batch_limits();
         let mut received = Vec::new();
 
@@ -119,7 +120,7 @@ impl Sequencer {
             let space = (next.committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             let may_send =
                 due.is_some() && next.is_usable() && has_room(batches, &next.evaluation, limits);
-            let is_due = async {
+            let wait_until_due = async {
                 if let Some(due) = due
                     && due > Instant::now()
                 {
@@ -132,7 +133,7 @@ impl Sequencer {
                 () = next.finish_read() => {}
                 // If the queue is closed, this branch is disabled.
                 Some(_) = receive(receiver, &mut received, space), if space > 0 => waiting.extend(received.drain(..)),
-                () = is_due, if may_send => break None,
+                () = wait_until_due, if may_send => break None,
             }
         };
 

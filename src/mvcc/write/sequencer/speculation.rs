@@ -68,7 +68,7 @@ impl<'a> Speculation<'a> {
     pub(super) fn after(
         context: &'a Context,
         batches: &'a VecDeque<Sent>,
-        begun: Option<Evaluation>,
+        evaluated: Option<Evaluation>,
     ) -> Self {
         let attempts = || batches.iter().map(|sent| &sent.attempt);
         let changes = attempts().flat_map(|attempt| &attempt.committed.changes);
@@ -80,7 +80,7 @@ impl<'a> Speculation<'a> {
             changes: changes
                 .map(|(key, change)| (key.as_ref(), change))
                 .collect(),
-            ..Self::resume(context, begun.unwrap_or_else(|| context.cached(state)))
+            ..Self::resume(context, evaluated.unwrap_or_else(|| context.cached(state)))
         }
     }
 
@@ -88,10 +88,10 @@ impl<'a> Speculation<'a> {
     pub(super) fn extend(&mut self, waiting: &VecDeque<Pending>, limits: BatchLimits) {
         self.evaluation.overlay.options.batch_bytes = limits.batch_bytes;
         let evaluated = self.committing + self.evaluation.responses.len();
-        let mut rest = waiting.iter().skip(evaluated);
+        let mut unevaluated = waiting.iter().skip(evaluated);
         let mut keys = Vec::new();
         while let Phase::Open = self.phase
-            && let Some(next) = rest.next()
+            && let Some(next) = unevaluated.next()
         {
             let mut uncached = Uncached::default();
             keys.clear();
@@ -104,7 +104,7 @@ impl<'a> Speculation<'a> {
             } else {
                 // The same read serves the requests that follow.
                 while keys.len() < MAX_PREFETCH_KEYS
-                    && let Some(later) = rest.next()
+                    && let Some(later) = unevaluated.next()
                     && self.load(later, &mut keys, &mut uncached)
                 {}
                 Phase::Reading(self.read(uncached))
@@ -115,7 +115,7 @@ impl<'a> Speculation<'a> {
     /// Appends a request's keys to `keys`. Loads them and its leases as they will be after the
     /// commit, or adds them to `uncached`. Returns `false` if the request needs more than that.
     fn load(&mut self, pending: &Pending, keys: &mut Vec<Bytes>, uncached: &mut Uncached) -> bool {
-        let first = keys.len();
+        let keys_before = keys.len();
         let mut leases = Vec::new();
         let overlay = &mut self.evaluation.overlay;
         if !pending.call.request.collect_point_reads(keys, &mut leases) {
@@ -126,16 +126,17 @@ impl<'a> Speculation<'a> {
             return false;
         }
 
-        for key in &keys[first..] {
+        for key in &keys[keys_before..] {
             if overlay.knows(key) || uncached.keys.contains(key) {
                 continue;
             }
-            let found = match self.changes.get(key.as_ref()) {
+            let lookup = match self.changes.get(key.as_ref()) {
                 Some(change) => Ok(Some((*change).clone())),
                 None => self.context.publisher.cache.get(key, self.revision),
             };
-            match found {
-                Ok(Some(found)) => overlay.learn(key.clone(), found),
+            match lookup {
+                Ok(Some(current)) => overlay.learn(key.clone(), current),
+                // The cache does not know the key, so it must be read from the store.
                 Ok(None) => _ = uncached.keys.insert(key.clone()),
                 Err(_) => return false,
             }
@@ -175,6 +176,8 @@ impl<'a> Speculation<'a> {
             let (state, records) = uncached.read_with_state(store, layout).await.ok()?;
             let records = records.ok()?;
             let is_complete = records.sessions.len() == uncached.sessions.len();
+            // The records are usable only if they were read at a state before or after one of the
+            // commits in flight. Any other state means that another server has written.
             if states.contains(&state) && is_complete {
                 Some(records)
             } else {

@@ -28,12 +28,12 @@ pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
         let view = steps.view().await?;
         let page = view.scan(&start, &end, limit, Direction::Backward).await?;
         let (mut ops, undone) = undo_some(steps, &view, layout, page.items).await?;
-        let Some(first) = undone.last().cloned() else {
+        let Some(earliest_undone) = undone.last().cloned() else {
             return Ok(());
         };
-        ops.extend(view.prune(&first, &end, undone).await?);
+        ops.extend(view.prune(&earliest_undone, &end, undone).await?);
         steps.commit(ops).await?;
-        end = first;
+        end = earliest_undone;
     }
 }
 
@@ -50,21 +50,25 @@ async fn undo_some(
     let mut bytes = 0;
     for records in records.chunks(READ_KEYS) {
         let decode = |(key, record): &(Bytes, Bytes)| changes::decode(layout, key, record.clone());
-        let found = records.iter().map(decode).collect::<Result<Vec<_>>>()?;
-        let replaced = found.iter().filter_map(|(_, change)| change.replaced);
-        let replaced = Vec::from_iter(replaced.map(|version| layout.history(version.revision)));
-        let mut replaced = view.get_many(&replaced).await?.into_iter();
+        let decoded = records.iter().map(decode).collect::<Result<Vec<_>>>()?;
+        let replaced_versions = decoded.iter().filter_map(|(_, change)| change.replaced);
+        let keys =
+            Vec::from_iter(replaced_versions.map(|version| layout.history(version.revision)));
+        let mut replaced_records = view.get_many(&keys).await?.into_iter();
 
-        for (at, change) in found {
+        for (at, change) in decoded {
             let before = match change.replaced {
                 Some(version) => {
-                    let record = replaced.next().flatten().ok_or_else(missing_change)?;
+                    let record = replaced_records
+                        .next()
+                        .flatten()
+                        .ok_or_else(missing_change)?;
                     Change::decode(version.revision, record)?.put
                 }
                 None => None,
             };
 
-            let first = ops.len();
+            let ops_before = ops.len();
             ops.extend(restore(layout, at, &change, before));
             // A staged blob belongs to its request, which may be tried again.
             if let Some(value) = change.put.and_then(|put| put.value.blob())
@@ -76,7 +80,7 @@ async fn undo_some(
             }
 
             undone.push(layout.history(at));
-            bytes += ops[first..].iter().map(Op::size_bytes).sum::<usize>();
+            bytes += ops[ops_before..].iter().map(Op::size_bytes).sum::<usize>();
             if bytes >= steps.step_bytes {
                 return Ok((ops, undone));
             }

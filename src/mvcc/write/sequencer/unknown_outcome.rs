@@ -41,11 +41,11 @@ pub async fn resolve(job: &Job, view: &View, unresolved: &mut Vec<Attempt>) -> R
 
     // Drop attempts whose guard can no longer match. A commit by this server would also rule them
     // out, but a server that keeps losing conflicts never makes one.
-    let mut possible = vec![state];
+    let mut reachable_states = vec![state];
     unresolved.retain(|attempt| {
-        let may_apply = possible.contains(&attempt.before);
+        let may_apply = reachable_states.contains(&attempt.before);
         if may_apply {
-            possible.push(attempt.committed.state);
+            reachable_states.push(attempt.committed.state);
         }
         may_apply
     });
