@@ -194,7 +194,8 @@ impl<M> Groups<M> {
                             picked.push((*id, Vec::new()));
                             picked.len() - 1
                         });
-                        picked[position].1.push(group.selector.present(event));
+                        let (_, events) = &mut picked[position];
+                        events.push(group.selector.present(event));
                     }
                 }
             });

@@ -147,7 +147,9 @@ impl Session {
             if let Some(oversized) = self.oversized.take() {
                 match Box::pin(self.read_piece(oversized)).await.transpose() {
                     Some(piece) => {
-                        self.ended |= piece.is_err();
+                        if piece.is_err() {
+                            self.ended = true;
+                        }
                         return Some(piece);
                     }
                     None => continue,
@@ -256,7 +258,9 @@ impl Session {
             // known whether it accepts fragments, and an oversized response would end the client's
             // whole stream.
             if let Some(watcher) = self.watchers.get_mut(&watch_id) {
-                watcher.quiet &= delivery.is_empty();
+                if !delivery.is_empty() {
+                    watcher.quiet = false;
+                }
                 break (watch_id, watcher.fragment);
             }
         };
@@ -385,17 +389,22 @@ impl Session {
         while self.watchers.contains_key(&self.next_id) {
             self.next_id += 1;
         }
+        let watch_id = self.next_id;
         self.next_id += 1;
-        self.next_id - 1
+        watch_id
     }
 
     /// Requests progress notifications for watchers that were idle since the last tick.
     async fn tick(&mut self) {
         let mut quiet = Vec::new();
         for (watch_id, watcher) in &mut self.watchers {
-            if watcher.progress_notify && std::mem::replace(&mut watcher.quiet, true) {
+            if !watcher.progress_notify {
+                continue;
+            }
+            if watcher.quiet {
                 quiet.push(*watch_id);
             }
+            watcher.quiet = true;
         }
 
         if !quiet.is_empty() {

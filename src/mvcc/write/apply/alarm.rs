@@ -12,18 +12,20 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 pub const META: &str = "alarms";
 /// Maximum number of active alarms, far more than the few that each server needs.
 const ALARMS_MAX: usize = 1024;
+/// The size of an alarm in the record: 4 bytes for its type and 8 for the member ID.
+const ALARM_BYTES: usize = 12;
 
 /// Decodes the list of active alarms.
 pub fn decode(record: Option<Bytes>) -> Result<Vec<AlarmMember>> {
     let mut record = record.unwrap_or_default();
-    if !record.len().is_multiple_of(12) {
+    if !record.len().is_multiple_of(ALARM_BYTES) {
         return Err(Error::CorruptRecord {
             subspace: 'm',
             detail: "the alarm record has an invalid length",
         });
     }
 
-    let mut alarms = Vec::with_capacity(record.len() / 12);
+    let mut alarms = Vec::with_capacity(record.len() / ALARM_BYTES);
     while record.has_remaining() {
         let alarm = record.get_i32();
         let member_id = record.get_u64();
@@ -34,7 +36,7 @@ pub fn decode(record: Option<Bytes>) -> Result<Vec<AlarmMember>> {
 
 /// Encodes the list of active alarms.
 pub fn encode(alarms: &[AlarmMember]) -> Bytes {
-    let mut out = BytesMut::with_capacity(alarms.len() * 12);
+    let mut out = BytesMut::with_capacity(alarms.len() * ALARM_BYTES);
     for alarm in alarms {
         out.put_i32(alarm.alarm);
         out.put_u64(alarm.member_id);

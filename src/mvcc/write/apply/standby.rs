@@ -69,7 +69,9 @@ impl Update {
             Self::Revision(changes) => {
                 for kv in changes.iter().take(READ_KEYS) {
                     keys.push(kv.key.clone());
-                    leases.extend(Some(kv.lease).filter(|id| *id != 0));
+                    if kv.lease != 0 {
+                        leases.push(kv.lease);
+                    }
                 }
             }
             Self::Lease { id, .. } | Self::EndLease(id) | Self::StartLease(id) => leases.push(*id),
@@ -102,8 +104,8 @@ impl Update {
         if before.is_promoted() != needs_promotion {
             return Err(Error::NotStandby);
         }
-        if before.mismatch() != Mismatch::None && !needs_promotion && !matches!(self, Self::Step(_))
-        {
+        let is_allowed_after_mismatch = needs_promotion || matches!(self, Self::Step(_));
+        if before.mismatch() != Mismatch::None && !is_allowed_after_mismatch {
             return Err(Error::Diverged);
         }
 

@@ -139,7 +139,10 @@ impl Handle {
             let response = self.result_of(first.await.ok()?)?.ok();
             response.filter(duplicates::has_effect)
         };
-        let retry = async { Some(self.retry(call, id).await).filter(duplicates::is_final) };
+        let retry = async {
+            let result = self.retry(call, id).await;
+            duplicates::is_final(&result).then_some(result)
+        };
 
         tokio::select! {
             biased;

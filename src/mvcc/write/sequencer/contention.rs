@@ -98,7 +98,8 @@ impl Contention {
     pub async fn yield_to_others(&mut self, latency: Duration, context: &Context) {
         // This is enough to learn of a conflict, to back off, to catch up and to commit.
         let turn = (3 * latency + 2 * CONFLICT_PAUSE_MAX).min(TURN_MAX);
-        if std::mem::take(&mut self.owes_turn) {
+        if self.owes_turn {
+            self.owes_turn = false;
             sleep(turn).await;
         } else if self.is_active() {
             let pause = latency.mul_f64(2.0 * crate::runtime::random::random::<f64>());

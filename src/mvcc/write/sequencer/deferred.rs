@@ -64,7 +64,8 @@ impl Deferred {
     /// Fails the first request, which needs corrupt keys, with the error that a read of them would
     /// return.
     pub fn reject_corrupt(&mut self, waiting: &mut VecDeque<Pending>, error: Error) {
-        if !std::mem::replace(&mut self.is_corruption_logged, true) {
+        if !self.is_corruption_logged {
+            self.is_corruption_logged = true;
             tracing::error!(%error, "rejecting requests that read corrupt data");
         }
         respond(vec![Err(error)], waiting);

@@ -105,8 +105,11 @@ impl<'a> Speculation<'a> {
                 // The same read serves the requests that follow.
                 while keys.len() < MAX_PREFETCH_KEYS
                     && let Some(later) = unevaluated.next()
-                    && self.load(later, &mut keys, &mut uncached)
-                {}
+                {
+                    if !self.load(later, &mut keys, &mut uncached) {
+                        break;
+                    }
+                }
                 Phase::Reading(self.read(uncached))
             };
         }
