@@ -10,8 +10,8 @@ use std::future::Future;
 use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
-const REDRAW: Duration = Duration::from_millis(200);
-const POLL: Duration = Duration::from_secs(1);
+const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
+const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns a progress bar that counts keys. It is hidden if stderr is not a terminal, or if the
 /// keys themselves are printed to one.
@@ -75,10 +75,10 @@ pub(crate) fn warn(text: impl Display) {
 /// Awaits `work` while showing a spinner with `what` and the database size in use.
 pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output = T>) -> T {
     let line = bar("{spinner} {msg}  {elapsed}").with_message(what.clone());
-    let watch = async {
+    let show_size = async {
         let mut client = client.clone();
         loop {
-            tokio::time::sleep(POLL).await;
+            tokio::time::sleep(STATUS_POLL_INTERVAL).await;
             let request = client.request(StatusRequest {});
             if let Ok(status) = client.maintenance.status(request).await {
                 let in_use = status.into_inner().db_size_in_use.max(0) as u64;
@@ -92,7 +92,7 @@ pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output 
     } else {
         tokio::select! {
             result = work => result,
-            never = watch => never,
+            never = show_size => never,
         }
     };
     line.finish_and_clear();
@@ -113,7 +113,7 @@ fn bar(template: &str) -> ProgressBar {
     }
     // A hidden bar draws nothing, so it needs no timer.
     if !bar.is_hidden() {
-        bar.enable_steady_tick(REDRAW);
+        bar.enable_steady_tick(REDRAW_INTERVAL);
     }
     bar
 }

@@ -38,9 +38,12 @@ pub struct Printer<W> {
     out: W,
     format: RecordFormat,
     encoding: Encoding,
+    /// Whether records include their values.
     values: bool,
     revision: i64,
+    /// Whether the start of the document has been written.
     opened: bool,
+    /// The number of records written so far.
     written: u64,
     key_width: usize,
     /// Whether a record with the version 0 is a deletion.
@@ -148,7 +151,8 @@ impl<W: Write> Printer<W> {
         Ok(())
     }
 
-    fn open(&mut self, first: &[KeyValue]) -> Result<()> {
+    /// Writes the start of the document, unless that has been done.
+    fn open(&mut self, first_batch: &[KeyValue]) -> Result<()> {
         if std::mem::replace(&mut self.opened, true) {
             return Ok(());
         }
@@ -159,7 +163,7 @@ impl<W: Write> Printer<W> {
             RecordFormat::Yaml if self.objects.is_some() => {}
             RecordFormat::Json => write!(self.out, "{{\"revision\":{revision},\"records\":[")?,
             RecordFormat::Yaml => write!(self.out, "revision: {revision}\nrecords:")?,
-            RecordFormat::Table => self.head(first)?,
+            RecordFormat::Table => self.head(first_batch)?,
         }
         Ok(())
     }
@@ -223,8 +227,8 @@ impl<W: Write> Printer<W> {
 
     /// Writes the table header. Later rows are not known yet, so the first batch sets the key
     /// column's width.
-    fn head(&mut self, first: &[KeyValue]) -> Result<()> {
-        let widths = first.iter().map(|kv| key_cell(kv).chars().count());
+    fn head(&mut self, first_batch: &[KeyValue]) -> Result<()> {
+        let widths = first_batch.iter().map(|kv| key_cell(kv).chars().count());
         self.key_width = widths.chain(["KEY".len()]).max().unwrap_or_default();
         let value = if self.values { "VALUE" } else { "" };
         self.line(["MODIFIED", "VERSION", "LEASE", "BYTES"], "KEY", value)

@@ -22,7 +22,8 @@ pub(crate) fn spawn<T: Send + 'static>(
     tokio::spawn(task.boxed())
 }
 
-/// Like [`tokio::task::spawn_blocking`]. Few callers have the same type of output, so that is boxed too.
+/// Like [`tokio::task::spawn_blocking`]. Few callers have the same type of output, so that is boxed
+/// too.
 pub(crate) fn spawn_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> BlockingHandle<T> {

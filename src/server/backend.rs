@@ -40,6 +40,7 @@ pub(super) struct Opener<'a> {
     pub may_repair: bool,
     /// Whether the server creates its instance, instead of waiting for it.
     pub creates_instances: bool,
+    /// What the server remembers of its instance in FoundationDB from an earlier connection.
     pub witness: &'a Witness,
 }
 

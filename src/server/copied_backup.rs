@@ -44,6 +44,7 @@ enum Peers {
 /// A directory with mixed files, and the states that can be made of them.
 struct Mixed {
     directory: Directory,
+    /// What shows that the files are mixed.
     sign: Sign,
     /// The older state, if it opens and all of its records pass a check.
     older: Option<Candidate>,
@@ -97,6 +98,7 @@ fn settle_blocking(path: &Path, peers: Peers) -> Result<(), Error> {
     }
 }
 
+/// Continues with the older state at a raised revision, and sets the newer one aside.
 fn use_backup(path: &Path, mixed: Mixed) -> Result<(), Error> {
     let kept = mixed.directory.keep_older(mixed.newer)?;
     drop(mixed.older);
@@ -163,8 +165,8 @@ impl Mixed {
         let directory = Directory::inspect(path).ok()?;
         let sign = directory.sign().or_else(|| sign_in_tables(&directory))?;
 
-        let older = opened("older", directory.open_older()).filter(is_complete);
-        let newer = opened("newer", directory.open_newer());
+        let older = opened_or_warn("older", directory.open_older()).filter(is_complete);
+        let newer = opened_or_warn("newer", directory.open_newer());
         Some(Self {
             directory,
             sign,
@@ -197,7 +199,7 @@ impl Mixed {
     }
 }
 
-fn opened(name: &str, state: Result<Candidate, StoreError>) -> Option<Candidate> {
+fn opened_or_warn(name: &str, state: Result<Candidate, StoreError>) -> Option<Candidate> {
     if let Err(error) = &state {
         tracing::warn!(%error, "a temporary copy of the {name} state does not open");
     }
@@ -206,8 +208,9 @@ fn opened(name: &str, state: Result<Candidate, StoreError>) -> Option<Candidate>
 
 /// Finds a copy that has stopped among the tables, for example between the two trees.
 ///
-/// The crash of a busy member often leaves an unused list too, and a check of all records would
-/// delay its start. That check therefore runs only if the history does not end where the keys do.
+/// A tree records its tables in a *list*. A copy can leave a list that is not in use, but so does
+/// the crash of a busy member, and a check of all records would delay its start. That check
+/// therefore runs only if the history does not end where the keys do.
 fn sign_in_tables(directory: &Directory) -> Option<Sign> {
     if !directory.is_sole_voter || !directory.has_unused_lists() {
         return None;

@@ -3,6 +3,11 @@
 //!
 //! The operator writes the expected cluster size. Each member registers its name and peer URLs, and
 //! waits until that many have registered. The first to register bootstrap the cluster.
+//!
+//! A registry has these keys below `/_etcd/registry/TOKEN/`:
+//!
+//! - `_config/size`: the number of initial members, such as `3`.
+//! - `members/ID`: one member's *entry* for `--initial-cluster`, such as `a=http://a:2380`.
 
 use super::dns_discovery::Domain;
 use super::listeners::texts;
@@ -84,16 +89,16 @@ impl Registry {
         let (size, initial_cluster) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
         tracing::info!(founders = initial_cluster, "discovered the cluster members");
 
-        let found = config
+        let discovered = config
             .with_initial_members(name, &initial_cluster, &self.token)
             .map_err(|problem| {
                 anyhow!("the discovery registry lists {initial_cluster}: {problem}")
             })?;
-        if found.initial.len() != size {
+        if discovered.initial.len() != size {
             bail!("the discovery registry lists {initial_cluster}: two members have the same name");
         }
 
-        Ok(found)
+        Ok(discovered)
     }
 
     /// Registers a member and waits for the others. Returns the cluster size and the members'
@@ -116,6 +121,8 @@ impl Registry {
         }
     }
 
+    /// Makes one attempt of [`find`](Self::find). Each successful read after the registration
+    /// resets `failures`, so that the next retry has a short pause again.
     async fn try_find(
         &self,
         dialer: &Dialer,
@@ -134,19 +141,19 @@ impl Registry {
         client.kv.clone().put(client.request(put)).await?;
 
         loop {
-            let found = self.read(&client).await?;
-            found.check(id)?;
+            let registered = self.read(&client).await?;
+            registered.check(id)?;
             *failures = 0;
-            if let Some(initial_cluster) = found.initial_members() {
-                return Ok((found.size, initial_cluster));
+            if let Some(initial_cluster) = registered.initial_members() {
+                return Ok((registered.size, initial_cluster));
             }
 
             tracing::info!(
-                found = found.members.len(),
-                size = found.size,
+                found = registered.members.len(),
+                size = registered.size,
                 "waiting for other members to register"
             );
-            self.changed(&client, found.revision).await?;
+            self.changed(&client, registered.revision).await?;
             client = dialer.connect_again(&client).await?;
         }
     }
@@ -181,6 +188,7 @@ impl Registry {
                 Some(response) if response.canceled && response.compact_revision == 0 => {
                     bail!("the watch was rejected: {}", response.cancel_reason)
                 }
+                // After a compaction, it is unknown what has changed, so read the registry again.
                 Some(response) if response.canceled || !response.events.is_empty() => return Ok(()),
                 Some(_) => {}
             }
@@ -221,8 +229,8 @@ impl Registered {
         }
 
         let size = size.with_context(|| format!("size key not found: {}", advice()))?;
-        let counted = size.parse().ok().filter(|size| *size > 0);
-        let size = counted.with_context(|| format!("size key is bad: {size}: {}", advice()))?;
+        let valid_size = size.parse().ok().filter(|size| *size > 0);
+        let size = valid_size.with_context(|| format!("size key is bad: {size}: {}", advice()))?;
 
         members.sort_unstable();
         let members = members.into_iter().map(|(_, id, entry)| (id, entry));
@@ -235,8 +243,8 @@ impl Registered {
 
     /// Fails if the cluster is already full without this member.
     fn check(&self, id: &str) -> Result<()> {
-        let mut first = self.members.iter().take(self.size);
-        if self.members.len() < self.size || first.any(|(member, _)| member == id) {
+        let mut initial = self.members.iter().take(self.size);
+        if self.members.len() < self.size || initial.any(|(member, _)| member == id) {
             return Ok(());
         }
         bail!(
@@ -248,8 +256,8 @@ impl Registered {
 
     /// Returns the entries of the initial members, once enough have registered.
     fn initial_members(&self) -> Option<String> {
-        let first = self.members.get(..self.size)?;
-        let entries: Vec<_> = first.iter().map(|(_, entry)| entry.as_str()).collect();
+        let initial = self.members.get(..self.size)?;
+        let entries: Vec<_> = initial.iter().map(|(_, entry)| entry.as_str()).collect();
         Some(entries.join(","))
     }
 }

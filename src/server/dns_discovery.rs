@@ -20,7 +20,7 @@ impl Domain {
         name: &str,
         config: &ClusterConfig,
     ) -> Result<ClusterConfig> {
-        let mut asked = Vec::new();
+        let mut queried_records = Vec::new();
         let mut members: Vec<Vec<HostUrl>> = Vec::new();
         for (scheme, service) in [("https", "_etcd-server-ssl"), ("http", "_etcd-server")] {
             let dash = if self.cluster.is_empty() { "" } else { "-" };
@@ -31,17 +31,17 @@ impl Domain {
                 let url = format!("{scheme}://{target}").parse();
                 members.push(vec![url.map_err(|problem| anyhow!("{record}: {problem}"))?]);
             }
-            asked.push(record);
+            queried_records.push(record);
         }
         if members.is_empty() {
             bail!(
                 "DNS has no SRV records for {}: check --discovery-srv",
-                asked.join(" or ")
+                queried_records.join(" or ")
             );
         }
 
         let urls = Vec::from_iter(members.iter().flatten().map(HostUrl::to_string));
-        let Some(own) = peer_urls::find(&config.advertised, &members).await? else {
+        let Some(own_index) = peer_urls::find(&config.advertised, &members).await? else {
             bail!(
                 "cannot find local etcd member {name:?} in SRV records: --initial-advertise-peer-urls \
                  must be one of {}",
@@ -52,7 +52,7 @@ impl Domain {
 
         // Each member publishes its name when it starts. Until then, its URL stands for it.
         let mut names = urls;
-        names[own] = name.to_owned();
+        names[own_index] = name.to_owned();
         Ok(ClusterConfig {
             initial: names.into_iter().zip(members).collect(),
             unlisted: None,

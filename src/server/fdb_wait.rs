@@ -131,45 +131,45 @@ impl Witness {
         self.has_found_older.load(Ordering::Relaxed)
     }
 
-    /// Notes how far `own` has come, and returns the highest count.
-    pub(super) fn note(&self, own: &Instance, count: u64) -> u64 {
-        let term = own.leadership().borrow().term;
+    /// Notes how far `instance` has come, and returns the highest count that the server has seen.
+    pub(super) fn note(&self, instance: &Instance, count: u64) -> u64 {
+        let term = instance.leadership().borrow().term;
         self.term.fetch_max(term, Ordering::Relaxed);
 
         let mut seen = self.seen.lock();
         let count = count.max(seen.unwrap_or_default().count);
         *seen = Some(Mark {
-            cluster: own.cluster_id(),
-            revision: own.state().revision,
+            cluster: instance.cluster_id(),
+            revision: instance.state().revision,
             count,
         });
         count
     }
 
-    /// Completes when the server must stop serving `own`, which is when:
+    /// Completes when the server must stop serving `instance`, which is when:
     ///
     /// - the stored count is lower than one that this server has seen,
     /// - the database is locked, or
     /// - FoundationDB does not respond, and the cluster file has changed.
     ///
     /// An outage alone is no reason, because the client library connects again by itself.
-    pub(super) async fn interrupted(&self, own: &Instance, name: &str) -> Interruption {
-        let Store::Fdb(fdb) = own.store() else {
+    pub(super) async fn interrupted(&self, instance: &Instance, name: &str) -> Interruption {
+        let Store::Fdb(fdb) = instance.store() else {
             return pending().await;
         };
 
-        let key = count_key(own.layout(), name);
+        let key = count_key(instance.layout(), name);
         loop {
             match fdb.probe(&key).await {
                 Probed::Read(record) => {
-                    let count = decode(&record);
-                    let highest_count = self.note(own, count);
+                    let count = decode_number(&record);
+                    let highest_count = self.note(instance, count);
                     // A missing record is no reason to stop here, because the instance itself
                     // notices that it was deleted or replaced.
                     if record.is_some() && count < highest_count {
                         return Interruption::Vanished;
                     }
-                    self.raise_count(own, &key, record).await;
+                    self.raise_count(instance, &key, record).await;
                 }
                 Probed::Locked => return Interruption::Locked,
                 Probed::Moved => return Interruption::Moved,
@@ -181,8 +181,8 @@ impl Witness {
 
     /// Adds one to the count under `key`, if that still has `record`. The new count is noted only
     /// once it is known to be stored, because a failed write would otherwise look like a lost one.
-    async fn raise_count(&self, own: &Instance, key: &Bytes, record: Option<Bytes>) {
-        let raised = decode(&record) + 1;
+    async fn raise_count(&self, instance: &Instance, key: &Bytes, record: Option<Bytes>) {
+        let raised = decode_number(&record) + 1;
         let batch = Batch {
             id: BatchId::NOBODY,
             guard: Some(Guard {
@@ -195,8 +195,8 @@ impl Witness {
             )],
         };
 
-        if let Ok(Ok(())) = timeout(2 * PAUSE, own.store().apply(batch)).await {
-            self.note(own, raised);
+        if let Ok(Ok(())) = timeout(2 * PAUSE, instance.store().apply(batch)).await {
+            self.note(instance, raised);
         }
     }
 
@@ -258,8 +258,8 @@ impl Witness {
             return Ok(Attempt::Serve(store));
         };
 
-        let own = catalog::layout(&store, name).await?;
-        let stored = read_mark(&store, &own, &settings.options.name).await?;
+        let layout = catalog::layout(&store, name).await?;
+        let stored = read_mark(&store, &layout, &settings.options.name).await?;
         match compare(seen, stored) {
             Finding::Continued => Ok(Attempt::Serve(store)),
             Finding::OtherCluster => Ok(Attempt::Wait(format!(
@@ -268,13 +268,13 @@ impl Witness {
                 seen.cluster
             ))),
             Finding::Older => {
-                self.raise_term(&store, &own).await?;
+                self.raise_term(&store, &layout).await?;
                 tracing::warn!(
                     "FoundationDB has an older state than this server has served, so the server raises \
                      the revisions, and creates no tenant until it is restarted"
                 );
                 self.has_found_older.store(true, Ordering::Relaxed);
-                raise_revisions(&store, own, settings, seen.revision).await?;
+                raise_revisions(&store, layout, settings, seen.revision).await?;
 
                 // This comes last, so that the next attempt repeats the steps if one of them fails.
                 *self.seen.lock() = Some(stored);
@@ -284,25 +284,25 @@ impl Witness {
     }
 
     /// Raises the stored term to the highest one that this server's clients can have seen.
-    async fn raise_term(&self, store: &Store, own: &Layout) -> Result<(), Error> {
+    async fn raise_term(&self, store: &Store, layout: &Layout) -> Result<(), Error> {
         if let Store::Fdb(fdb) = store {
             let term = self.term.load(Ordering::Relaxed);
-            fdb.raise_term(&own.leader(), term).await?;
+            fdb.raise_term(&layout.leader(), term).await?;
         }
         Ok(())
     }
 }
 
-/// Makes the instance `own` continue above all revisions that its clients may have seen. A server
-/// with tenants does so for every instance of the store.
+/// Makes the instance at `layout` continue above all revisions that its clients may have seen. A
+/// server with tenants does so for every instance of the store.
 async fn raise_revisions(
     store: &Store,
-    own: Layout,
+    layout: Layout,
     settings: &Settings,
     seen_revision: i64,
 ) -> Result<(), Error> {
     if settings.tenants.is_none() {
-        return set_floor(store, &own, seen_revision).await;
+        return set_floor(store, &layout, seen_revision).await;
     }
 
     for (_, prefix) in store.instances().await? {
@@ -316,7 +316,7 @@ fn count_key(layout: &Layout, server: &str) -> Bytes {
 }
 
 /// Returns the number in a record, or 0.
-fn decode(record: &Option<Bytes>) -> u64 {
+fn decode_number(record: &Option<Bytes>) -> u64 {
     record
         .clone()
         .and_then(|mut bytes| bytes.try_get_u64().ok())
@@ -326,9 +326,9 @@ fn decode(record: &Option<Bytes>) -> u64 {
 async fn read_mark(store: &Store, layout: &Layout, server: &str) -> Result<Mark, Error> {
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
     Ok(Mark {
-        cluster: decode(&view.get(&layout.meta("cluster")).await?),
+        cluster: decode_number(&view.get(&layout.meta("cluster")).await?),
         revision: state.revision,
-        count: decode(&view.get(&count_key(layout, server)).await?),
+        count: decode_number(&view.get(&count_key(layout, server)).await?),
     })
 }
 

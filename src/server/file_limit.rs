@@ -29,16 +29,16 @@ pub(crate) fn raise_file_limit() -> Option<u64> {
 
 /// Raises the open file limit and returns the maximum number of client connections.
 pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
-    let current = raise_file_limit();
+    let file_limit = raise_file_limit();
     let has_store = settings.group.is_some() || !matches!(settings.home, Backend::Memory);
-    let members = match &settings.group {
+    let peer_connections = match &settings.group {
         Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
         _ => 0,
     };
 
-    let files = current.and_then(|files| usize::try_from(files).ok());
+    let files = file_limit.and_then(|files| usize::try_from(files).ok());
     files.map_or(usize::MAX, |files| {
-        left_for_clients(files, has_store, members)
+        left_for_clients(files, has_store, peer_connections)
     })
 }
 

@@ -49,7 +49,8 @@ pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Adverti
     }
 }
 
-/// Binds one listener for each port of `urls`.
+/// Binds one listener for each port of `urls`. If a port is listed both with and without TLS, its
+/// listener accepts both kinds of connection.
 pub(super) async fn bind_all(
     urls: &[HostUrl],
     tls: Option<&tls::Options>,
@@ -60,16 +61,20 @@ pub(super) async fn bind_all(
 
     let mut listeners = Vec::with_capacity(urls.len());
     for (index, url) in urls.iter().enumerate() {
-        let shares = |other: &HostUrl| other.shares_port(url);
-        if urls[..index].iter().any(shares) {
+        let shares_port = |other: &HostUrl| other.shares_port(url);
+        if urls[..index].iter().any(shares_port) {
             continue;
         }
 
-        let shared = urls[index..].iter().any(shares);
-        let tls = if url.tls || shared { tls.clone() } else { None };
+        let is_shared = urls[index..].iter().any(shares_port);
+        let tls = if url.tls || is_shared {
+            tls.clone()
+        } else {
+            None
+        };
         let bound = Listener::bind_place(&url.place, tls).await;
         let bound = bound.with_context(|| format!("cannot listen on {url}"))?;
-        listeners.push(if shared { bound.with_plain() } else { bound });
+        listeners.push(if is_shared { bound.with_plain() } else { bound });
     }
     Ok(listeners)
 }

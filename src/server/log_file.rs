@@ -80,6 +80,8 @@ impl LogFile {
         self.file.write_all(lines)
     }
 
+    /// Renames the file, for example from `etcd.log` to `etcd-2025-01-31T12-00-00.000.log`, and
+    /// continues in a new one.
     fn rotate(&mut self, rotation: Rotation) -> io::Result<()> {
         let stem = self.path.file_stem().unwrap_or_default().to_string_lossy();
         let extension = self
@@ -101,7 +103,7 @@ impl LogFile {
         self.file.set_permissions(permissions)?;
 
         // The next lines must not wait for the compression.
-        let tidy = move || {
+        let compress_and_prune = move || {
             let compressed = if rotation.compress {
                 compress(&rotated)
             } else {
@@ -112,7 +114,7 @@ impl LogFile {
         };
         let thread = std::thread::Builder::new().name("kvtool-rotate".into());
         thread.spawn(move || {
-            if let Err(error) = tidy() {
+            if let Err(error) = compress_and_prune() {
                 tracing::warn!(%error, "cannot compress or delete rotated log files");
             }
         })?;

@@ -52,7 +52,7 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
         .iter()
         .map(|output| open(output, rotation, log.json));
     let sinks = Sinks(opened.collect::<Result<_>>()?);
-    let lines = tracing_subscriber::fmt()
+    let builder = tracing_subscriber::fmt()
         .with_ansi(log.outputs.iter().all(is_terminal))
         .with_env_filter(filter)
         // Internal errors are printed to stderr, which would end the process if stderr is closed.
@@ -61,9 +61,9 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
 
     // `init` would also forward the `log` records of every dependency.
     if log.json {
-        set_global_default(lines.event_format(Json).finish())?;
+        set_global_default(builder.event_format(Json).finish())?;
     } else {
-        set_global_default(lines.finish())?;
+        set_global_default(builder.finish())?;
     }
     library_log::forward(log.level);
     Ok(())

@@ -33,15 +33,16 @@ pub(super) async fn open(
         config.check_listed(name).await?;
     }
 
-    let (own, peer_view) = if !config.joins {
+    let (own_id, peer_view) = if !config.joins {
         bootstrap(name, &config.initial, &config.token)
     } else if Raft::is_member(&path) {
+        // An existing member takes its ID and the membership from its data directory.
         (0, Members::default())
     } else {
         join(config, own_urls(name, config), &dialer).await?
     };
     if !config.joins && !Raft::is_member(&path) {
-        check_new(own, &peer_view, &dialer).await?;
+        check_new(own_id, &peer_view, &dialer).await?;
     }
     let initial_members = if config.joins {
         Vec::new()
@@ -50,7 +51,7 @@ pub(super) async fn open(
     };
 
     let identity = Identity {
-        own,
+        own: own_id,
         peer_view,
         initial_members,
         management: None,
@@ -142,6 +143,7 @@ pub(super) async fn start(
     let member = raft.clone();
     crate::runtime::task::spawn(async move {
         let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
+        // `follow` returns true if a peer reports that this member was removed.
         while follow().await {
             // A forced member reports all others as removed, so a manager compares the histories.
             if member.management().is_none() {
@@ -198,9 +200,13 @@ pub(super) fn tls_dialer(
     Dialer::with_tls(certificate, key, tls.authorities.clone()).allowing(tls.allowlist())
 }
 
-/// Returns the ID of the member `own` and the initial membership. The result is deterministic, so
-/// all members agree without communicating.
-fn bootstrap(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -> (u64, Members) {
+/// Returns the ID of the member `own_name` and the initial membership. The result is deterministic,
+/// so all members agree without communicating.
+fn bootstrap(
+    own_name: &str,
+    initial: &BTreeMap<String, Vec<HostUrl>>,
+    token: &str,
+) -> (u64, Members) {
     let initial_member = |(name, urls): (&String, &Vec<HostUrl>)| {
         let peer_urls = texts(urls);
         Member {
@@ -212,7 +218,9 @@ fn bootstrap(own: &str, initial: &BTreeMap<String, Vec<HostUrl>>, token: &str) -
     };
     let initial_members: Vec<_> = initial.iter().map(initial_member).collect();
 
-    let id = initial_members.iter().find(|member| member.name == own);
+    let id = initial_members
+        .iter()
+        .find(|member| member.name == own_name);
     let id = id.map_or(0, |member| member.id);
     let cluster = cluster_id(initial_members.iter().map(|member| member.id));
     (id, Members::initial(cluster, &initial_members))
@@ -257,17 +265,17 @@ pub(super) async fn restored(
     };
 
     let own_urls = own_urls(name, config);
-    let own = texts(own_urls);
-    let named = config.initial.values().flatten().map(HostUrl::to_string);
-    let others: Vec<_> = named.filter(|url| !own.contains(url)).collect();
+    let own_texts = texts(own_urls);
+    let listed_urls = config.initial.values().flatten().map(HostUrl::to_string);
+    let others: Vec<_> = listed_urls.filter(|url| !own_texts.contains(url)).collect();
     // An existing member takes the membership from its data.
     if others.is_empty() || Raft::is_member(path) {
         return Ok(alone);
     }
 
-    let known = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
-    for waiting in known.iter().flatten() {
-        let awaited = Vec::from_iter(unstarted(waiting).map(peer_urls_of));
+    let memberships = join_all(others.iter().map(|url| fetch_members(dialer, url))).await;
+    for cluster in memberships.iter().flatten() {
+        let awaited = Vec::from_iter(unstarted(cluster).map(peer_urls_of));
         if !matches!(peer_urls::find(own_urls, &awaited).await, Ok(Some(_))) {
             continue;
         }
@@ -275,7 +283,7 @@ pub(super) async fn restored(
             "cluster {:x} waits for this member, but {} contains a restored snapshot: move the \
              directory aside to join that cluster, or remove the other members from \
              --initial-cluster to start a new cluster from the snapshot",
-            waiting.cluster_id,
+            cluster.cluster_id,
             path.display(),
         ))
         .into());
@@ -296,16 +304,20 @@ fn own_urls<'a>(name: &str, config: &'a ClusterConfig) -> &'a [HostUrl] {
 }
 
 /// Fetches the membership from an existing member. Returns it with the ID of the member at the
-/// `own` URLs.
-async fn join(config: &ClusterConfig, own: &[HostUrl], dialer: &Dialer) -> Result<(u64, Members)> {
-    let own_texts = texts(own);
+/// given `own_urls`.
+async fn join(
+    config: &ClusterConfig,
+    own_urls: &[HostUrl],
+    dialer: &Dialer,
+) -> Result<(u64, Members)> {
+    let own_texts = texts(own_urls);
     let mut reasons = Vec::new();
     for url in config.initial.values().flatten().map(HostUrl::to_string) {
         if own_texts.contains(&url) {
             continue;
         }
         match fetch_members(dialer, &url).await {
-            Ok(known) => return check(config, own, known).await,
+            Ok(known) => return check_membership(config, own_urls, known).await,
             Err(reason) => reasons.push(format!("{url}: {reason}")),
         }
     }
@@ -332,13 +344,16 @@ pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64
         return None;
     }
 
-    let asking = others
+    let requests = others
         .iter()
         .map(|url| Box::pin(fetch_members(&dialer, url)));
-    let (known, _) = select_ok(asking).await.ok()?;
+    let (known, _) = select_ok(requests).await.ok()?;
     // An ordinary restart must not wait for outdated names in the flags to resolve.
     unstarted(&known).next()?;
-    check(config, own, known).await.ok().map(|(id, _)| id)
+    check_membership(config, own, known)
+        .await
+        .ok()
+        .map(|(id, _)| id)
 }
 
 /// Fetches the current membership, which may differ from the flags, from the first member that
@@ -370,19 +385,25 @@ async fn fetch_members(dialer: &Dialer, url: &str) -> Result<Members, String> {
 /// unreachable peer reports that later, when it connects (`Raft::remember`). Also fails if a peer
 /// belongs to another cluster, for example after a restore: the remaining members could form a
 /// quorum and serve an empty keyspace next to it.
-async fn check_new(own: u64, cluster: &Members, dialer: &Dialer) -> Result<()> {
-    let others = cluster.members.values().filter(|member| member.id != own);
+async fn check_new(own_id: u64, cluster: &Members, dialer: &Dialer) -> Result<()> {
+    let others = cluster
+        .members
+        .values()
+        .filter(|member| member.id != own_id);
     let urls: Vec<_> = others.flat_map(|member| &member.peer_urls).collect();
     let known = join_all(urls.iter().map(|url| fetch_members(dialer, url))).await;
-    let is_same = |known: &Members| known.cluster_id == cluster.cluster_id;
-    let mut same = known.iter().flatten().filter(|known| is_same(known));
-    if same.any(|known| has_started(own, known)) {
-        bail!(already_started(own));
+    let is_same_cluster = |known: &Members| known.cluster_id == cluster.cluster_id;
+    let mut same_cluster = known
+        .iter()
+        .flatten()
+        .filter(|known| is_same_cluster(known));
+    if same_cluster.any(|known| has_started(own_id, known)) {
+        bail!(already_started(own_id));
     }
 
     for (url, known) in urls.iter().zip(&known) {
         if let Ok(other) = known
-            && !is_same(other)
+            && !is_same_cluster(other)
         {
             return Err(UsageError::new(format!(
                 "{url} already belongs to cluster {:x}: to join it, add this member there \
@@ -431,7 +452,11 @@ fn listed_members<'a>(config: &'a ClusterConfig, known: &Members) -> Vec<&'a [Ho
 
 /// Checks that the fetched membership matches `--initial-cluster` and that this member has not
 /// started before.
-async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Result<(u64, Members)> {
+async fn check_membership(
+    config: &ClusterConfig,
+    own_urls: &[HostUrl],
+    known: Members,
+) -> Result<(u64, Members)> {
     let mismatch = |detail: String| {
         let actual = known
             .members
@@ -468,7 +493,7 @@ async fn check(config: &ClusterConfig, own: &[HostUrl], known: Members) -> Resul
         let index = found.ok_or_else(|| mismatch(String::new()))?;
         actual.swap_remove(index);
         let id = ids.swap_remove(index);
-        if urls == own {
+        if urls == own_urls {
             own_id = id;
         }
     }

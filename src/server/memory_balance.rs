@@ -21,10 +21,10 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     fit_memtables(plan.limit_bytes);
 
     let limit = plan.limit_bytes;
-    let calls = memory.used_bytes(Share::Calls);
-    let pinned = calls + memory.used_bytes(Share::Requests);
+    let call_bytes = memory.used_bytes(Share::Calls);
+    let pinned = call_bytes + memory.used_bytes(Share::Requests);
 
-    // The accounts are estimates, so the resident size has the last word.
+    // The accounts are only estimates, so free memory is measured by the resident size.
     let headroom = limit.saturating_sub(resident.unwrap_or(0));
     allocator::release_immediately(headroom < ALLOCATOR_HEADROOM_BYTES.max(limit / 5));
     memory.set_overloaded(headroom < limit / 10);
@@ -40,11 +40,13 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     // free, clients may use more. Of their memory, only the share for calls is certain to be part
     // of the resident size already.
     let free = resident.and_then(|bytes| (limit / 16 * 9).checked_sub(bytes));
-    let pool = plan
+    let client_bytes = plan
         .client_bytes(cached + withheld)
-        .max(free.map_or(0, |free| calls + free));
-    memory.resize(pool);
-    memory.set_exhausted(calls > pool && resident.is_some_and(|bytes| bytes > limit / 4 * 3));
+        .max(free.map_or(0, |free| call_bytes + free));
+    memory.resize(client_bytes);
+    memory.set_exhausted(
+        call_bytes > client_bytes && resident.is_some_and(|bytes| bytes > limit / 4 * 3),
+    );
 }
 
 /// Balances the memory until the future is dropped, and follows a limit that was detected.

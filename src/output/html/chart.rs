@@ -57,7 +57,7 @@ impl<'a> Scale<'a> {
         Self { axis, ticks }
     }
 
-    /// Returns the coordinate of `value` on an axis that is drawn from the coordinate `from` to `to`.
+    /// Returns the coordinate of `value` on an axis whose ends are at `from` and `to`.
     fn place(&self, value: f64, from: f64, to: f64) -> f64 {
         let scaled = |value: f64| {
             if self.axis.is_logarithmic {

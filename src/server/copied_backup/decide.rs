@@ -29,13 +29,21 @@ pub(super) enum Decision {
     Repair,
 }
 
+/// Decides what becomes of the directory.
+///
+/// - A member with peers must be replaced if it has gone back, mixes two clusters or has a gap in
+///   its log. Otherwise it can be repaired from its peers.
+/// - A sole voter must be replaced if its flags or either state name other members.
+/// - Any other sole voter uses the backup if that belongs to the same cluster, was copied last and
+///   has replaced the log too. Otherwise the operator must choose.
 pub(super) fn decide(facts: Facts) -> Decision {
-    let both = facts.older.zip(facts.newer);
-    let is_same_cluster = both.is_some_and(|(older, newer)| older.cluster == newer.cluster);
+    let both_states = facts.older.zip(facts.newer);
+    let is_same_cluster = both_states.is_some_and(|(older, newer)| older.cluster == newer.cluster);
 
     if !facts.is_sole_voter {
-        let has_gone_back = both.is_some_and(|(older, newer)| newer.last_index > older.last_index);
-        let is_other_cluster = both.is_some() && !is_same_cluster;
+        let has_gone_back =
+            both_states.is_some_and(|(older, newer)| newer.last_index > older.last_index);
+        let is_other_cluster = both_states.is_some() && !is_same_cluster;
         if has_gone_back || is_other_cluster || facts.has_log_gap {
             return Decision::Replace;
         }
@@ -49,7 +57,7 @@ pub(super) fn decide(facts: Facts) -> Decision {
 
     // A log that goes beyond the newer tables may be one that the copy has yet to reach.
     let is_log_older = facts.has_log_gap
-        || both.is_some_and(|(older, newer)| older.last_index <= newer.flushed_index);
+        || both_states.is_some_and(|(older, newer)| older.last_index <= newer.flushed_index);
     if facts.is_older_copied_last && is_same_cluster && is_log_older {
         return Decision::UseBackup;
     }

@@ -1,4 +1,5 @@
-//! Restores `--restore-from` beside the data directory's own store.
+//! Restores `--restore-from` into a separate store, which later takes the place of the data
+//! directory's own.
 
 use super::recover::{RESTORED_ARCHIVE_WAIT, Replaced};
 use super::{Manager, request::while_awaited};
@@ -94,6 +95,7 @@ impl Part {
     }
 }
 
+/// Opens the archive of `--restore-from`, and checks that the keys that decrypt it can be loaded.
 pub(super) fn open(options: &Restore) -> Result<(Archive, IdentityArgs)> {
     let credentials = CredentialArgs {
         instance_credentials: options.instance_credentials,
@@ -111,6 +113,7 @@ pub(super) fn snapshot_of(options: &Restore) -> Option<PathBuf> {
     Some(PathBuf::from(options.url.trim_start_matches("file://"))).filter(|path| path.is_file())
 }
 
+/// Returns the state of the instance `name`, or `None` if it is absent or has no data.
 pub(super) fn state_of(states: &States, name: &str) -> Result<Option<State>> {
     let record = states.get(name).cloned().flatten();
     Ok(record.map(State::decode).transpose()?)
@@ -118,13 +121,14 @@ pub(super) fn state_of(states: &States, name: &str) -> Result<Option<State>> {
 
 /// Returns the archive that ends last, unless all are empty.
 async fn newest(archives: Vec<Archive>) -> Result<Option<(Archive, Latest)>, BackupError> {
-    let mut found = Vec::new();
+    let mut backups = Vec::new();
     for archive in archives {
-        found.extend(latest(&archive).await?.map(|end| (archive, end)));
+        backups.extend(latest(&archive).await?.map(|end| (archive, end)));
     }
-    Ok(found.into_iter().max_by_key(|(_, end)| end.time))
+    Ok(backups.into_iter().max_by_key(|(_, end)| end.time))
 }
 
+/// Awaits `read`, but fails if that takes longer than `wait`.
 pub(super) async fn within<T>(wait: Duration, read: impl Future<Output = T>) -> Result<T> {
     let read = timeout(wait, read).await.ok();
     read.with_context(|| format!("the archive's store has not responded within {wait:?}"))
@@ -177,9 +181,9 @@ impl Manager {
             }
             let (backup, damage) = match within(wait, newest(candidates)).await? {
                 Err(error) if error.lacks_state() && !recorded.is_own => (None, Some(error.into())),
-                found => {
+                result => {
                     let about = || format!("the instance {}", some_of(&[&name]));
-                    let backup = found.map_err(anyhow::Error::from).with_context(about)?;
+                    let backup = result.map_err(anyhow::Error::from).with_context(about)?;
                     (backup, None)
                 }
             };
@@ -210,6 +214,9 @@ impl Manager {
 
     /// Builds the store of the only member `own` of a new generation, for `aside::finish_restore`.
     /// Returns `false` if there is nothing to restore.
+    ///
+    /// `replaced` is set if `force-new-cluster --online` asks for the restore in place of a stopped
+    /// member. That member's states then show which revisions clients may have seen.
     pub(super) async fn restore(
         &self,
         own: &Member,
@@ -219,11 +226,12 @@ impl Manager {
             return Ok(false);
         };
         let (pending, abandoned) = replaced.unzip();
-        let known = match pending {
+        let replaced_states = match pending {
             Some(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
             None => States::new(),
         };
 
+        // This stays `None` if `--restore-from` is a snapshot.
         let mut source = None;
         if snapshot_of(options).is_none() {
             let (archive, identities) = open(options)?;
@@ -243,7 +251,7 @@ impl Manager {
             if options.at.is_none() && pending.is_none() {
                 contents.refuse_rollbacks()?;
             }
-            for name in contents.missing(&known) {
+            for name in contents.missing(&replaced_states) {
                 contents.instances.push(Part {
                     name,
                     recorded: Some(Recorded::default()),
@@ -262,8 +270,15 @@ impl Manager {
         let path = self.on_disk(aside::begin_restore).await?;
         let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
         let restored = match &source {
-            Some((_, keys, contents)) => {
-                let loading = self.load(&store, &path, keys, contents, options, &known);
+            Some((_, identities, contents)) => {
+                let loading = self.load(
+                    &store,
+                    &path,
+                    identities,
+                    contents,
+                    options,
+                    &replaced_states,
+                );
                 while_awaited(pending, loading).await
             }
             None => self.load_snapshot(&store, options).await,
@@ -310,7 +325,7 @@ impl Manager {
     }
 
     /// Restores all instances of an archive into `store`, whose directory is `path`. Clients may
-    /// have seen the revisions of `known`.
+    /// have seen the revisions of `replaced_states`.
     async fn load(
         &self,
         store: &Store,
@@ -318,12 +333,13 @@ impl Manager {
         identities: &IdentityArgs,
         contents: &Contents,
         options: &Restore,
-        known: &States,
+        replaced_states: &States,
     ) -> Result<()> {
         let target = options.at.unwrap_or_default();
         for part in &contents.instances {
-            let seen = state_of(known, &part.name)?.map_or(0, |state| state.revision);
-            let loaded = load_part(store, path, identities, part, target, seen).await;
+            let seen_revision =
+                state_of(replaced_states, &part.name)?.map_or(0, |state| state.revision);
+            let loaded = load_part(store, path, identities, part, target, seen_revision).await;
             match part.recorded {
                 Some(_) => loaded.with_context(|| {
                     format!("cannot restore the instance {}", some_of(&[&part.name]))
@@ -362,7 +378,7 @@ async fn load_part(
     identities: &IdentityArgs,
     part: &Part,
     target: Target,
-    seen: i64,
+    seen_revision: i64,
 ) -> Result<()> {
     let Part { name, recorded, .. } = part;
     let is_tenant = recorded.is_some_and(|recorded| !recorded.is_own);
@@ -382,9 +398,10 @@ async fn load_part(
                 state => {
                     let state = state?;
                     let data = database(&file)?.0;
-                    let shown = state.to_string();
+                    let description = state.to_string();
                     let highest = state.revision + state.bump_revision - BUMP_MARGIN;
-                    load_instance(store, name, data, highest.max(seen), &shown).await?;
+                    load_instance(store, name, data, highest.max(seen_revision), &description)
+                        .await?;
                     None
                 }
             }
@@ -400,7 +417,7 @@ async fn load_part(
             .await?;
     }
     if why_empty.is_some() {
-        set_floor(store, &layout, seen).await?;
+        set_floor(store, &layout, seen_revision).await?;
     }
 
     match why_empty {
@@ -430,8 +447,16 @@ async fn load_instance(
     shown: &str,
 ) -> Result<()> {
     let bump = Bump::COMPACTED;
-    let next = |newest: i64| revision_after(newest.max(highest), BUMP_MARGIN, now_ms());
-    let loaded = restore_with_progress(store, name, Arc::new(data), bump, true, next, |_, _| {});
+    let raise_revision = |newest: i64| revision_after(newest.max(highest), BUMP_MARGIN, now_ms());
+    let loaded = restore_with_progress(
+        store,
+        name,
+        Arc::new(data),
+        bump,
+        true,
+        raise_revision,
+        |_, _| {},
+    );
     let revision = loaded.await?.revision;
 
     log_clock_warning(revision);

@@ -77,8 +77,8 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
 
 /// Returns the instances as a running member has applied them.
 async fn applied(raft: &Raft) -> Result<States> {
-    let own = Store::Raft(raft.clone()).reading(Replica::Own);
-    let view = own.view(Consistency::Serializable).await?;
+    let own_replica = Store::Raft(raft.clone()).reading(Replica::Own);
+    let view = own_replica.view(Consistency::Serializable).await?;
     Ok(directory::states(&view).await?)
 }
 
@@ -229,8 +229,9 @@ impl Manager {
             let problem = checked.await.err().map(|error| {
                 format!("--restore-from would not bring this cluster back: {error:#}")
             });
-            let before = std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
-            match (&problem, &before) {
+            let previous_problem =
+                std::mem::replace(&mut *self.status.archive.lock(), problem.clone());
+            match (&problem, &previous_problem) {
                 (Some(problem), None) => tracing::warn!("{problem}"),
                 (None, Some(_)) => tracing::info!("--restore-from holds a backup of this cluster"),
                 _ => {}
@@ -238,7 +239,7 @@ impl Manager {
 
             // The first backup usually starts soon after its cluster. A new problem is therefore
             // checked again soon, and then less and less often.
-            pause = match (problem, before) {
+            pause = match (problem, previous_problem) {
                 (Some(_), None) => CHECK_PAUSE_MIN,
                 (Some(_), Some(_)) => CHECK_PAUSE_MAX.min(pause * 3 / 2),
                 (None, _) => CHECK_PAUSE_MAX,

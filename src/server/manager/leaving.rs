@@ -58,9 +58,10 @@ impl Manager {
             sleep(POLL_INTERVAL).await;
         }
 
-        let begin = Instant::now();
-        let since = raft.progress().applied;
+        let started = Instant::now();
+        let applied_at_signal = raft.progress().applied;
         let mut warnings = Warnings::default();
+        // Since when the cluster has had exactly two voters.
         let mut pair_since = None;
         loop {
             self.status.is_leaving.store(true, SeqCst);
@@ -69,8 +70,8 @@ impl Manager {
                 let is_pair = survey.own.cluster.voters().count() == 2;
                 pair_since = is_pair.then(|| pair_since.unwrap_or(Instant::now()));
 
-                let are_names_fresh = begin.elapsed() > DNS_CACHE_TIME;
-                let is_spared = may_leave(survey, since, are_names_fresh)
+                let are_names_fresh = started.elapsed() > DNS_CACHE_TIME;
+                let is_spared = may_leave(survey, applied_at_signal, are_names_fresh)
                     || pair_since.is_some_and(|start| start.elapsed() > PAIR_WAIT_MAX);
                 (is_spared, successor(survey))
             };

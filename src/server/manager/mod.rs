@@ -164,6 +164,7 @@ impl Manager {
         blocks: BlockCache,
         may_repair: bool,
     ) -> Result<(Raft, PeerPort)> {
+        // This call reads the desired size and publishes it to the peers.
         self.desired();
         self.status.shortfall.lock().take();
         self.status.no_space.lock().take();
@@ -273,20 +274,21 @@ impl Manager {
         caller: u64,
         is_wanted: impl Fn(&Server) -> bool,
     ) -> Vec<Reply<'_>> {
-        let mut asking = Vec::new();
+        let mut requests = Vec::new();
         for server in self.others().filter(|server| is_wanted(server)) {
-            asking.push(async move {
+            requests.push(async move {
                 let reply = timeout(SURVEY_TIMEOUT, self.ask(caller, server)).await;
                 reply.unwrap_or_else(|_| Reply::new(server, Err("the request timed out".into())))
             });
         }
-        join_all(asking).await
+        join_all(requests).await
     }
 
     fn others(&self) -> impl Iterator<Item = &Server> {
         (self.membership.servers.iter()).filter(|server| server.name != self.server.name)
     }
 
+    /// Asks `server` at each of its URLs in turn, until one gives a valid reply.
     async fn ask<'a>(&self, caller: u64, server: &'a Server) -> Reply<'a> {
         let mut reply = Reply::new(server, Err(String::new()));
         for url in &server.urls {
@@ -321,6 +323,7 @@ impl Manager {
         survey.listening = first_listening.map(|index| urls[index]);
     }
 
+    /// Records the term and the index of an entry that another server has committed.
     fn note_committed(&self, entry: (u64, u64)) {
         let mut known = self.status.committed_elsewhere.lock();
         *known = entry.max(*known);
@@ -347,12 +350,13 @@ impl Manager {
         } = &self.membership;
         if let Some(file) = size_file {
             let read = read_size(file, servers.len());
-            let before = std::mem::replace(&mut *self.size_error.lock(), read.clone().err());
+            let previous_error =
+                std::mem::replace(&mut *self.size_error.lock(), read.clone().err());
             match read {
                 Ok(size) if self.status.size.swap(size, Ordering::Relaxed) != size => {
                     tracing::info!(size, "the desired cluster size has changed");
                 }
-                Err(error) if before.as_ref() != Some(&error) => {
+                Err(error) if previous_error.as_ref() != Some(&error) => {
                     tracing::warn!(file = %file.display(), error, "keeping the previous cluster size");
                 }
                 _ => {}
@@ -508,10 +512,10 @@ pub(super) async fn check_sole_voter(
     let id = facts.id;
     let described = Described::of_member(facts, path);
 
-    let mut asking = Vec::new();
+    let mut requests = Vec::new();
     for server in servers.iter().filter(|server| *server != own) {
         let described = &described;
-        asking.push(async move {
+        requests.push(async move {
             // An ordinary restart must not wait for outdated names in the flags to resolve.
             let reply = timeout(
                 dialer.timeout(),
@@ -523,7 +527,7 @@ pub(super) async fn check_sole_voter(
         });
     }
 
-    let replies = join_all(asking).await;
+    let replies = join_all(requests).await;
     let is_current = review(&Survey::new(own, &described, &replies), false) == Verdict::Run;
     ensure!(
         is_current || described.report.is_forked || described.report.is_outdated,

@@ -50,11 +50,16 @@ impl Manager {
         loop {
             if let Some(pending) = Pending::receive(&self.path) {
                 let subject = Subject::Running(raft);
-                let mut table = Vec::new();
+                let mut history_choices = Vec::new();
                 let archived = self.archived(subject, &pending).await;
-                match self.decide(subject, &pending, &archived, &mut table).await {
+                match self
+                    .decide(subject, &pending, &archived, &mut history_choices)
+                    .await
+                {
                     Ok(_) if !pending.request.dry_run => return self.stop(raft).await,
-                    decided => pending.respond(decided.map(|(_, expected)| expected), table),
+                    decided => {
+                        pending.respond(decided.map(|(_, expected)| expected), history_choices)
+                    }
                 }
             }
             sleep(POLL_INTERVAL).await;
@@ -62,11 +67,12 @@ impl Manager {
     }
 
     pub(super) async fn respond_while_stopped(&self, facts: &Facts, pending: Pending) {
-        let mut table = Vec::new();
-        let outcome = self.recover(facts, &pending, &mut table).await;
-        pending.respond(outcome, table);
+        let mut history_choices = Vec::new();
+        let outcome = self.recover(facts, &pending, &mut history_choices).await;
+        pending.respond(outcome, history_choices);
     }
 
+    /// Compares the archive with the member, with a time limit that suits the request.
     async fn archived(&self, subject: Subject<'_>, pending: &Pending) -> Archived {
         let wait = match pending.request.keep {
             Keep::Own | Keep::Cluster => UNUSED_ARCHIVE_WAIT,
@@ -76,32 +82,33 @@ impl Manager {
         self.compare_archive(subject, wait, Some(pending)).await
     }
 
-    /// Returns the plan and its expected result, and fills `table`. Fails with the refusal.
+    /// Returns the plan and its expected result, and fills `history_choices` for the operator.
+    /// Fails with the refusal, unless that may soon cease to apply and so is worth a retry.
     async fn decide(
         &self,
         subject: Subject<'_>,
         pending: &Pending,
         archived: &Archived,
-        table: &mut Vec<Choice>,
+        history_choices: &mut Vec<Choice>,
     ) -> Result<(Plan, Recovered)> {
-        let begin = Instant::now();
+        let started = Instant::now();
         let id = self.describe(subject).await?.report.id;
 
         loop {
-            let may_wait = begin.elapsed() < CONTACT_TIME;
+            let may_wait = started.elapsed() < CONTACT_TIME;
             let replies = self.survey_in_time(id).await;
             let described = self.describe(subject).await?;
             let mut survey = Survey::new(&self.server, &described, &replies);
             self.probe(&mut survey).await;
 
             pending.check_awaited()?;
-            *table = choices(&survey, archived);
+            *history_choices = choices(&survey, archived);
             match plan(&survey, pending.request, archived) {
                 // The others may just have failed, or may be restarting for the same command.
                 Err(Refusal::Alive(_)) if may_wait && has_recent_contact(&survey) => {}
                 // The running cluster may have missed one survey, or be electing a leader.
                 Err(Refusal::NothingToJoin) if may_wait => {}
-                Err(Refusal::RevisionBehind) if begin.elapsed() < REVISION_WAIT => {}
+                Err(Refusal::RevisionBehind) if started.elapsed() < REVISION_WAIT => {}
                 Err(refusal) => bail!(explain(&survey, refusal)),
                 Ok(plan) => {
                     let expected = Recovered::expected(survey.own, &plan);
@@ -118,14 +125,16 @@ impl Manager {
         &self,
         facts: &Facts,
         pending: &Pending,
-        table: &mut Vec<Choice>,
+        history_choices: &mut Vec<Choice>,
     ) -> Result<Recovered> {
         const CHANGED: &str = "the data directory has changed during the command";
         let subject = Subject::Stopped(facts);
-        let directory = aside::identity(&self.path);
+        let directory_identity = aside::identity(&self.path);
         let archived = self.archived(subject, pending).await;
-        let (plan, mut recovered) = self.decide(subject, pending, &archived, table).await?;
-        ensure!(aside::identity(&self.path) == directory, CHANGED);
+        let (plan, mut recovered) = self
+            .decide(subject, pending, &archived, history_choices)
+            .await?;
+        ensure!(aside::identity(&self.path) == directory_identity, CHANGED);
         if pending.request.dry_run {
             return Ok(recovered);
         }
@@ -152,8 +161,9 @@ impl Manager {
                 ensure!(is_built, "the archive holds no backup");
 
                 // The other members may have come back during the restore.
-                self.decide(subject, pending, &archived, table).await?;
-                ensure!(aside::identity(&self.path) == directory, CHANGED);
+                self.decide(subject, pending, &archived, history_choices)
+                    .await?;
+                ensure!(aside::identity(&self.path) == directory_identity, CHANGED);
 
                 self.set_aside(Reason::Abandoned).await?;
                 self.finish_restore().await?;

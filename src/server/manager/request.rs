@@ -43,15 +43,15 @@ pub(crate) struct Recovered {
 impl Recovered {
     /// Returns what `plan` would do with the member `own`.
     pub(super) fn expected(own: Peer<'_>, plan: &Plan) -> Self {
-        let others = own
+        let other_ids = own
             .cluster
             .members
             .keys()
             .filter(|id| **id != own.report.id);
-        let others = others.map(|id| format!("{id:x}")).collect();
+        let other_ids = other_ids.map(|id| format!("{id:x}")).collect();
         let uncertain = own.report.last_index.saturating_sub(own.committed().1);
         let (kept, removed, uncertain) = match plan {
-            Plan::Force(_) => (Keep::Own, others, uncertain),
+            Plan::Force(_) => (Keep::Own, other_ids, uncertain),
             Plan::Restore(_) => (Keep::Archive, Vec::new(), 0),
             Plan::Join => (Keep::Cluster, Vec::new(), 0),
         };
@@ -94,16 +94,22 @@ pub(crate) struct Pending {
 impl Pending {
     /// Sends a request to the server in `path`. It stands until the result is dropped.
     pub(crate) fn send(path: &Path, request: Request) -> io::Result<Self> {
-        let new = path.join(RELEASE_NEW);
+        // Write and lock the file under another name first, so that the server never finds it
+        // incomplete or unlocked.
+        let new_path = path.join(RELEASE_NEW);
         let mut options = OpenOptions::new();
-        let mut file = options.read(true).append(true).create(true).open(&new)?;
+        let mut file = options
+            .read(true)
+            .append(true)
+            .create(true)
+            .open(&new_path)?;
         if is_locked(&path.join(RELEASE)) || file.try_lock().is_err() {
             return Err(io::Error::other("another such command is running"));
         }
 
         file.set_len(0)?;
         writeln!(file, "{}", serde_json::to_string(&request)?)?;
-        fs::rename(new, path.join(RELEASE))?;
+        fs::rename(new_path, path.join(RELEASE))?;
         Ok(Self { request, file })
     }
 

@@ -29,6 +29,7 @@ impl Manager {
     /// Runs a round whenever this member is the leader.
     pub(super) async fn lead(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
         let mut warnings = Warnings::default();
+        // The applied index of the previous round, which a learner must reach to be promoted.
         let mut earlier = raft.progress().applied;
         loop {
             let applied = raft.progress().applied;
@@ -67,13 +68,13 @@ impl Manager {
         let mut refusal = None;
         for (server, changes) in leader.advances(&survey) {
             for change in changes {
-                let (member, done) = match &change {
+                let (member, log_message) = match &change {
                     Change::Add(learner) => (learner.id, "added an empty server as a learner"),
                     Change::Promote(id) => (*id, "promoted a learner that has caught up"),
                     Change::Remove(id) => (*id, "removed a member that has lost its data"),
                     Change::Update(_) | Change::Publish(_) => continue,
                 };
-                if let Err(error) = apply(raft, change, member, &server.urls, done).await {
+                if let Err(error) = apply(raft, change, member, &server.urls, log_message).await {
                     let name = &server.name;
                     refusal = Some(format!("{name} cannot become a voting member yet: {error}"));
                     break;
@@ -96,8 +97,9 @@ impl Manager {
                 .map(|error| error.to_string()),
             Removal::Remove(id) => {
                 let member = &cluster.members[&id];
-                let done = "removed a member that is not desired";
-                let removed = apply(raft, Change::Remove(id), id, &member.peer_urls, done).await;
+                let log_message = "removed a member that is not desired";
+                let removed =
+                    apply(raft, Change::Remove(id), id, &member.peer_urls, log_message).await;
                 let error = removed.err()?;
                 Some(format!("{} cannot be removed yet: {error}", member.name))
             }
@@ -107,7 +109,7 @@ impl Manager {
     /// Reports what is wrong with the cluster, and stops the member if it must not run.
     pub(super) async fn watch(&self, raft: &Raft) -> Infallible {
         let mut warnings = Warnings::default();
-        let mut short_since = None;
+        let mut shortfall_since = None;
         loop {
             let desired = self.desired();
             let replies = self.survey_in_time(raft.id()).await;
@@ -139,7 +141,7 @@ impl Manager {
             } else {
                 (no_space.or_else(|| diagnose(&survey)), None)
             };
-            self.report_shortfall(short.as_ref(), &mut short_since);
+            self.report_shortfall(short.as_ref(), &mut shortfall_since);
             self.status.problem.lock().clone_from(&problem);
 
             let is_settled = described.report.has_leader && short.is_none();
@@ -205,7 +207,8 @@ impl Manager {
         Some(state.revision)
     }
 
-    /// Waits until the next survey is due.
+    /// Waits until the next survey is due. The long interval applies only while the cluster is as
+    /// desired (`is_settled`), and ends early if it loses its leader or a voter, or gets a new size.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
         let due = Instant::now() + timers::SURVEY_INTERVAL.get();
         let size = self.desired().len();
@@ -223,6 +226,7 @@ impl Manager {
     }
 }
 
+/// Changes the membership, and logs the message `done` if that succeeds.
 async fn apply(
     raft: &Raft,
     change: Change,

@@ -98,8 +98,8 @@ impl Manager {
         let mut warnings = Warnings::default();
         let mut restore = Restore::NotTried;
         let has_data = announced.borrow().report.has_data;
-        let directory = aside::identity(&self.path);
-        let has_directory_changed = || aside::identity(&self.path) != directory;
+        let directory_identity = aside::identity(&self.path);
+        let has_directory_changed = || aside::identity(&self.path) != directory_identity;
 
         loop {
             let desired = self.desired();

@@ -49,17 +49,19 @@ impl Manager {
         }
     }
 
+    /// Reviews the member in rounds, until it may start or is set aside. A member that has forked
+    /// or is outdated keeps waiting here, and the server reports why.
     async fn await_verdict(
         &self,
         mut facts: Facts,
         announced: &watch::Sender<Described>,
     ) -> Result<Option<Identity>> {
         let mut warnings = Warnings::default();
-        let directory = aside::identity(&self.path);
+        let directory_identity = aside::identity(&self.path);
         loop {
             self.take_requests();
             let replies = self.survey_in_time(facts.id).await;
-            if aside::identity(&self.path) != directory || self.was_forced(&facts).await {
+            if aside::identity(&self.path) != directory_identity || self.was_forced(&facts).await {
                 return Ok(None);
             }
             if let Some(pending) = Pending::receive(&self.path) {
@@ -111,8 +113,8 @@ impl Manager {
             return false;
         }
         // The marker is also missing if the disk is full.
-        let now = self.on_disk(Stopped::facts).await;
-        now.is_ok_and(|now| now.history != facts.history)
+        let current = self.on_disk(Stopped::facts).await;
+        current.is_ok_and(|current| current.history != facts.history)
     }
 
     /// Records a verdict in a marker file, because the server that has caused it may be silent at the

@@ -143,7 +143,7 @@ async fn join_requires_the_full_member_list() {
     let all = [("a", "http://10.0.0.1:1"), ("b", "http://10.0.0.2:1")];
     let urls_b = group(&all, "http://10.0.0.2:1").advertised;
     let (_, known) = bootstrap("a", &all_at(&all), "t");
-    let (b, _) = check(&group(&all, "http://10.0.0.2:1"), &urls_b, known.clone())
+    let (b, _) = check_membership(&group(&all, "http://10.0.0.2:1"), &urls_b, known.clone())
         .await
         .unwrap();
     assert_eq!(known.members[&b].name, "b");
@@ -151,11 +151,12 @@ async fn join_requires_the_full_member_list() {
     let mut started = known.clone();
     let before = started.members.get_mut(&b).unwrap();
     before.client_urls.push("http://b:2".to_owned());
-    let refused = check(&group(&all, "http://10.0.0.2:1"), &urls_b, started).await;
+    let refused = check_membership(&group(&all, "http://10.0.0.2:1"), &urls_b, started).await;
     let message = refused.unwrap_err().to_string();
     assert!(message.contains("already been bootstrapped"), "{message}");
     for wrong in [&all[1..], &[all[1], ("c", "http://10.0.0.3:1")]] {
-        let refused = check(&group(wrong, "http://10.0.0.2:1"), &urls_b, known.clone()).await;
+        let refused =
+            check_membership(&group(wrong, "http://10.0.0.2:1"), &urls_b, known.clone()).await;
         let message = refused.unwrap_err().to_string();
         assert!(message.contains("does not match cluster"), "{message}");
         assert!(message.contains("http://10.0.0.1:1"), "{message}");

@@ -279,9 +279,9 @@ async fn copy_rules(overlay: &mut Overlay, rules: &Rules) -> Result<()> {
     let previous = overlay.rules().await?;
     if rules.state.is_after(previous.state) {
         let mut rules = rules.clone();
-        // Disabling authentication ends all simple tokens, and it takes one revision. If the visible
-        // changes do not account for all new revisions, it may have been disabled and enabled
-        // again, so the secret is replaced.
+        // Disabling authentication ends all simple tokens, and it takes one revision. If the
+        // visible changes do not account for all new revisions, it may have been disabled and
+        // enabled again, so the secret is replaced.
         let revisions = rules.state.revision - previous.state.revision;
         let stayed_enabled = previous.state.enabled && revisions <= rules.changes_since(&previous);
         rules.secret = if stayed_enabled {

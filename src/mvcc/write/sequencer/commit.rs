@@ -154,7 +154,8 @@ impl Sequencer {
         self.context.totals().batch_round_trips.note(round_trips);
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
 
-        // Tenants on one disk take turns, so a tenant's commit may have to start later.
+        // A tenant's commit may be delayed briefly, so that it reaches the disk together with those
+        // of other tenants.
         let now = Instant::now();
         let store = self.context.job.store.clone();
         let paced_until = match host {

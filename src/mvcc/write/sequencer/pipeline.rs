@@ -40,16 +40,16 @@ impl Sequencer {
 
         loop {
             next.extend(waiting, limits);
-            let missing_requests = wanted.saturating_sub(waiting.len());
+            let missing = wanted.saturating_sub(waiting.len());
             let needs_read = next.is_reading() && next.evaluation.responses.len() < wanted;
-            let is_complete = missing_requests == 0 && !needs_read;
+            let is_complete = missing == 0 && !needs_read;
             if is_complete || next.evaluation.has_enough_bytes(limits) {
                 break;
             }
 
             tokio::select! {
                 biased;
-                Some(_) = receive(receiver, &mut received, missing_requests) => waiting.extend(received.drain(..)),
+                Some(_) = receive(receiver, &mut received, missing) => waiting.extend(received.drain(..)),
                 () = next.finish_read() => {
                     next.evaluation.overlay.count_round_trip();
                 }

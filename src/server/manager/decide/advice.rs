@@ -27,6 +27,7 @@ pub(crate) struct Choice {
     pub(crate) loses: String,
 }
 
+/// Returns the data directory of `peer`, quoted for a shell.
 fn directory(peer: Peer<'_>) -> String {
     format!("'{}'", peer.report.data_dir.replace('\'', r"'\''"))
 }
@@ -89,12 +90,13 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
     ))
 }
 
+/// Says why the cluster has no quorum, and what to do. `best` is the survivor with the newest log.
 fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
-    let votes = |server: &Server| best.cluster.voters().any(|voter| server.hosts(voter));
+    let hosts_voter = |server: &Server| best.cluster.voters().any(|voter| server.hosts(voter));
     let voters = best.cluster.voters().count();
     let running = survey
         .side_of(best)
-        .filter(|peer| votes(peer.server))
+        .filter(|peer| hosts_voter(peer.server))
         .count();
     let mut text = if running < quorum(voters) {
         format!("the cluster has no quorum, because only {running} of {voters} members are running")
@@ -102,14 +104,18 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         "the cluster has no quorum of members that have all committed entries".to_owned()
     };
 
-    let empty = || (survey.responding()).filter(|peer| votes(peer.server) && !peer.has_state());
-    let is_other = |peer: &Peer<'_>| peer.is_out() || !peer.is_on_side_of(best);
-    let silent = survey.silent.iter().filter(|(server, _)| votes(server));
+    let empty_voters =
+        || (survey.responding()).filter(|peer| hosts_voter(peer.server) && !peer.has_state());
+    let is_outdated_or_forked = |peer: &Peer<'_>| peer.is_out() || !peer.is_on_side_of(best);
+    let silent = survey
+        .silent
+        .iter()
+        .filter(|(server, _)| hosts_voter(server));
     let silent = Vec::from_iter(silent.map(|(server, _)| server.name.as_str())).join(", ");
-    if let Some(names) = names(empty()) {
+    if let Some(names) = names(empty_voters()) {
         text += &format!("; the data is gone on {names}");
     }
-    if let Some(names) = names(survey.survivors().filter(is_other)) {
+    if let Some(names) = names(survey.survivors().filter(is_outdated_or_forked)) {
         text += &format!("; the data is outdated or has forked on {names}");
     }
     if !silent.is_empty() {
@@ -117,7 +123,7 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
     }
 
     // A member that is healthy, but has other certificates, is silent too.
-    if let Some((server, cause)) = survey.silent.iter().find(|(server, _)| votes(server)) {
+    if let Some((server, cause)) = survey.silent.iter().find(|(server, _)| hosts_voter(server)) {
         text += &format!(" ({}: {cause})", server.name);
     }
 
@@ -125,7 +131,7 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         return format!("{text}. The other members may still be serving, because {sign}");
     }
 
-    let can_regain_quorum = voters >= quorum(voters) + empty().count();
+    let can_regain_quorum = voters >= quorum(voters) + empty_voters().count();
     let advice = if silent.is_empty() {
         "Unless the data can be brought back, run"
     } else if can_regain_quorum {
@@ -210,7 +216,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
     };
     let is_unread = matches!(archived, Archived::Unreadable(_));
 
-    let of_survivor = |peer: Peer<'_>| {
+    let survivor_choice = |peer: Peer<'_>| {
         let silent = survey
             .silent
             .iter()
@@ -241,7 +247,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         }
     };
 
-    let of_archive = backup.map(|(backup, is_newer)| Choice {
+    let archive_choice = backup.map(|(backup, is_newer)| Choice {
         source: "archive".into(),
         has: backup.end.clone(),
         loses: loses(&[
@@ -254,5 +260,10 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
                 .map(|names| format!("possibly entries that {names} committed")),
         ]),
     });
-    Vec::from_iter(survey.survivors().map(of_survivor).chain(of_archive))
+    Vec::from_iter(
+        survey
+            .survivors()
+            .map(survivor_choice)
+            .chain(archive_choice),
+    )
 }

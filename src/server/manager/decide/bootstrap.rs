@@ -18,8 +18,15 @@ pub(in crate::server) enum Step {
     Wait(String),
 }
 
-/// The server wants to become the member `id`. The first of `desired` bootstraps an empty cluster,
-/// if it `may_bootstrap`.
+/// Returns the next step of a server that wants to become the member `id`. The first rule that fits
+/// applies:
+///
+/// 1. A server that is not among `desired` waits.
+/// 2. If a cluster has removed the ID, the server needs another. If one has added it, it joins.
+/// 3. The server waits while a cluster may exist elsewhere, or the servers' settings differ.
+/// 4. A server with restored data bootstraps a cluster.
+/// 5. Otherwise only the first of `desired` bootstraps an empty cluster, if it `may_bootstrap` and
+///    no server shows that a cluster has existed.
 pub(in crate::server) fn choose(
     survey: &Survey<'_>,
     id: u64,
@@ -38,8 +45,8 @@ pub(in crate::server) fn choose(
     if members.clone().any(|peer| peer.report.is_caller_removed) {
         return Step::ChangeId;
     }
-    if let Some(found) = members.find(|peer| peer.cluster.members.contains_key(&id)) {
-        return Step::Join(found.cluster.clone());
+    if let Some(member) = members.find(|peer| peer.cluster.members.contains_key(&id)) {
+        return Step::Join(member.cluster.clone());
     }
 
     if let Some(obstacle) = obstacle(survey, desired) {
@@ -78,7 +85,8 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
         ));
     }
 
-    // A server without --cluster-size reports no hash.
+    // `report.desired` is a hash of the settings that must be equal. A server without
+    // --cluster-size reports 0.
     let differs = |peer: &Peer<'_>| {
         desired.contains(peer.server) && ![0, own.report.desired].contains(&peer.report.desired)
     };

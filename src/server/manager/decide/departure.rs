@@ -43,16 +43,19 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
     // If no voter that responds is going to stay, the whole cluster is being stopped. But a voter
     // that this server cannot ask may stay, as long as some member is connected to it. If its name
     // is still unknown once the DNS caches have expired, the cluster's records have been deleted.
-    let is_heard = |id| id == own.id() || other_voters(survey).any(|peer| peer.id() == id);
-    let is_hidden = |id| {
-        !is_heard(id)
+    let has_responded = |id| id == own.id() || other_voters(survey).any(|peer| peer.id() == id);
+    let is_silent_but_connected = |id| {
+        !has_responded(id)
             && survey
                 .side_of(own)
                 .any(|peer| peer.report.connected.contains(&id))
     };
-    let may_hidden_voter_stay =
-        !are_names_fresh && own.cluster.voters().any(|voter| is_hidden(voter.id));
-    if successor(survey).is_none() && !may_hidden_voter_stay {
+    let may_silent_voter_stay = !are_names_fresh
+        && own
+            .cluster
+            .voters()
+            .any(|voter| is_silent_but_connected(voter.id));
+    if successor(survey).is_none() && !may_silent_voter_stay {
         return true;
     }
 

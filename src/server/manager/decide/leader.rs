@@ -16,6 +16,7 @@ pub(in crate::server) struct Leader<'a> {
     pub(in crate::server) desired: &'a [Server],
     /// Whether members that are not desired stay, as in a cluster in memory.
     pub(in crate::server) keeps_all: bool,
+    /// The IDs of the members to which the leader has a connection.
     pub(in crate::server) connected: &'a [u64],
     /// A learner is promoted once it has applied this entry, which the leader had a round ago.
     pub(in crate::server) earlier: u64,
@@ -33,7 +34,7 @@ pub(in crate::server) enum Removal {
 
 impl Leader<'_> {
     /// Returns the next member to remove. Those that are down go first, because each of them counts
-    /// against the quorum.
+    /// against the quorum. The leader itself goes last.
     fn surplus(&self) -> Option<&Member> {
         let is_desired = |member: &Member| {
             self.keeps_all || self.desired.iter().any(|server| server.hosts(member))
@@ -74,6 +75,9 @@ impl Leader<'_> {
         Vec::from_iter(desired.map(|peer| (peer.server, self.advance(peer))))
     }
 
+    /// Returns the next changes for one desired server. An empty server that waits under a new ID
+    /// is added as a learner, after the removal of any former member at its address. A learner that
+    /// has caught up is promoted.
     fn advance(&self, peer: Peer<'_>) -> Vec<Change> {
         let report = &peer.report;
         match (peer.server.member_in(self.cluster), peer.waiting()) {
@@ -88,19 +92,21 @@ impl Leader<'_> {
                 Vec::from_iter(removal.into_iter().chain([Change::Add(learner)]))
             }
             // A member publishes its name once it has opened its keyspace.
-            (Some(own), None)
-                if own.is_learner
-                    && !own.name.is_empty()
-                    && own.id == peer.id()
+            (Some(member), None)
+                if member.is_learner
+                    && !member.name.is_empty()
+                    && member.id == peer.id()
                     && !peer.is_out()
                     && report.applied.is_none_or(|applied| applied >= self.earlier) =>
             {
-                vec![Change::Promote(own.id)]
+                vec![Change::Promote(member.id)]
             }
             _ => Vec::new(),
         }
     }
 
+    /// Decides about the members that are not desired. None of them is removed until every desired
+    /// server is a voter.
     pub(in crate::server) fn removal(&self, survey: &Survey<'_>) -> Removal {
         let voters = self.desired.iter().map(|server| self.voter_at(server));
         let Some((surplus, voters)) = self.surplus().zip(voters.collect::<Option<Vec<_>>>()) else {

@@ -122,7 +122,9 @@ fn by_age(survey: &Survey<'_>, one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
     rank(one).cmp(&rank(other))
 }
 
-/// Returns whether the log of `keeper` lacks entries that `other` has committed.
+/// Returns whether the log of `keeper` lacks entries that `other` has committed. `keeper` is the
+/// member with whose log the cluster would continue. Entries that the operator has given up do not
+/// count.
 pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     let is_in_log = match keeper.compare(other) {
         Relation::Contains => true,
@@ -165,9 +167,9 @@ pub(super) fn newest<'a>(survey: &Survey<'a>) -> Option<Peer<'a>> {
 pub(super) fn is_in_quorum(survey: &Survey<'_>) -> bool {
     let own = survey.own;
     // A cluster that an earlier release has forced or restored has no generation of its own.
-    let includes =
+    let includes_own =
         |peer: Peer<'_>| !peer.report.has_leader || peer.cluster.members.contains_key(&own.id());
-    !own.is_out() && (survey.working()).any(|peer| peer.is_on_side_of(own) && includes(peer))
+    !own.is_out() && (survey.working()).any(|peer| peer.is_on_side_of(own) && includes_own(peer))
 }
 
 /// Returns whether any responding server is, or has just been, in contact with one that is silent.
@@ -177,6 +179,7 @@ pub(in crate::server) fn has_recent_contact(survey: &Survey<'_>) -> bool {
             .responding()
             .flat_map(|peer| [peer.caller_id(), peer.id()]),
     );
+    // An ID of 0 stands for a server whose ID is not known.
     let is_missing = |id: &u64| *id == 0 || !responding.contains(id);
     let has_contact = |peer: Peer<'_>| {
         let connected =
@@ -205,10 +208,10 @@ pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
 /// working cluster since.
 fn would_go_back(survey: &Survey<'_>) -> bool {
     let own = survey.own;
-    let raised = own
+    let recovered_generation = own
         .generation()
         .filter(|generation| !generation.ancestors.is_empty());
-    let raised_ms = raised.map_or(0, |generation| generation.started_ms);
+    let raised_ms = recovered_generation.map_or(0, |generation| generation.started_ms);
     let is_earlier = |peer: &Peer<'_>| {
         peer.cluster.cluster_id == own.cluster.cluster_id
             && peer
@@ -341,13 +344,13 @@ fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Ve
         };
 
         for member in members {
-            let new = Abandoned {
+            let given_up = Abandoned {
                 generation,
                 member,
                 index,
             };
-            if !abandoned.contains(&new) {
-                abandoned.push(new);
+            if !abandoned.contains(&given_up) {
+                abandoned.push(given_up);
             }
         }
     }

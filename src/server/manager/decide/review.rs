@@ -88,8 +88,8 @@ fn review_outranked(own: Peer<'_>, superiors: &[Peer<'_>]) -> Verdict {
 
     // An earlier generation has lower revisions, which the operator may have to raise.
     let started = |peer: Peer<'_>| peer.generation().map(|generation| generation.started_ms);
-    let is_heir = |peer: &Peer<'_>| peer.can_replace(own) && started(*peer) >= started(own);
-    if superiors.iter().any(is_heir) {
+    let can_take_over = |peer: &Peer<'_>| peer.can_replace(own) && started(*peer) >= started(own);
+    if superiors.iter().any(can_take_over) {
         Verdict::SetAside(Reason::Contained)
     } else {
         Verdict::Forked
@@ -103,12 +103,13 @@ fn review_within_side(survey: &Survey<'_>) -> Verdict {
         return Verdict::SetAside(Reason::Removed);
     }
 
-    let side = || survey.side_of(own).filter(|peer| peer.server != own.server);
+    let others_on_side = || survey.side_of(own).filter(|peer| peer.server != own.server);
     let is_removed = is_reported_removed(survey);
     // No entry is committed without a sole voter. If another member has committed more than that
     // voter's log holds, the voter has been rolled back.
     let is_sole_voter = own.cluster.voters().map(|voter| voter.id).eq([own.id()]);
-    let is_overtaken = is_sole_voter && side().any(|peer| peer.committed().1 > own.last().1);
+    let is_overtaken =
+        is_sole_voter && others_on_side().any(|peer| peer.committed().1 > own.last().1);
     if !(own.is_out() || is_removed || is_overtaken) {
         return Verdict::Run;
     }
@@ -118,7 +119,7 @@ fn review_within_side(survey: &Survey<'_>) -> Verdict {
         Relation::Unknown => !own.report.is_forked && peer.committed().1 >= own.committed().1,
         relation => relation == Relation::Contains,
     };
-    let is_replaceable = side()
+    let is_replaceable = others_on_side()
         .any(|peer| has_entries(peer) && (peer.report.has_leader || peer.report.is_caller_removed));
     if is_replaceable && is_removed {
         Verdict::SetAside(Reason::Removed)
@@ -179,11 +180,14 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
 }
 
 /// Returns whether the side of `old` has gone on serving although `forced` has taken it for lost.
+///
+/// This happens if an operator runs `force-new-cluster` on one side of a network partition while
+/// the other side still has a quorum.
 fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let side = || survey.side_of(old);
 
     // 0.4.0 lacks this rule, and both sides must agree on which of them stops.
-    let is_shared = side()
+    let do_all_know_rule = side()
         .chain([forced])
         .all(|peer| peer.report.served_ms.is_some());
 
@@ -199,12 +203,14 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let has_served = side().any(|peer| peer.report.served_ms > forced_ms);
 
     // A quorum may commit at any moment, so what it has now must not decide.
-    let has_a_stake = survey.has_leader(old) || side().any(|peer| !forced.can_replace(peer));
+    let may_lose_writes = survey.has_leader(old) || side().any(|peer| !forced.can_replace(peer));
 
     // An old copy has no claim once the servers of its quorum belong to the new generation.
     let has_left = |voter: &Member| {
         let mut members = forced.cluster.members.values();
-        members.any(|new| new.peer_urls == voter.peer_urls && !(new.is_learner && can_elect))
+        members.any(|new_member| {
+            new_member.peer_urls == voter.peer_urls && !(new_member.is_learner && can_elect)
+        })
     };
     let remaining = old
         .cluster
@@ -213,7 +219,7 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
         .count();
     let is_intact = remaining >= quorum(old.cluster.voters().count());
 
-    is_shared && forced.succeeds(old) && has_served && has_a_stake && is_intact
+    do_all_know_rule && forced.succeeds(old) && has_served && may_lose_writes && is_intact
 }
 
 /// Returns the newest entry that a server on the member's side has committed.

@@ -1,6 +1,13 @@
 //! The replies of the listed servers, and how their histories relate.
 //!
-//! A *side* consists of the members that have one generation and logs that have not forked.
+//! The decisions use these terms:
+//!
+//! - A server is *silent* if it was asked and has not responded.
+//! - A *survivor* is a responding member that has its cluster's state.
+//! - A member is *out* if it must not run, because it has forked or is outdated.
+//! - A *generation* begins whenever a cluster is bootstrapped, forced or restored.
+//! - A *side* consists of the members that have one generation and logs that have not forked.
+//! - A *working* member is not out, and its side has a leader or the votes to elect one.
 
 use crate::api::raft::Described;
 use crate::server::settings::membership::Server;
@@ -90,6 +97,8 @@ impl<'a> Peer<'a> {
         }
     }
 
+    /// Returns how this member's history relates to that of `other`. Members of different clusters
+    /// count as forked.
     pub(super) fn compare(self, other: Self) -> Relation {
         if self.cluster.cluster_id != other.cluster.cluster_id {
             return Relation::Forked;
@@ -101,6 +110,8 @@ impl<'a> Peer<'a> {
         }
     }
 
+    /// Returns whether both members belong to one generation. If either reports none, the same
+    /// cluster ID is enough.
     pub(super) fn has_generation_of(self, other: Self) -> bool {
         let generations = self.generation().zip(other.generation());
         self.cluster.cluster_id == other.cluster.cluster_id
@@ -216,11 +227,11 @@ impl<'a> Survey<'a> {
             .flat_map(|peer| peer.described.cluster.members.values());
         let mut missing = Vec::new();
         for &(server, _) in &self.silent {
-            let (own, others): (Vec<_>, Vec<_>) =
+            let (hosted, others): (Vec<_>, Vec<_>) =
                 members.clone().partition(|member| server.hosts(member));
             // A URL of several members, such as a load balancer's, says nothing about one of them.
             let mut urls =
-                BTreeSet::from_iter(own.into_iter().flat_map(|member| &member.client_urls));
+                BTreeSet::from_iter(hosted.into_iter().flat_map(|member| &member.client_urls));
             urls.retain(|url| !others.iter().any(|member| member.client_urls.contains(url)));
             missing.extend(server.urls.iter().chain(urls).map(|url| (server, &**url)));
         }
@@ -231,6 +242,8 @@ impl<'a> Survey<'a> {
     pub(super) fn can_elect(&self, peer: Peer<'a>) -> bool {
         let side = Vec::from_iter(self.side_of(peer));
         let can_win = |candidate: &Peer<'_>| {
+            // As in Raft, a member votes only for a log that is at least as up to date as its own.
+            // It may also report a `least` entry, before which the candidate's log must not end.
             let would_vote = |id| {
                 side.iter().any(|member| {
                     let least = (member.report.least_term, member.report.least_index);
