@@ -36,6 +36,8 @@ impl Directory {
 
     /// Deletes the directories that killed servers have left in `parent`, and creates a new one.
     fn create(parent: &Path) -> io::Result<Self> {
+        // A running server keeps its directory locked, so one that can be locked is abandoned. A
+        // directory without `DATA` may be so new that it is not locked yet.
         for entry in fs::read_dir(parent)?.flatten() {
             let path = entry.path();
             if entry.file_name().to_string_lossy().starts_with(PREFIX)

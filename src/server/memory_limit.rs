@@ -13,6 +13,7 @@ pub(super) fn resident_bytes() -> Option<usize> {
     kib_field(&fs::read_to_string("/proc/self/status").ok()?, "RssAnon:")
 }
 
+/// Returns the bytes in the line that starts with `name`, such as `MemTotal:  8000 kB`.
 fn kib_field(text: &str, name: &str) -> Option<usize> {
     let line = text.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim()
@@ -35,6 +36,8 @@ fn detect_in(root: &Path) -> Option<usize> {
 
 /// Returns the files with the limits of a cgroup in `/proc/self/cgroup` and of its ancestors. In a
 /// container, only the last of them may exist, and it then describes the container.
+///
+/// `line` is like `0::/a/b` with cgroup v2, and like `4:memory:/a/b` with cgroup v1.
 fn limit_files(line: &str) -> Vec<PathBuf> {
     let (mount, names, cgroup): (_, &[_], _) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
         // Above `memory.high`, the kernel slows the process down until it stands still.

@@ -130,18 +130,21 @@ async fn serve_until(
         takeover::check_beside(path)?;
     }
 
-    let memory = memory_group::Directory::of(settings)?;
+    let memory_directory = memory_group::Directory::of(settings)?;
     let manager = Manager::of(
         settings,
         extras.membership.clone(),
-        memory.as_ref().map(|directory| directory.path()),
+        memory_directory.as_ref().map(|directory| directory.path()),
     );
+    // After the signal, a managed server keeps serving until its cluster can spare it.
     let spared = OptionFuture::from(manager.as_ref().map(|manager| manager.spared()));
     let mut signal = pin!(signal.then(|()| spared).map(drop).boxed().fuse());
 
     // Bind first, so that configuration errors surface before the data is touched.
     let mut ports = bind(settings, node.clone()).await?;
     let witness = Witness::default();
+    // Each round opens the store and serves it. Another round follows if the connection to
+    // FoundationDB was interrupted, or if the manager has stopped its member to start it again.
     loop {
         let opener = Opener {
             settings,
@@ -236,6 +239,7 @@ async fn serve_store(
     resources.stop().await;
     let closed = store.close().await.map_err(Error::from);
 
+    // A member that has forked stays up to tell clients why, unless a manager deals with it.
     if let Some(raft) = store.member()
         && let Some(reason) = raft.fork()
         && !manager.is_some_and(|manager| manager.restarts_itself())
@@ -342,9 +346,9 @@ async fn bind(settings: &Settings, node: Option<NodeSettings>) -> Result<Listene
 /// Aborts the process on any panic. Otherwise tokio would keep serving with part of the server in
 /// an unknown state.
 fn abort_on_panic() {
-    let print = std::panic::take_hook();
+    let default_hook = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
-        print(panic);
+        default_hook(panic);
         std::process::abort();
     }));
 }

@@ -34,8 +34,8 @@ pub(super) async fn find(
     loop {
         let urls = urls.to_vec();
         let candidates = candidates.to_vec();
-        let finding = crate::runtime::task::spawn_blocking(move || find_now(&urls, &candidates));
-        match finding.await.expect("comparing URLs does not panic") {
+        let search = crate::runtime::task::spawn_blocking(move || find_now(&urls, &candidates));
+        match search.await.expect("comparing URLs does not panic") {
             Err(error) if Instant::now() < deadline => {
                 if !has_warned {
                     has_warned = true;
@@ -43,7 +43,7 @@ pub(super) async fn find(
                 }
                 sleep(RESOLVE_PAUSE).await;
             }
-            found => return found,
+            result => return result,
         }
     }
 }
@@ -76,6 +76,7 @@ pub(super) fn find_literally(urls: &[HostUrl], candidates: &[Vec<HostUrl>]) -> O
     (candidates.iter()).position(|candidate| are_same(urls, candidate, &mut is_literally_same))
 }
 
+/// Returns whether two lists have the same URLs, in any order.
 fn are_same(
     ones: &[HostUrl],
     others: &[HostUrl],
@@ -84,7 +85,13 @@ fn are_same(
     use ListenAddress::Tcp;
     let mut is_same = |one: &HostUrl, other: &HostUrl| match (&one.place, &other.place) {
         _ if one.tls != other.tls => false,
-        (Tcp { host, port }, Tcp { host: to, port: at }) => port == at && is_same_host(host, to),
+        (
+            Tcp { host, port },
+            Tcp {
+                host: other_host,
+                port: other_port,
+            },
+        ) => port == other_port && is_same_host(host, other_host),
         (one, other) => one == other,
     };
     let mut are_among = |some: &[HostUrl], all: &[HostUrl]| {
@@ -115,7 +122,7 @@ fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
 
 fn resolve(host: &str) -> Result<Vec<IpAddr>, Unresolved> {
     match resolve_blocking(host, 0) {
-        Ok(found) => Ok(found
+        Ok(addresses) => Ok(addresses
             .iter()
             .map(|address| address.ip().to_canonical())
             .collect()),

@@ -46,16 +46,16 @@ impl OwnedResources {
 
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
-        let mut long = Builder::new_multi_thread();
+        let mut long_builder = Builder::new_multi_thread();
         // Only Linux sets the priority of a single thread. If that fails, only the isolation suffers.
         if cfg!(target_os = "linux") {
-            long.on_thread_start(move || _ = setpriority_process(None, nice));
+            long_builder.on_thread_start(move || _ = setpriority_process(None, nice));
         }
-        owned.shared.long = owned.start_threads(long.thread_name("kvtool-long"), cpus)?;
+        owned.shared.long = owned.start_threads(long_builder.thread_name("kvtool-long"), cpus)?;
 
-        let mut disk = Builder::new_multi_thread();
+        let mut disk_builder = Builder::new_multi_thread();
         let count = cpus.max(DISK_THREADS_MIN);
-        owned.shared.disk = owned.start_threads(disk.thread_name("kvtool-disk"), count)?;
+        owned.shared.disk = owned.start_threads(disk_builder.thread_name("kvtool-disk"), count)?;
 
         let started = owned
             .runtimes
@@ -66,8 +66,8 @@ impl OwnedResources {
 
         if let Some(plan) = extras.memory {
             memory_balance::balance(&plan, &owned.shared);
-            let following = memory_balance::follow(plan, owned.shared.clone());
-            owned.shared.disk.spawn(following);
+            let balance_task = memory_balance::follow(plan, owned.shared.clone());
+            owned.shared.disk.spawn(balance_task);
         }
         if let Some(path) = &extras.audit_log {
             let context = format!("cannot open --audit-log {}", path.display());
@@ -86,6 +86,7 @@ impl OwnedResources {
 
     /// Waits until the threads have dropped their tasks and the audit log has its last lines.
     pub(super) async fn stop(mut self) {
+        // Dropping a runtime blocks until its threads have ended.
         let runtimes = std::mem::take(&mut self.runtimes);
         let stopping = crate::runtime::task::spawn_blocking(move || drop((runtimes, self)));
         // The task fails only if it panics, which has then been reported.

@@ -50,6 +50,7 @@ pub(super) struct Serving<'a> {
     pub store: Store,
     pub cache: Option<Arc<DiskCache>>,
     pub peer_port: Option<PeerPort>,
+    /// The client that asks the other Raft members for their hashes.
     pub others: Option<Arc<PeerHashClient>>,
     pub resources: Resources,
     pub memory_plan: Option<MemoryPlan>,
@@ -58,9 +59,11 @@ pub(super) struct Serving<'a> {
     /// Whether the server creates its own instance if the store lacks it.
     pub creates_instance: bool,
     pub witness: &'a Witness,
+    /// The number of the change of `--instance-from` that this server may make, or 0.
     pub tenancy_change: u64,
     pub root_password: Option<String>,
     pub leader_priority: i64,
+    /// Whether the server runs under the name `etcd`.
     pub is_named_etcd: bool,
     pub manager: Option<&'a Arc<Manager>>,
     pub host: Host<'a>,
@@ -76,12 +79,13 @@ impl Serving<'_> {
         mut stop: impl Future<Output = ()> + Unpin,
     ) -> Result<()> {
         let limits = self.settings.limits(raise_connection_limit(self.settings));
+        // The loop repeats only on a standby, when a new copy of the source replaces its keyspace.
         loop {
-            let starting = self.start(&options, &ports.watched, &limits, &mut stop);
-            let refusing = Box::pin(self.respond_while_starting(&options, &ports, limits));
+            let start = self.start(&options, &ports.watched, &limits, &mut stop);
+            let respond_meanwhile = Box::pin(self.respond_while_starting(&options, &ports, limits));
             let started = tokio::select! {
-                started = starting => started?,
-                never = refusing => match never {},
+                started = start => started?,
+                never = respond_meanwhile => match never {},
             };
             let Some(instance) = started else {
                 return Ok(());
@@ -126,7 +130,9 @@ impl Serving<'_> {
         node: Option<shard::Node>,
         mut stop: impl Future<Output = ()> + Unpin,
     ) -> Result<Option<Ports>> {
-        let (ports, mut bound) = match self.standby {
+        // A standby serves duplicates of its listeners and keeps the originals, so that the ports
+        // stay bound if a new copy replaces the keyspace.
+        let (ports, mut kept_ports) = match self.standby {
             Some(_) => (
                 ports.again().context("cannot duplicate a listener")?,
                 Some(ports),
@@ -154,10 +160,10 @@ impl Serving<'_> {
         let mut failure = None;
         let shutdown = async {
             failure = self.wait_for_end(&instance, &wish, &mut stop).await;
-            if bound.is_some() && instance.is_replaced().await {
+            if kept_ports.is_some() && instance.is_replaced().await {
                 return;
             }
-            bound = None;
+            kept_ports = None;
 
             // The other members depend on a leader for their writes and renewals. It therefore serves
             // them, its tenants and its shards until a successor has been elected.
@@ -177,10 +183,11 @@ impl Serving<'_> {
             .await?;
         drop(node);
 
-        if bound.is_some() && failure.is_some() {
+        // The ports are still kept only if the keyspace has ended because it was replaced.
+        if kept_ports.is_some() && failure.is_some() {
             self.witness.forget();
             instance.close().await;
-            return Ok(bound);
+            return Ok(kept_ports);
         }
 
         self.shut_down(&instance).await;
@@ -273,7 +280,7 @@ impl Serving<'_> {
         mut stop: impl Future<Output = ()> + Unpin,
     ) -> Result<Option<Instance>> {
         let starting = Starting::of(&self.store, &self.settings.instance);
-        let opening = async {
+        let open_keyspace = async {
             if let Some(source) = &self.standby {
                 let name = &self.settings.instance;
                 Box::pin(standby::seed(source, &self.store, name, &options.scratch)).await?;
@@ -284,7 +291,7 @@ impl Serving<'_> {
         };
         let instance = tokio::select! {
             // A member may first have to receive a Raft snapshot.
-            opened = extend_start(opening) => opened?,
+            opened = extend_start(open_keyspace) => opened?,
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => return Ok(None),
         };
@@ -304,15 +311,16 @@ impl Serving<'_> {
         }
 
         let wish = self.wish(options);
-        let agreeing = async {
+        let agree_on_settings = async {
             self.agree_on_tenants(&instance, &wish).await?;
             self.require_root_password(&instance).await
         };
         let agreed = tokio::select! {
-            agreed = extend_start(agreeing) => agreed.map(Some),
+            agreed = extend_start(agree_on_settings) => agreed.map(Some),
             never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
             () = &mut stop => Ok(None),
         };
+        // `Ok(None)` means that `stop` has completed first.
         if !matches!(agreed, Ok(Some(()))) {
             instance.close().await;
             return agreed.map(|_| None);
@@ -348,6 +356,8 @@ impl Serving<'_> {
         }
     }
 
+    /// Returns how this server is set up to select tenants, for comparison with the cluster's
+    /// record.
     fn wish(&self, options: &Options) -> Wish {
         let mut urls = options.advertised.client_urls.iter();
         Wish {
@@ -360,17 +370,17 @@ impl Serving<'_> {
 
     /// Returns once this server's `--instance-from` is the cluster's. A member that has peers waits
     /// for that instead of failing, because they need its vote.
-    async fn agree_on_tenants(&self, own: &Instance, wish: &Wish) -> Result<()> {
-        let mut logged = None;
+    async fn agree_on_tenants(&self, instance: &Instance, wish: &Wish) -> Result<()> {
+        let mut logged_reason = None;
         loop {
             let member = self.store.member();
             let has_peers = member.is_some_and(|raft| raft.members().borrow().members.len() > 1);
-            match tenancy_record::check(own, wish).await {
+            match tenancy_record::check(instance, wish).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(reason)) if !has_peers => return Err(UsageError::new(reason).into()),
-                Ok(Some(reason)) if logged.as_ref() != Some(&reason) => {
+                Ok(Some(reason)) if logged_reason.as_ref() != Some(&reason) => {
                     tracing::error!("{reason}");
-                    logged = Some(reason);
+                    logged_reason = Some(reason);
                 }
                 Ok(Some(_)) => {}
                 Err(error) if error.is_transient() => {}
@@ -385,9 +395,9 @@ impl Serving<'_> {
         }
     }
 
-    async fn require_root_password(&self, own: &Instance) -> Result<()> {
+    async fn require_root_password(&self, instance: &Instance) -> Result<()> {
         while let Some(password) = &self.root_password {
-            match own.require_root_password(password).await {
+            match instance.require_root_password(password).await {
                 Err(error) if error.is_transient() => {}
                 done => return done.context("cannot apply --root-password-file"),
             }
@@ -416,10 +426,10 @@ impl Serving<'_> {
         let slow_after = self.settings.slow_after;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
         let cluster = self.settings.group.as_ref();
-        let of_peers = cluster.and_then(|cluster| cluster.tls.as_ref());
+        let peer_tls = cluster.and_then(|cluster| cluster.tls.as_ref());
 
         Metrics::new(version, slow_after, traffic.unwrap_or_default())
-            .with_certificates(self.settings.tls.iter().chain(of_peers).cloned().collect())
+            .with_certificates(self.settings.tls.iter().chain(peer_tls).cloned().collect())
             .with_disk_cache(self.cache.clone())
             .named_etcd(self.is_named_etcd)
     }
@@ -453,7 +463,7 @@ impl Serving<'_> {
         let mut retries = 0;
         loop {
             let store = self.store.clone();
-            let corrupt_reads = self.store.member().map(|raft| raft.corrupt_reads());
+            let corrupt_reads_before = self.store.member().map(|raft| raft.corrupt_reads());
             let name = &self.settings.instance;
             let resources = self.resources.clone();
 
@@ -485,7 +495,8 @@ impl Serving<'_> {
                 }
                 // The failed read has started a repair.
                 Err(Error::Store(StoreError::Unreadable(_)))
-                    if self.store.member().map(|raft| raft.corrupt_reads()) != corrupt_reads
+                    if self.store.member().map(|raft| raft.corrupt_reads())
+                        != corrupt_reads_before
                         && self.store.member().is_some_and(|raft| raft.can_repair()) =>
                 {
                     tokio::time::sleep(OPEN_PAUSE).await;

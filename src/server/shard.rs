@@ -107,11 +107,11 @@ impl Service {
 /// send them in the clear.
 fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str) {
     for url in urls.iter().chain(&settings.control_url) {
-        let plain = HostUrl {
+        let url_without_tls = HostUrl {
             tls: false,
             ..url.clone()
         };
-        if plain.is_private() {
+        if url_without_tls.is_private() {
             continue;
         }
 
@@ -206,8 +206,13 @@ impl Node {
         })
     }
 
-    /// Starts serving from `instance`, and registers the group. `own` are this server's URLs.
-    pub(super) fn start(self, instance: &Instance, own: &[String], limits: &Limits) -> Service {
+    /// Starts serving from `instance`, and registers the group under this server's `own_urls`.
+    pub(super) fn start(
+        self,
+        instance: &Instance,
+        own_urls: &[String],
+        limits: &Limits,
+    ) -> Service {
         if self.settings.clients.is_some() && !instance.state().auth.enabled {
             tracing::warn!(
                 "--shard-auth-file does not protect the etcd API on the same ports, which can read \
@@ -228,23 +233,23 @@ impl Node {
             limits,
         );
 
-        let registering = register(operator, instance.clone(), own.to_vec());
+        let registering = register(operator, instance.clone(), own_urls.to_vec());
         service.tasks.spawn(registering);
         service
     }
 }
 
 /// Adds this server to the configuration. A node does this only at startup.
-async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<String>) {
+async fn register(operator: Operator<Remote>, instance: Instance, own_urls: Vec<String>) {
     let mut confirmed = 0;
-    let mut warned = Instant::now();
+    let mut warned_at = Instant::now();
     while confirmed < CONFIRMATIONS {
         let members = instance.members(false).await.unwrap_or_default();
         let urls = members
             .into_iter()
             .flat_map(|member| member.client_ur_ls)
             .collect();
-        match operator.register(&own, urls).await {
+        match operator.register(&own_urls, urls).await {
             Ok(true) => {
                 if confirmed == 0 {
                     tracing::info!("this server is registered with the shard master");
@@ -256,13 +261,13 @@ async fn register(operator: Operator<Remote>, instance: Instance, own: Vec<Strin
                 tracing::warn!(
                     "group {group} has left the sharded service, so this node does not register \
                      it: run `kvtool shard join {group} {} <connection flags>` to add it again",
-                    own.join(",")
+                    own_urls.join(",")
                 );
                 return;
             }
-            Err(error) if warned.elapsed() > WARNING_INTERVAL => {
+            Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {
                 tracing::warn!(%error, "cannot register with the shard master; retrying");
-                warned = Instant::now();
+                warned_at = Instant::now();
             }
             Err(error) => tracing::debug!(%error, "cannot register with the shard master yet"),
         }

@@ -12,6 +12,7 @@ use std::time::Duration;
 /// How far each notification extends systemd's start timeout during a slow start.
 const START_EXTENSION: Duration = Duration::from_secs(60);
 
+/// The pause between two such notifications.
 const START_EXTENSION_PAUSE: Duration = Duration::from_secs(20);
 
 /// Awaits a slow startup step while extending systemd's start timeout.
@@ -34,6 +35,7 @@ pub(crate) fn notify_init(state: &str) {
 
     let path = path.as_encoded_bytes();
     let address = SocketAddr::from_pathname(OsStr::from_bytes(path));
+    // A leading `@` names a socket in Linux's abstract namespace.
     #[cfg(target_os = "linux")]
     let address = (path.strip_prefix(b"@")).map_or(address, SocketAddr::from_abstract_name);
 

@@ -208,7 +208,8 @@ impl Manager {
     }
 
     /// Waits until the next survey is due. The long interval applies only while the cluster is as
-    /// desired (`is_settled`), and ends early if it loses its leader or a voter, or gets a new size.
+    /// desired (`is_settled`), and ends early if the leader or a voter is lost, or the size
+    /// changes.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
         let due = Instant::now() + timers::SURVEY_INTERVAL.get();
         let size = self.desired().len();

@@ -69,13 +69,13 @@ impl Serving<'_> {
 
     /// Returns `None` if the copy would admit other clients than the settings do.
     async fn open_copy(&self, options: &Options) -> Result<Option<Instance>> {
-        let opening = Instance::open_leaderless(
+        let open = Instance::open_leaderless(
             &self.store,
             &self.settings.instance,
             options.clone(),
             self.resources.clone(),
         );
-        let Some(copy) = opening.await? else {
+        let Some(copy) = open.await? else {
             return Ok(None);
         };
 
@@ -114,7 +114,7 @@ async fn wait_for(raft: &Raft, condition: fn(&Leadership) -> bool) {
     let mut leadership = raft.leadership();
     if leadership
         .wait_for(condition)
-        .map(|found| found.is_err())
+        .map(|result| result.is_err())
         .await
     {
         pending().await

@@ -83,14 +83,14 @@ fn source_address(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAd
         ListenAddress::Unix(_) => None,
     };
     let mut addresses = advertised.iter().filter_map(address);
-    let found = addresses.find(|ip| !ip.is_loopback() && !ip.is_unspecified());
-    if found.is_none() {
+    let routable = addresses.find(|ip| !ip.is_loopback() && !ip.is_unspecified());
+    if routable.is_none() {
         tracing::warn!(
             "--set-member-localaddr is ignored: --initial-advertise-peer-urls has no \
              non-loopback IP address"
         );
     }
-    Ok(found)
+    Ok(routable)
 }
 
 /// The schedule of corruption checks, which compare the members' keyspaces.
@@ -107,13 +107,14 @@ pub struct CorruptionCheck {
 impl CorruptionCheck {
     fn validate(layers: &Layers) -> Result<Self, UsageError> {
         let every = parse(layers.get("corrupt-check-time"), duration::parse)?;
-        let after = parse(layers.get("compact-hash-check-time"), |text| {
+        let compaction_interval = parse(layers.get("compact-hash-check-time"), |text| {
             duration::parse(text).and_then(positive)
         })?;
-        let is_after = parse(layers.get("compact-hash-check-enabled"), str::parse::<bool>)?;
+        let checks_compactions =
+            parse(layers.get("compact-hash-check-enabled"), str::parse::<bool>)?;
         Ok(Self {
             every: Some(every).filter(|time| !time.is_zero()),
-            after_compactions: is_after.then_some(after),
+            after_compactions: checks_compactions.then_some(compaction_interval),
             at_start: parse(layers.get("initial-corrupt-check"), str::parse)?,
         })
     }
@@ -204,11 +205,11 @@ impl InitialMembers {
         is_restart: bool,
     ) -> Result<(Self, Option<UsageError>), UsageError> {
         let cluster = layers.get("initial-cluster");
-        let is_in_name = |letter: char| letter.is_alphanumeric() || ".-_".contains(letter);
+        let is_name_character = |letter: char| letter.is_alphanumeric() || ".-_".contains(letter);
         let mut initial = match parse(cluster, initial_cluster) {
             // A member with data ignores a value that is only a word. A list of addresses must
             // still be valid, because it shows whether this member is outdated.
-            Err(error) if is_restart && cluster.text.chars().all(is_in_name) => {
+            Err(error) if is_restart && cluster.text.chars().all(is_name_character) => {
                 tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
                 BTreeMap::new()
             }
@@ -241,10 +242,10 @@ impl ClusterConfig {
         name: &str,
         seen: &mut HashSet<ListenAddress>,
     ) -> Result<Self, UsageError> {
-        let listening = layers.get("listen-peer-urls");
-        let listen = listen_urls(listening, seen)?;
-        let advertising = layers.get("initial-advertise-peer-urls");
-        let mut advertised = parse(advertising, values::urls)?;
+        let listen_setting = layers.get("listen-peer-urls");
+        let listen = listen_urls(listen_setting, seen)?;
+        let advertise_setting = layers.get("initial-advertise-peer-urls");
+        let mut advertised = parse(advertise_setting, values::urls)?;
         if advertised.is_empty() {
             advertised = if listen.is_empty() {
                 values::urls(PEER_URL).unwrap_or_default()
@@ -284,7 +285,7 @@ impl ClusterConfig {
         let has_certificate = !layers.get("peer-cert-file").text.is_empty();
         let calls_with_tls = has_certificate && all_urls.any(|url| url.tls);
         let is_encrypted = listen.iter().any(|url| url.tls) || calls_with_tls;
-        let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listening))?;
+        let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listen_setting))?;
 
         let (heartbeat, election_heartbeats) = raft_timing(layers)?;
         Ok(Self {
@@ -368,13 +369,13 @@ impl ClusterConfig {
 
 /// Returns whether the membership comes from the data directory alone, be it kvtool's or etcd's.
 fn has_stored_members(layers: &Layers) -> bool {
-    let given = Path::new(&layers.get("data-dir").text);
+    let data_dir = Path::new(&layers.get("data-dir").text);
     let is_member = |store: &Path| store.join(FORMAT).is_file() && Raft::is_member(store);
     layers.get("store").text == "raft"
         && layers.get("cluster-size").text.is_empty()
-        && (is_member(given)
-            || is_member(&given.join(TAKEOVER_DIR))
-            || given.join(ETCD_DATABASE).is_file())
+        && (is_member(data_dir)
+            || is_member(&data_dir.join(TAKEOVER_DIR))
+            || data_dir.join(ETCD_DATABASE).is_file())
 }
 
 /// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each. The
@@ -414,10 +415,10 @@ fn check_member_listed(
         return Err(format!("this member is not in the list: add {name}=URL"));
     };
     if peer_urls::find_literally(advertised, std::slice::from_ref(listed)).is_none() {
-        let said = Vec::from_iter(texts(advertised)).join(",");
+        let advertised_urls = Vec::from_iter(texts(advertised)).join(",");
         return Err(format!(
-            "the URLs of {name} differ from --initial-advertise-peer-urls, {said}: they must \
-             match, and member names must be unique"
+            "the URLs of {name} differ from --initial-advertise-peer-urls, {advertised_urls}: they \
+             must match, and member names must be unique"
         ));
     }
     Ok(())

@@ -24,6 +24,7 @@ pub(crate) fn disk_cache(layers: &Layers) -> Result<Option<Options>, UsageError>
         }));
     };
 
+    // The server has no disk cache. That is an error only if a setting asks for one.
     match layers.find_explicit("cache-dir") {
         // An empty flag turns off a directory from the environment or the config file.
         Some(setting) if !setting.text.is_empty() => Err(setting.refuse(problem)),

@@ -143,16 +143,17 @@ fn flatten(root: Node, warnings: &mut Vec<String>) -> Result<Vec<(String, Node)>
             continue;
         };
 
-        let held = entries(value, warnings)
+        let section_entries = entries(value, warnings)
             .ok_or_else(|| format!("{section} must contain indented settings"))?;
-        for (key, value) in held {
+        for (key, value) in section_entries {
             let Some((_, suffix)) = TLS_KEYS.iter().find(|(name, _)| *name == key) else {
                 flat.push((format!("{section}.{key}"), value));
                 continue;
             };
-            // On both ports, these flags have the side as a prefix.
-            let has_side = *suffix != key || key == "skip-client-san-verification";
-            let prefix = if prefix.is_empty() && has_side {
+            // Most flags of the client section have no prefix, such as `cert-file`. Those that
+            // restrict the other end do, such as `client-cert-allowed-cn`.
+            let needs_client_prefix = *suffix != key || key == "skip-client-san-verification";
+            let prefix = if prefix.is_empty() && needs_client_prefix {
                 "client-"
             } else {
                 *prefix
@@ -172,7 +173,7 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
         _ => return None,
     };
 
-    let mut own: Vec<(String, Node)> = Vec::new();
+    let mut resolved: Vec<(String, Node)> = Vec::new();
     let mut merged = Vec::new();
     for (key, value) in written {
         if key == MERGE_KEY {
@@ -180,23 +181,23 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
                 Node::List(sources) => merged.extend(sources),
                 source => merged.push(source),
             }
-        } else if let Some((_, earlier)) = own.iter_mut().find(|(known, _)| *known == key) {
+        } else if let Some((_, earlier)) = resolved.iter_mut().find(|(known, _)| *known == key) {
             warnings.push(format!("{key} is repeated: using its last value"));
             *earlier = value;
         } else {
-            own.push((key, value));
+            resolved.push((key, value));
         }
     }
 
     // A merged entry applies only if the mapping does not have that key yet.
     for source in merged {
         for (key, value) in entries(source, warnings)? {
-            if !own.iter().any(|(known, _)| *known == key) {
-                own.push((key, value));
+            if !resolved.iter().any(|(known, _)| *known == key) {
+                resolved.push((key, value));
             }
         }
     }
-    Some(own)
+    Some(resolved)
 }
 
 fn canonical_key(key: &str) -> Result<&'static str, String> {
@@ -249,6 +250,7 @@ fn nanoseconds(key: &str, text: &str) -> Option<i128> {
     spelling::integer(text)
 }
 
+/// Appends `ns` to a duration that is a plain number, and returns any other text unchanged.
 fn with_unit(key: &str, text: String) -> String {
     nanoseconds(key, &text).map_or(text, |number| format!("{number}ns"))
 }

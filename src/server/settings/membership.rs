@@ -91,6 +91,8 @@ impl Membership {
             return Err(size.refuse("requires --store raft"));
         };
 
+        // The order in `--initial-cluster` decides which servers are members, but the parsed list
+        // is sorted by name. Restore the order from the text.
         let mut servers = Self::of_all(config).servers;
         let listed = layers.get("initial-cluster").text.split(',');
         let names = Vec::from_iter(listed.filter_map(|part| Some(part.trim().split_once('=')?.0)));
@@ -114,6 +116,7 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
     let url = layers.get("restore-from");
     let identity = &layers.get("restore-identity").text;
     if url.text.is_empty() {
+        // This prefix covers `restore-identity` and `restore-instance-credentials`.
         let explicit = layers.find_explicit("restore-i");
         return match explicit.or(layers.find_explicit("restore-at")) {
             Some(setting) => Err(setting.refuse("requires --restore-from")),

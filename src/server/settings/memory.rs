@@ -37,10 +37,10 @@ fn limit(layers: &Layers) -> Result<Option<usize>, UsageError> {
 pub(super) fn cache_bytes(layers: &Layers) -> Result<usize, UsageError> {
     let setting = layers.get("cache-bytes");
     let bytes: usize = parse(setting, size::parse)?;
-    let is_given = layers.get("max-memory").text != "auto";
+    let is_limit_explicit = layers.get("max-memory").text != "auto";
     match limit(layers)? {
         Some(limit) if setting.is_default() => Ok(bytes.min(limit / 4)),
-        Some(limit) if is_given && bytes >= limit => {
+        Some(limit) if is_limit_explicit && bytes >= limit => {
             Err(setting.refuse("the cache must be smaller than --max-memory"))
         }
         _ => Ok(bytes),
@@ -58,7 +58,9 @@ pub(crate) struct MemoryPlan {
     cache_setting_bytes: usize,
     /// Whether that value is the default, which follows the limit.
     is_cache_default: bool,
+    /// Whether the store has memtables and tables, as the local store and a Raft member do.
     has_tables: bool,
+    /// Whether the server needs the memory of [`QUEUE_BYTES_MAX`].
     has_queues: bool,
     /// The memory of the block cache and of the disk cache.
     fixed_bytes: usize,
@@ -122,6 +124,8 @@ impl MemoryPlan {
     /// connections, streams and requests, which cannot wait for memory.
     pub(crate) fn all_caches_bytes(&self, pinned_bytes: usize) -> usize {
         let left = self.left_bytes();
+        // The caches usually get between a half and three quarters of what is left. They leave
+        // twice the pinned bytes free, but always keep a sixteenth.
         let usual = self.cache_bytes().min(left / 4 * 3).max(left / 2);
         let spare = left.saturating_sub(pinned_bytes.saturating_mul(2));
         usual.min(spare).max(left / 16)

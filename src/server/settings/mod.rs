@@ -128,19 +128,19 @@ impl Settings {
         let listen_metrics = listen_urls(metrics, &mut seen)?;
         let control = layers.get("listen-control-urls");
         let listen_control = listen_urls(control, &mut seen)?;
-        if let Some(open) = listen_control.iter().find(|url| !url.is_private()) {
+        if let Some(exposed) = listen_control.iter().find(|url| !url.is_private()) {
             return Err(control.refuse(format!(
-                "any client that can reach {open} could delete instances: use unix://PATH or \
+                "any client that can reach {exposed} could delete instances: use unix://PATH or \
                  http://127.0.0.1:PORT"
             )));
         }
 
-        let listening = [
+        let urls_by_setting = [
             (clients, &listen),
             (http, &listen_http),
             (metrics, &listen_metrics),
         ];
-        let encrypted = listening
+        let setting_with_tls = urls_by_setting
             .into_iter()
             .find(|(_, urls)| urls.iter().any(|url| url.tls))
             .map(|(setting, _)| setting);
@@ -163,7 +163,7 @@ impl Settings {
             None
         };
 
-        let tls = tls_files(layers, Side::Client, encrypted)?;
+        let tls = tls_files(layers, Side::Client, setting_with_tls)?;
         let cache_bytes = memory::cache_bytes(layers)?;
         let (blocks, cache_bytes) = match backend {
             Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
@@ -252,6 +252,7 @@ fn keyspace_options(
     })
 }
 
+/// Parses the value of `setting`. An error names the setting and where its value came from.
 fn parse<T, E: Display>(
     setting: &Setting,
     parse: impl FnOnce(&str) -> Result<T, E>,
@@ -348,6 +349,8 @@ fn client_urls(
     seen: &mut HashSet<ListenAddress>,
 ) -> Result<Vec<HostUrl>, UsageError> {
     let urls = parse(setting, values::urls)?;
+    // Leave out a URL that only shares the port of an earlier one. An exact repetition stays in
+    // the list, so that the check rejects it.
     let mut ports: Vec<HostUrl> = Vec::new();
     for url in &urls {
         if ports.contains(url) || !ports.iter().any(|other| other.shares_port(url)) {
@@ -371,8 +374,8 @@ fn check_listen_urls(
             )));
         }
         // Port 0 selects a free port, so it may be repeated.
-        let is_any = matches!(url.place, ListenAddress::Tcp { port: 0, .. });
-        if !is_any && !seen.insert(url.place.clone()) {
+        let is_any_port = matches!(url.place, ListenAddress::Tcp { port: 0, .. });
+        if !is_any_port && !seen.insert(url.place.clone()) {
             return Err(setting.refuse(format!("{url} is given twice")));
         }
     }
@@ -390,17 +393,17 @@ fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>,
         return Err(setting.refuse(problem));
     }
 
-    let bound = |key, parser: fn(&str) -> Result<u64, String>| {
-        let bound = parse(layers.get(key), parser)?;
-        Ok::<_, UsageError>(Some(bound).filter(|bound| *bound > 0))
+    let tenant_limit = |key, parser: fn(&str) -> Result<u64, String>| {
+        let value = parse(layers.get(key), parser)?;
+        Ok::<_, UsageError>(Some(value).filter(|value| *value > 0))
     };
     Ok(Some(Tenants {
         rule: parse(setting, str::parse)?,
         open_max: parse(layers.get("instances-max"), at_least_one)?,
         allowance: TenantLimits {
-            size_bytes: bound("instances-size", limit::size)?,
-            requests_per_second: bound("instances-requests", limit::count)?,
-            write_bytes_per_second: bound("instances-write-bytes", limit::size)?,
+            size_bytes: tenant_limit("instances-size", limit::size)?,
+            requests_per_second: tenant_limit("instances-requests", limit::count)?,
+            write_bytes_per_second: tenant_limit("instances-write-bytes", limit::size)?,
         },
     }))
 }

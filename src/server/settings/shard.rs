@@ -121,9 +121,9 @@ impl ServiceFlags<'_> {
 
         let mut clients = None;
         if let Some(path) = self.auth_file {
-            let read: Clients =
+            let parsed: Clients =
                 read_yaml(path).map_err(|error| invalid("auth-file", path, &error))?;
-            if read.has_names()
+            if parsed.has_names()
                 && self
                     .tls
                     .as_ref()
@@ -132,7 +132,7 @@ impl ServiceFlags<'_> {
                 let problem = "common-name needs an https URL and --trusted-ca-file";
                 return Err(invalid("auth-file", path, &problem));
             }
-            clients = Some(Arc::new(read));
+            clients = Some(Arc::new(parsed));
         }
 
         let hosts = match self.allowed_hosts.filter(|text| !text.is_empty()) {
@@ -170,8 +170,8 @@ impl ServiceFlags<'_> {
                 let problem = format!("only the control plane uses it: add --{prefix}control-url");
                 return Err(invalid("snapshot-dir", path, &problem));
             }
-            let real = std::fs::create_dir_all(path).and_then(|()| path.canonicalize());
-            snapshot_dir = Some(real.map_err(|error| invalid("snapshot-dir", path, &error))?);
+            let canonical = std::fs::create_dir_all(path).and_then(|()| path.canonicalize());
+            snapshot_dir = Some(canonical.map_err(|error| invalid("snapshot-dir", path, &error))?);
         }
 
         Ok(ServiceSettings {
@@ -206,10 +206,10 @@ impl NodeSettings {
         layers: &Layers,
         settings: &mut Settings,
     ) -> Result<Option<Self>, UsageError> {
-        let given = |key: &str| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
-        let path = |key: &str| given(key).map(|setting| Path::new(&setting.text));
+        let if_set = |key: &str| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
+        let path = |key: &str| if_set(key).map(|setting| Path::new(&setting.text));
 
-        let Some(group) = given("shard-group") else {
+        let Some(group) = if_set("shard-group") else {
             return match layers.find_explicit("shard-") {
                 Some(setting) => {
                     Err(setting.refuse("only a shard node uses it: set --shard-group"))
@@ -222,37 +222,37 @@ impl NodeSettings {
             return Err(group.refuse("conflicts with --instance-from: a group is one keyspace"));
         }
 
-        let urls = given("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
+        let urls = if_set("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
         for (key, needed) in [
             ("shard-cert", "shard-key"),
             ("shard-key", "shard-cert"),
             ("shard-user", "shard-password-file"),
             ("shard-password-file", "shard-user"),
         ] {
-            if let (Some(setting), None) = (given(key), given(needed)) {
+            if let (Some(setting), None) = (if_set(key), if_set(needed)) {
                 return Err(setting.refuse(format!("needs --{needed}")));
             }
         }
 
-        let password = given("shard-password-file");
+        let password = if_set("shard-password-file");
         let password = password.map(|setting| parse(setting, |path| std::fs::read_to_string(path)));
         let password = password.transpose()?;
         let master = ClientArgs {
             cacert: path("shard-cacert").map(Path::to_owned),
             cert: path("shard-cert").map(Path::to_owned),
             key: path("shard-key").map(Path::to_owned),
-            user: given("shard-user").map(|setting| setting.text.clone()),
+            user: if_set("shard-user").map(|setting| setting.text.clone()),
             password: password.map(|text| text.trim_end_matches(['\r', '\n']).to_owned()),
             ..default_args(urls.text.split(',').map(str::to_owned).collect())
         };
         master.endpoints().map_err(|error| urls.refuse(error))?;
 
         let control_url =
-            given("shard-control-url").map(|setting| parse(setting, str::parse::<HostUrl>));
+            if_set("shard-control-url").map(|setting| parse(setting, str::parse::<HostUrl>));
         let flags = ServiceFlags {
             prefix: "shard-",
             auth_file: path("shard-auth-file"),
-            allowed_hosts: given("shard-allowed-hosts").map(|setting| setting.text.as_str()),
+            allowed_hosts: if_set("shard-allowed-hosts").map(|setting| setting.text.as_str()),
             pipeline: path("shard-pipeline"),
             control_url: control_url.transpose()?,
             snapshot_dir: path("shard-snapshot-dir"),

@@ -10,8 +10,8 @@ use std::path::Path;
 
 /// Returns the options of `--follow`, or `None` without that setting.
 pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Options>, UsageError> {
-    let given = |key| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
-    let Some(follow) = given("follow") else {
+    let if_set = |key| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
+    let Some(follow) = if_set("follow") else {
         return match layers.find_explicit("follow-") {
             Some(setting) => Err(setting.refuse("requires --follow")),
             None => Ok(None),
@@ -25,23 +25,23 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
         ("follow-cert", "follow-key"),
         ("follow-user", "follow-password-file"),
     ] {
-        if given(one).is_some() != given(other).is_some() {
+        if if_set(one).is_some() != if_set(other).is_some() {
             return Err(UsageError::new(format!(
                 "--{one} and --{other} require each other"
             )));
         }
     }
-    if given("follow-cert").is_some() {
+    if if_set("follow-cert").is_some() {
         check_client_certificates(settings)?;
     }
 
     let mut args = default_args(follow.text.split(',').map(String::from).collect());
-    let path = |key| given(key).map(|setting| setting.text.clone().into());
+    let path = |key| if_set(key).map(|setting| setting.text.clone().into());
     args.cacert = path("follow-cacert");
     args.cert = path("follow-cert");
     args.key = path("follow-key");
-    args.user = given("follow-user").map(|setting| setting.text.clone());
-    if let Some(file) = given("follow-password-file") {
+    args.user = if_set("follow-user").map(|setting| setting.text.clone());
+    if let Some(file) = if_set("follow-password-file") {
         let password = password::read(Path::new(&file.text));
         args.password = Some(password.map_err(|error| file.refuse(error))?);
     }
@@ -58,12 +58,12 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
 /// Checks that clients on other machines need a certificate. A standby has a certificate for its
 /// source, and would otherwise serve the source's data to clients that have none.
 fn check_client_certificates(settings: &Settings) -> Result<(), UsageError> {
-    let verifies = settings
+    let verifies_clients = settings
         .tls
         .as_ref()
         .is_some_and(|tls| tls.authorities.is_some());
     let urls = settings.listen.iter().chain(&settings.listen_http);
-    for url in urls.filter(|url| !(url.tls && verifies)) {
+    for url in urls.filter(|url| !(url.tls && verifies_clients)) {
         let problem = format!(
             "clients of {url} need no certificate, so they would gain the access that \
              --follow-cert gives: use https and --trusted-ca-file"

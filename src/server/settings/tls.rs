@@ -28,17 +28,17 @@ pub(super) fn tls_files(
         Side::Peer => "peer-",
     };
     let setting = |key: &str| layers.get(&format!("{prefix}{key}"));
-    let given = |key| Some(setting(key)).filter(|setting| !setting.text.is_empty());
-    let wanted = |key| {
+    let if_set = |key| Some(setting(key)).filter(|setting| !setting.text.is_empty());
+    let if_enabled = |key| {
         let is_wanted = parse(setting(key), str::parse::<bool>)?;
         Ok::<_, UsageError>(is_wanted.then(|| setting(key)))
     };
 
-    let certificate = given("cert-file");
-    let key = given("key-file");
-    let authorities = given("trusted-ca-file");
-    let cert_auth = wanted("client-cert-auth")?;
-    let auto_tls = wanted("auto-tls")?;
+    let certificate = if_set("cert-file");
+    let key = if_set("key-file");
+    let authorities = if_set("trusted-ca-file");
+    let cert_auth = if_enabled("client-cert-auth")?;
+    let auto_tls = if_enabled("auto-tls")?;
 
     let Some(encrypted) = encrypted else {
         let issued = match side {
@@ -74,10 +74,10 @@ pub(super) fn tls_files(
             names_users: cert_auth.is_some(),
             ..restrictions(layers, prefix, authorities.is_some())?
         })),
-        (Some(one), None) => Err(one.refuse(format!(
+        (Some(certificate), None) => Err(certificate.refuse(format!(
             "a certificate needs its key: add --{prefix}key-file"
         ))),
-        (None, Some(one)) => Err(one.refuse(format!(
+        (None, Some(key)) => Err(key.refuse(format!(
             "a key needs its certificate: add --{prefix}cert-file"
         ))),
         (None, None) => Err(encrypted.refuse(match encrypted.key {
@@ -93,7 +93,7 @@ fn restrictions(
     prefix: &str,
     requires_certificate: bool,
 ) -> Result<tls::Options, UsageError> {
-    let side = if prefix.is_empty() { "client-" } else { prefix };
+    let side_prefix = if prefix.is_empty() { "client-" } else { prefix };
     let list = |key: &str| -> Result<Vec<String>, UsageError> {
         let setting = layers.get(key);
         if !setting.text.is_empty() && !requires_certificate {
@@ -105,13 +105,13 @@ fn restrictions(
         Ok(names.map(str::to_owned).collect())
     };
 
-    let revoked = list(&format!("{side}crl-file"))?.join(",");
+    let revoked = list(&format!("{side_prefix}crl-file"))?.join(",");
     let mut options = tls::Options {
         revoked: Some(revoked)
             .filter(|path| !path.is_empty())
             .map(PathBuf::from),
-        allowed_names: list(&format!("{side}cert-allowed-cn"))?,
-        allowed_hosts: list(&format!("{side}cert-allowed-hostname"))?,
+        allowed_names: list(&format!("{side_prefix}cert-allowed-cn"))?,
+        allowed_hosts: list(&format!("{side_prefix}cert-allowed-hostname"))?,
         ciphers: ciphers(layers)?,
         ..tls::Options::default()
     };
@@ -146,8 +146,8 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
         Side::Peer => (&PEER_URLS[..], &PEER_ISSUED[..]),
     };
     let mut issued = issued.iter().map(|key| layers.get(key));
-    if let Some(given) = issued.find(|given| !given.text.is_empty()) {
-        return Err(given.refuse(format!(
+    if let Some(conflicting) = issued.find(|other| !other.text.is_empty()) {
+        return Err(conflicting.refuse(format!(
             "conflicts with --{}, which generates a certificate and does not verify clients: \
              set only one of them",
             setting.key

@@ -29,16 +29,16 @@ fn simple_ttl(text: &str) -> Result<Duration, &'static str> {
 
 fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String> {
     let mut method = None;
-    let mut private = None;
-    let mut public = None;
+    let mut private_path = None;
+    let mut public_path = None;
     let mut ttl = JWT_TTL;
     for part in parts {
         match part.split_once('=') {
             Some(("sign-method", name)) => method = Some(name),
             // As in etcd, an empty value is the same as none.
             Some(("priv-key" | "pub-key" | "ttl", "")) => {}
-            Some(("priv-key", path)) => private = Some(path),
-            Some(("pub-key", path)) => public = Some(path),
+            Some(("priv-key", path)) => private_path = Some(path),
+            Some(("pub-key", path)) => public_path = Some(path),
             Some(("ttl", text)) => ttl = duration::parse(text)?,
             _ => {
                 return Err(format!(
@@ -61,14 +61,14 @@ fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String>
         });
         read.transpose()
     };
-    let private_key = read(private, Content::PrivateKey)?;
-    let public_key = read(public, Content::PublicKey)?;
+    let private_key = read(private_path, Content::PrivateKey)?;
+    let public_key = read(public_path, Content::PublicKey)?;
 
     let method = method.ok_or("jwt requires a signing method, such as sign-method=RS256")?;
     let jwt = Jwt::new(method, private_key.as_deref(), public_key.as_deref(), ttl);
     jwt.map(TokenOptions::Jwt).map_err(|error| match error {
-        TokenError::PrivateKey => format!("{}: {error}", private.unwrap_or_default()),
-        TokenError::PublicKey => format!("{}: {error}", public.unwrap_or_default()),
+        TokenError::PrivateKey => format!("{}: {error}", private_path.unwrap_or_default()),
+        TokenError::PublicKey => format!("{}: {error}", public_path.unwrap_or_default()),
         _ => error.to_string(),
     })
 }

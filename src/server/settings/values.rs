@@ -36,13 +36,15 @@ pub fn hosts(text: &str) -> Result<Allowed, &'static str> {
     }
 }
 
-fn allowed(text: &str, is_good: impl Fn(&str) -> bool) -> Option<Allowed> {
+/// Parses a comma-separated list, in which `*` allows everything. Returns `None` if a name before
+/// any `*` is not valid.
+fn allowed(text: &str, is_valid: impl Fn(&str) -> bool) -> Option<Allowed> {
     let mut names = BTreeSet::new();
     for name in text.split(',').map(str::trim) {
         match name {
             "*" => return Some(Allowed::Any),
             "" if text.is_empty() => {}
-            name if is_good(name) => {
+            name if is_valid(name) => {
                 names.insert(name.to_owned());
             }
             _ => return None,

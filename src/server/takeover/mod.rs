@@ -51,6 +51,7 @@ use wal::Log;
 
 /// The subdirectory that holds all of etcd's data.
 const MEMBER: &str = "member";
+/// The usual place of etcd's write-ahead log in its data directory.
 const LOG: &str = "member/wal";
 /// The temporary directory of an incomplete takeover.
 const OWN_NEW: &str = "kvtool.new";
@@ -61,8 +62,10 @@ const PROGRESS: &str = "ETCD";
 const TAKEN_OVER: &str = "TAKEN_OVER";
 /// The bucket of etcd's database that holds all key versions.
 const KEYS: &str = "key";
+/// The buckets with the members and with the metadata.
 const MEMBERS: &str = "members";
 const META: &str = "meta";
+/// The key in [`META`] with the index of the last Raft entry that the database has applied.
 const APPLIED: &[u8] = b"consistent_index";
 
 /// Why etcd's data may lack writes that clients have seen.
@@ -95,100 +98,112 @@ impl Loss {
     }
 }
 
-/// Returns the directory to use for the data directory `given`, after taking over any etcd data in
-/// it.
+/// Returns the directory of the store in `data_dir`, after taking over any etcd data in it.
 ///
 /// The etcd must be a single member or freshly restored, unless `is_to_be_alone`
 /// (`--force-new-cluster`) is set. A restored etcd replaces any kvtool data in the directory.
 ///
-/// The data must fit in `quota` bytes. `log` is its WAL directory, if that is elsewhere. For a Raft
-/// store, `alone` is the ID and membership of the new single-member cluster; as in etcd, the stored
-/// membership overrides the flags from then on.
+/// The data must fit in `quota` bytes. `wal_dir` is its WAL directory, if that is elsewhere. For a
+/// Raft store, `single_member` is the ID and membership of the new single-member cluster; as in
+/// etcd, the stored membership overrides the flags from then on.
 ///
-/// If `given` contains unrelated files, a new store goes in a subdirectory.
+/// - If kvtool has a store there already, that store is used, unless etcd's files differ from it.
+/// - If there is only etcd's data, it is taken over.
+/// - If there is neither, a new store goes there, or in a subdirectory if it has unrelated files.
 pub(crate) async fn resolve_data_dir(
-    given: &Path,
-    log: Option<&Path>,
+    data_dir: &Path,
+    wal_dir: Option<&Path>,
     instance: &str,
-    alone: Option<(u64, Members)>,
+    single_member: Option<(u64, Members)>,
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<PathBuf> {
-    let own = given.join(TAKEOVER_DIR);
-    if let Some(store) = store_in(given) {
-        match neighbor(given, &store)? {
+    let takeover_dir = data_dir.join(TAKEOVER_DIR);
+    if let Some(store) = store_in(data_dir) {
+        match neighbor(data_dir, &store)? {
             Neighbor::Absent | Neighbor::Copied => {
-                replace::warn_of_ignored_changes(given, &store);
-                if store == own {
-                    volume::warn_if_separate(given);
-                    replace::retire_etcd(given);
+                replace::warn_of_ignored_changes(data_dir, &store);
+                if store == takeover_dir {
+                    volume::warn_if_separate(data_dir);
+                    replace::retire_etcd(data_dir);
                 }
-                replace::restrict_access(given);
+                replace::restrict_access(data_dir);
                 return Ok(store);
             }
-            Neighbor::Different if restored::is_in(given, log) => ensure!(
+            Neighbor::Different if restored::is_in(data_dir, wal_dir) => ensure!(
                 replace::had_member(&store),
                 "{0} holds a restored backup, and a script may have restored it only because that \
                  directory was missing; kvtool's data in {1} may be newer. To keep kvtool's data, \
                  move the files in {0} away but keep the directory. To serve the backup, move \
                  everything else in {2} away",
-                given.join(MEMBER).display(),
+                data_dir.join(MEMBER).display(),
                 store.display(),
-                given.display()
+                data_dir.display()
             ),
-            Neighbor::Different | Neighbor::Uncertain => return Err(conflict(given, &store)),
+            Neighbor::Different | Neighbor::Uncertain => return Err(conflict(data_dir, &store)),
         }
-    } else if !given.join(ETCD_DATABASE).is_file() {
-        return directory_for_new_store(given);
+    } else if !data_dir.join(ETCD_DATABASE).is_file() {
+        return directory_for_new_store(data_dir);
     }
 
-    let taking = take_over(given, log, instance, alone, is_to_be_alone, quota);
-    let taken = systemd::extend_start(taking).await;
-    taken.with_context(|| format!("cannot take over the etcd in {}", given.display()))?;
+    let takeover = take_over(
+        data_dir,
+        wal_dir,
+        instance,
+        single_member,
+        is_to_be_alone,
+        quota,
+    );
+    let result = systemd::extend_start(takeover).await;
+    result.with_context(|| format!("cannot take over the etcd in {}", data_dir.display()))?;
 
-    replace::retire_etcd(given);
-    replace::restrict_access(given);
-    Ok(own)
+    replace::retire_etcd(data_dir);
+    replace::restrict_access(data_dir);
+    Ok(takeover_dir)
 }
 
-/// Returns where a store goes in the data directory `given`, which has no complete data of kvtool
-/// or etcd. Fails if kvtool has used that directory before.
-fn directory_for_new_store(given: &Path) -> Result<PathBuf> {
-    let own = given.join(TAKEOVER_DIR);
-    if replace::has_placeholder(given) {
+/// Returns where a store goes in `data_dir`, which has no complete data of kvtool or etcd.
+/// Fails if kvtool has used that directory before.
+fn directory_for_new_store(data_dir: &Path) -> Result<PathBuf> {
+    let takeover_dir = data_dir.join(TAKEOVER_DIR);
+    if replace::has_placeholder(data_dir) {
         bail!(
             "kvtool has used {}, but it has no data there now. If a disk for {} is not \
              mounted, mount it. Otherwise remove {} to start or join a cluster without that \
              data",
-            given.display(),
-            own.display(),
-            given.join(MEMBER).display()
+            data_dir.display(),
+            takeover_dir.display(),
+            data_dir.join(MEMBER).display()
         );
     }
 
     // Never start a new store next to the remains of a keyspace, or a link to an unmounted one.
     let mut remains = [FORMAT, LOCK, MEMBER].into_iter();
-    let is_used = remains.any(|name| given.join(name).symlink_metadata().is_ok());
-    if given.is_dir()
+    let is_used = remains.any(|name| data_dir.join(name).symlink_metadata().is_ok());
+    if data_dir.is_dir()
         && !is_used
-        && let Some(file) = foreign_entry(given).map_err(Error::from)?
+        && let Some(file) = foreign_entry(data_dir).map_err(Error::from)?
     {
         tracing::warn!(
-            file = %given.join(file).display(),
-            kept = %own.display(),
+            file = %data_dir.join(file).display(),
+            kept = %takeover_dir.display(),
             "the data directory contains unrelated files; using a subdirectory"
         );
-        replace::restrict_access(given);
-        return Ok(own);
+        replace::restrict_access(data_dir);
+        return Ok(takeover_dir);
     }
-    Ok(given.to_owned())
+    Ok(data_dir.to_owned())
 }
 
-/// Fails if the directory `given` contains etcd or kvtool data but the remote store lacks the
+/// Fails if the directory `data_dir` contains etcd or kvtool data but the remote store lacks the
 /// instance. Data is not taken over into a remote store, so the server would start with an empty
 /// keyspace.
-pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &str) -> Result<()> {
-    if store_in(given).is_none() && !given.join(ETCD_DATABASE).is_file() {
+pub(crate) async fn check_migrated(
+    data_dir: &Path,
+    backend: &Backend,
+    instance: &str,
+) -> Result<()> {
+    if store_in(data_dir).is_none() && !data_dir.join(ETCD_DATABASE).is_file() {
         return Ok(());
     }
 
@@ -198,7 +213,7 @@ pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &s
     match found {
         Ok(entry) if entry.revision.is_some() => {
             tracing::warn!(
-                directory = %given.display(),
+                directory = %data_dir.display(),
                 "the data directory contains a keyspace that is not served: do not back it up, \
                  and restore snapshots with `kvtool snapshot restore --store fdb`"
             );
@@ -209,13 +224,14 @@ pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &s
              previous server, run `kvtool snapshot save FILE`, then `kvtool snapshot restore \
              FILE --store fdb --instance {instance}`; or move {0} away to start with an empty \
              keyspace",
-            given.display()
+            data_dir.display()
         ),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Copies the etcd in `given` to kvtool's subdirectory. [`resolve_data_dir`] explains the arguments.
+/// Copies the etcd in `data_dir` to kvtool's subdirectory. [`resolve_data_dir`] explains the
+/// arguments.
 ///
 /// 1. etcd's database and any store that it replaces are locked until the end, so that no server
 ///    can use them.
@@ -225,37 +241,37 @@ pub(crate) async fn check_migrated(given: &Path, backend: &Backend, instance: &s
 /// 4. The replaced store is moved aside, and the copy takes its place, only once that copy is
 ///    complete and synced.
 async fn take_over(
-    given: &Path,
-    log: Option<&Path>,
+    data_dir: &Path,
+    wal_dir: Option<&Path>,
     instance: &str,
-    alone: Option<(u64, Members)>,
+    single_member: Option<(u64, Members)>,
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<()> {
-    check_not_emptied(given)?;
-    volume::check_same(given)?;
+    check_not_emptied(data_dir)?;
+    volume::check_same(data_dir)?;
 
-    let replaced = store_in(given).map(Replaced::lock).transpose()?;
-    let file = File::open(given.join(ETCD_DATABASE))?;
+    let replaced = store_in(data_dir).map(Replaced::lock).transpose()?;
+    let file = File::open(data_dir.join(ETCD_DATABASE))?;
     lock(&file, FlockOperation::NonBlockingLockExclusive)?;
     let bytes = file.metadata()?.len();
     // Keep the database open until the end, because its lock prevents etcd from starting.
     let database = Arc::new(Database::open(file, bytes).map_err(Error::from)?);
 
     let applied = meta_number(&database, APPLIED)?;
-    let separate_log = restored::separate_log(given, log, applied)?;
-    let etcd_log = read_wal(given, separate_log, &database, bytes, applied)?;
+    let separate_wal_dir = restored::separate_log(data_dir, wal_dir, applied)?;
+    let etcd_log = read_wal(data_dir, separate_wal_dir, &database, bytes, applied)?;
     let unapplied = Unapplied::of(&etcd_log)?;
 
     let loss = Loss::of(&database, &etcd_log, &unapplied, is_to_be_alone)?;
     let is_restored_cluster = etcd_log.is_restored() && etcd_log.initial_members.len() > 1;
     let cluster = if is_to_be_alone {
-        alone
-    } else if alone.is_some() && is_restored_cluster {
+        single_member
+    } else if single_member.is_some() && is_restored_cluster {
         Some(restored::cluster(&database, &etcd_log, instance).await?)
     } else {
         check_alone(&database, &etcd_log, &unapplied)?;
-        alone
+        single_member
     };
     let term = match &cluster {
         // Such a cluster has a new ID, and a member with a later term would disturb its leader.
@@ -263,73 +279,73 @@ async fn take_over(
         _ if etcd_log.is_restored() || is_to_be_alone => etcd_log.term.max(recovery_term()),
         _ => etcd_log.term,
     };
-    let progress = progress_of(&etcd_log, separate_log)?;
+    let progress = progress_of(&etcd_log, separate_wal_dir)?;
 
-    let new = given.join(OWN_NEW);
-    if let Err(error) = fs::remove_dir_all(&new)
+    let copy_dir = data_dir.join(OWN_NEW);
+    if let Err(error) = fs::remove_dir_all(&copy_dir)
         && error.kind() != ErrorKind::NotFound
     {
         return Err(error.into());
     }
     tracing::info!(bytes, "reading the etcd database");
-    check_space_in(given, &database, bytes).await?;
+    check_space_in(data_dir, &database, bytes).await?;
 
     let copying = async {
-        copy(given, instance, &database, unapplied, loss, quota).await?;
-        finish_copy(&new, cluster, term, &progress).await
+        copy(data_dir, instance, &database, unapplied, loss, quota).await?;
+        finish_copy(&copy_dir, cluster, term, &progress).await
     };
     let copied = copying.await;
     if copied.is_err() {
         // The partial copy may have filled the disk. If removal fails too, the first error is more
         // useful.
-        let _ = fs::remove_dir_all(&new);
+        let _ = fs::remove_dir_all(&copy_dir);
     }
     copied?;
 
     if let Some(replaced) = replaced {
-        replaced.set_aside(given, "a restored etcd directory replaces kvtool's data")?;
+        replaced.set_aside(data_dir, "a restored etcd directory replaces kvtool's data")?;
     }
-    fs::rename(&new, given.join(TAKEOVER_DIR))?;
-    File::open(given)?.sync_all()?;
+    fs::rename(&copy_dir, data_dir.join(TAKEOVER_DIR))?;
+    File::open(data_dir)?.sync_all()?;
     tracing::info!(
-        kept = %replace::retired_path(given).display(),
+        kept = %replace::retired_path(data_dir).display(),
         "took over the etcd keyspace; etcd's files are unchanged"
     );
     Ok(())
 }
 
-/// Fails if kvtool's subdirectory of `given` exists without a store. It was emptied or its disk is
-/// not mounted, and its data may have been newer than etcd's.
-fn check_not_emptied(given: &Path) -> Result<()> {
-    let own = given.join(TAKEOVER_DIR);
-    if own.symlink_metadata().is_ok() && !own.join(FORMAT).is_file() {
+/// Fails if kvtool's subdirectory of `data_dir` exists without a store. It was emptied or its disk
+/// is not mounted, and its data may have been newer than etcd's.
+fn check_not_emptied(data_dir: &Path) -> Result<()> {
+    let takeover_dir = data_dir.join(TAKEOVER_DIR);
+    if takeover_dir.symlink_metadata().is_ok() && !takeover_dir.join(FORMAT).is_file() {
         bail!(
             "{} exists but has no data. If its disk is not mounted, mount it. Otherwise \
              remove it to take over etcd's data, or move {} away to start or join a cluster \
              without that data",
-            own.display(),
-            given.join(MEMBER).display()
+            takeover_dir.display(),
+            data_dir.join(MEMBER).display()
         );
     }
     Ok(())
 }
 
-/// Reads the WAL of the etcd in `given`, from `separate_log` if it is elsewhere. The file of
+/// Reads the WAL of the etcd in `data_dir`, from `separate_wal_dir` if it is elsewhere. The file of
 /// `database` has `bytes`, and it has applied the entry `applied`.
 fn read_wal(
-    given: &Path,
-    separate_log: Option<&Path>,
+    data_dir: &Path,
+    separate_wal_dir: Option<&Path>,
     database: &Database,
     bytes: u64,
     applied: u64,
 ) -> Result<Log> {
-    let beside = given.join(LOG);
-    let directory = separate_log.unwrap_or(&beside);
+    let default_wal_dir = data_dir.join(LOG);
+    let directory = separate_wal_dir.unwrap_or(&default_wal_dir);
     if directory.symlink_metadata().is_err() && has_never_started(database)? {
         bail!(
             "it has no WAL and an empty database, so it has never bootstrapped or joined a \
              cluster: move {} away to start without it, or set --wal-dir if its WAL is elsewhere",
-            given.join(MEMBER).display()
+            data_dir.join(MEMBER).display()
         );
     }
 
@@ -346,9 +362,9 @@ fn read_wal(
 }
 
 /// Returns etcd's position, by which later starts can tell whether it has run again.
-fn progress_of(etcd_log: &Log, separate_log: Option<&Path>) -> Result<Progress> {
+fn progress_of(etcd_log: &Log, separate_wal_dir: Option<&Path>) -> Result<Progress> {
     let mut progress = Progress::of(etcd_log);
-    if let Some(directory) = separate_log {
+    if let Some(directory) = separate_wal_dir {
         // Record an absolute path, because every start checks this file, whatever --wal-dir is
         // then.
         let newest = std::path::absolute(directory.join(&progress.log))?;
@@ -357,37 +373,37 @@ fn progress_of(etcd_log: &Log, separate_log: Option<&Path>) -> Result<Progress> 
     Ok(progress)
 }
 
-/// Makes the copy in `new` a member of `cluster`, if there is one, and records etcd's position.
+/// Makes the copy a member of `cluster`, if there is one, and records etcd's position.
 async fn finish_copy(
-    new: &Path,
+    copy_dir: &Path,
     cluster: Option<(u64, Members)>,
     term: u64,
     progress: &Progress,
 ) -> Result<()> {
     if let Some((id, cluster)) = cluster {
-        let path = new.to_owned();
+        let path = copy_dir.to_owned();
         let bootstrap = move || bootstrap_in_term(&path, id, cluster, term).map_err(Error::from);
         crate::runtime::task::spawn_blocking(bootstrap).await??;
     }
 
-    let mut note = File::create_new(new.join(PROGRESS))?;
-    note.write_all(&serde_json::to_vec(progress)?)?;
-    note.sync_all()?;
-    File::open(new)?.sync_all()?;
+    let mut progress_file = File::create_new(copy_dir.join(PROGRESS))?;
+    progress_file.write_all(&serde_json::to_vec(progress)?)?;
+    progress_file.sync_all()?;
+    File::open(copy_dir)?.sync_all()?;
     Ok(())
 }
 
 /// Copies etcd's database to a temporary directory, and applies the rest of its WAL there.
 async fn copy(
-    given: &Path,
+    data_dir: &Path,
     instance: &str,
     database: &Arc<Database>,
     unapplied: Unapplied,
     loss: Option<Loss>,
     quota: Option<u64>,
 ) -> Result<()> {
-    let new = given.join(OWN_NEW);
-    let store = server::open_store(Backend::Raft(new), BlockCache::default()).await?;
+    let copy_dir = data_dir.join(OWN_NEW);
+    let store = server::open_store(Backend::Raft(copy_dir), BlockCache::default()).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
         tracing::info!(
@@ -462,32 +478,32 @@ fn lock(database: &File, how: FlockOperation) -> Result<()> {
 ///
 /// Fails if the etcd is running, was taken over, or has a WAL that is ahead of its database.
 pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
-    let log = database.with_file_name("../wal");
-    let is_etcds = log.is_dir() || database.ends_with(ETCD_DATABASE);
+    let wal_dir = database.with_file_name("../wal");
+    let is_etcds = wal_dir.is_dir() || database.ends_with(ETCD_DATABASE);
     if !is_etcds || !database.is_file() {
         return Ok(None);
     }
 
-    let taken = database.with_file_name("../..").join(TAKEOVER_DIR);
+    let takeover_dir = database.with_file_name("../..").join(TAKEOVER_DIR);
     // Next to a copied database, a directory with this name may be unrelated, so check the marker
     // file.
-    if was_taken_over(&taken) {
+    if was_taken_over(&takeover_dir) {
         bail!(
             "the etcd of {} was taken over, and newer writes are in {}: take a snapshot of \
              that (`kvtool snapshot save`); or, to restore etcd's own data, copy its `member` \
              directory elsewhere and restore from the copy",
             database.display(),
-            taken.display()
+            takeover_dir.display()
         );
     }
 
-    if !log.is_dir() {
+    if !wal_dir.is_dir() {
         bail!(
             "{} belongs to an etcd whose WAL is elsewhere and may contain newer writes: take \
              a snapshot of that etcd (`kvtool snapshot save`), or link its WAL directory at \
              {}",
             database.display(),
-            log.display()
+            wal_dir.display()
         );
     }
 
@@ -497,7 +513,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
         lock(&file, FlockOperation::NonBlockingLockShared)?;
         let bytes = file.metadata()?.len();
         let opened = Database::open(file.try_clone()?, bytes).map_err(Error::from)?;
-        check_applied(&Log::read(&log, meta_number(&opened, APPLIED)?)?)?;
+        check_applied(&Log::read(&wal_dir, meta_number(&opened, APPLIED)?)?)?;
         Ok(Some(file))
     };
     check().with_context(|| format!("cannot restore the etcd of {}", database.display()))
@@ -526,13 +542,13 @@ fn has_no_keys(database: &Database) -> Result<bool, Error> {
 /// Returns how many entries of the WAL next to the etcd database at `path` are not applied to it, or
 /// 0 if there is no WAL.
 pub(crate) fn unapplied_entries(path: &Path, database: &Database) -> Result<u64> {
-    let log = path.with_file_name("../wal");
-    if !path.ends_with("db") || !log.is_dir() {
+    let wal_dir = path.with_file_name("../wal");
+    if !path.ends_with("db") || !wal_dir.is_dir() {
         return Ok(0);
     }
 
     let applied = meta_number(database, APPLIED)?;
-    Ok(Log::read(&log, u64::MAX)?.last.saturating_sub(applied))
+    Ok(Log::read(&wal_dir, u64::MAX)?.last.saturating_sub(applied))
 }
 
 /// Returns the member IDs in the database.
@@ -551,18 +567,18 @@ fn members(database: &Database) -> Result<Vec<u64>, Error> {
 
 /// Returns a number from etcd's `meta` bucket, or 0 if it is missing.
 fn meta_number(database: &Database, name: &[u8]) -> Result<u64, Error> {
-    let mut found = 0;
+    let mut result = 0;
     if let Some(meta) = database.bucket(META)? {
         meta.walk::<Error>(|key, value, _| {
             if key == name
                 && let Ok(number) = value.try_into()
             {
-                found = u64::from_be_bytes(number);
+                result = u64::from_be_bytes(number);
             }
             Ok(())
         })?;
     }
-    Ok(found)
+    Ok(result)
 }
 
 /// Fails if the WAL of a stopped etcd is ahead of its database.
