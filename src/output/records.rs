@@ -153,9 +153,10 @@ impl<W: Write> Printer<W> {
 
     /// Writes the start of the document, unless that has been done.
     fn open(&mut self, first_batch: &[KeyValue]) -> Result<()> {
-        if std::mem::replace(&mut self.opened, true) {
+        if self.opened {
             return Ok(());
         }
+        self.opened = true;
 
         let revision = self.revision;
         match self.format {

@@ -48,7 +48,7 @@ pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
 pub(crate) fn left_for_clients(files: usize, has_store: bool, peers: usize) -> usize {
     let general = (files / 16).clamp(48, RESERVED_DESCRIPTORS);
     let Descriptors { cached, rewritten } = Descriptors::within(files);
-    let store = usize::from(has_store) * (cached + rewritten);
+    let store = if has_store { cached + rewritten } else { 0 };
     let peers = peers.min((files.saturating_sub(768) / 8).max(32));
     files.saturating_sub(general + store + peers).max(1)
 }

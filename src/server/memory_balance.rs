@@ -55,8 +55,9 @@ pub(super) async fn follow(mut plan: MemoryPlan, resources: Resources) {
     loop {
         tokio::time::sleep(INTERVAL).await;
         if let Some(bytes) = memory_limit::detect()
-            && available.replace(bytes) != Some(bytes)
+            && available != Some(bytes)
         {
+            available = Some(bytes);
             tracing::info!(
                 available = bytes,
                 "the memory that this process may use has changed"

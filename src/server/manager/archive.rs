@@ -364,9 +364,9 @@ impl Manager {
         ensure!(options.at.is_none(), UsageError::new(problem));
 
         let path = snapshot_of(options).context("the snapshot has disappeared")?;
-        let opened =
+        let (data, _, _file) =
             crate::runtime::task::spawn_blocking(move || snapshot::open(&path, false)).await??;
-        load_instance(store, &self.instance, opened.0, 0, &options.url).await
+        load_instance(store, &self.instance, data, 0, &options.url).await
     }
 }
 

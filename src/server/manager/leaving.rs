@@ -62,13 +62,17 @@ impl Manager {
         let applied_at_signal = raft.progress().applied;
         let mut warnings = Warnings::default();
         // Since when the cluster has had exactly two voters.
-        let mut pair_since = None;
+        let mut pair_since: Option<Instant> = None;
         loop {
             self.status.is_leaving.store(true, SeqCst);
             let decide = |survey: &Survey<'_>| {
                 // A cluster that has just shrunk to two is about to remove this member too.
                 let is_pair = survey.own.cluster.voters().count() == 2;
-                pair_since = is_pair.then(|| pair_since.unwrap_or(Instant::now()));
+                if !is_pair {
+                    pair_since = None;
+                } else if pair_since.is_none() {
+                    pair_since = Some(Instant::now());
+                }
 
                 let are_names_fresh = started.elapsed() > DNS_CACHE_TIME;
                 let is_spared = may_leave(survey, applied_at_signal, are_names_fresh)

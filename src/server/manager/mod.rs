@@ -316,7 +316,7 @@ impl Manager {
         let urls = survey.missing_urls();
         let probes = urls
             .iter()
-            .map(|missing| timeout(SURVEY_TIMEOUT, self.dialer.is_listening(missing.1)));
+            .map(|&(_, url)| timeout(SURVEY_TIMEOUT, self.dialer.is_listening(url)));
         let results = join_all(Vec::from_iter(probes)).await;
 
         let first_listening = results.iter().position(|result| *result == Ok(true));

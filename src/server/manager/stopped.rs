@@ -109,7 +109,8 @@ impl Manager {
     /// Returns whether the offline command has changed a member that waits, and removed its markers.
     async fn was_forced(&self, facts: &Facts) -> bool {
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
-        if is_marked || !(facts.is_forked || facts.is_outdated) {
+        let was_marked = facts.is_forked || facts.is_outdated;
+        if is_marked || !was_marked {
             return false;
         }
         // The marker is also missing if the disk is full.
@@ -124,7 +125,8 @@ impl Manager {
             Verdict::Forked => (&mut facts.is_forked, marker::FORKED, FORKED),
             _ => (&mut facts.is_outdated, marker::ROLLED_BACK, OUTDATED),
         };
-        if !std::mem::replace(is_marked, true) {
+        if !*is_marked {
+            *is_marked = true;
             marker::write(&self.path, file, text);
         }
     }

@@ -112,11 +112,11 @@ impl Serving<'_> {
 /// Completes when the condition holds, and never once the member has stopped.
 async fn wait_for(raft: &Raft, condition: fn(&Leadership) -> bool) {
     let mut leadership = raft.leadership();
-    if leadership
+    let has_stopped = leadership
         .wait_for(condition)
         .map(|result| result.is_err())
-        .await
-    {
+        .await;
+    if has_stopped {
         pending().await
     }
 }

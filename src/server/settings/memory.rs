@@ -75,7 +75,11 @@ impl MemoryPlan {
     ) -> Result<Option<Self>, UsageError> {
         let has_peers = (settings.group.as_ref()).is_some_and(|cluster| !cluster.listen.is_empty());
         let has_tables = matches!(settings.home, Backend::Raft(_) | Backend::Local(_));
-        let block_bytes = usize::from(has_tables) * settings.blocks.bytes();
+        let block_bytes = if has_tables {
+            settings.blocks.bytes()
+        } else {
+            0
+        };
         // The disk cache's index takes up to 24 MiB per GiB.
         let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
 
@@ -96,8 +100,16 @@ impl MemoryPlan {
     /// batches in progress.
     pub(crate) fn store_bytes(&self) -> usize {
         let eighth = self.limit_bytes / 8;
-        let tables = usize::from(self.has_tables) * 4 * memtable_bytes_within(self.limit_bytes);
-        let queues = usize::from(self.has_queues) * eighth.min(QUEUE_BYTES_MAX);
+        let tables = if self.has_tables {
+            4 * memtable_bytes_within(self.limit_bytes)
+        } else {
+            0
+        };
+        let queues = if self.has_queues {
+            eighth.min(QUEUE_BYTES_MAX)
+        } else {
+            0
+        };
         (eighth + 24 * MIB).min(BASE_BYTES_MAX) + tables + queues + self.fixed_bytes
     }
 

@@ -88,7 +88,8 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
     // `report.desired` is a hash of the settings that must be equal. A server without
     // --cluster-size reports 0.
     let differs = |peer: &Peer<'_>| {
-        desired.contains(peer.server) && ![0, own.report.desired].contains(&peer.report.desired)
+        let hash = peer.report.desired;
+        desired.contains(peer.server) && hash != 0 && hash != own.report.desired
     };
     let difference = names(survey.others().filter(differs)).map(|others| {
         format!(

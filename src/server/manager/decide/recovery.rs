@@ -130,9 +130,11 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
         Relation::Contains => true,
         Relation::Forked => false,
         Relation::Behind | Relation::Unknown => {
+            let (_, keeper_last_index) = keeper.last();
+            let (_, other_committed_index) = other.committed();
             keeper.has_generation_of(other)
                 && keeper.last() >= other.last()
-                && keeper.last().1 >= other.committed().1
+                && keeper_last_index >= other_committed_index
         }
     };
     !is_in_log && !keeper.abandons(other)
@@ -142,8 +144,12 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
 /// log has what `other` has committed. Old copies can elect a leader that lacks those entries, so
 /// they are certain to be there only if that end continues a term which both members have recorded.
 pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
+    let (keeper_last_term, _) = keeper.last();
+    let (other_committed_term, _) = other.committed();
     let is_one_term = keeper.report.history.as_ref().is_some_and(|history| {
-        history.has_batch_of_term() && [keeper.last().0, other.committed().0] == [history.term(); 2]
+        history.has_batch_of_term()
+            && keeper_last_term == history.term()
+            && other_committed_term == history.term()
     });
     keeper.compare(other) == Relation::Behind
         && !(is_one_term || lacks(keeper, other) || keeper.abandons(other))
@@ -179,7 +185,8 @@ pub(in crate::server) fn has_recent_contact(survey: &Survey<'_>) -> bool {
             .responding()
             .flat_map(|peer| [peer.caller_id(), peer.id()]),
     );
-    // An ID of 0 stands for a server whose ID is not known.
+    // The ID 0 stands for an unknown contact. A server that has just started reports it, because
+    // it does not know with whom it was in contact before.
     let is_missing = |id: &u64| *id == 0 || !responding.contains(id);
     let has_contact = |peer: Peer<'_>| {
         let connected =

@@ -110,7 +110,8 @@ fn review_within_side(survey: &Survey<'_>) -> Verdict {
     let is_sole_voter = own.cluster.voters().map(|voter| voter.id).eq([own.id()]);
     let is_overtaken =
         is_sole_voter && others_on_side().any(|peer| peer.committed().1 > own.last().1);
-    if !(own.is_out() || is_removed || is_overtaken) {
+    let must_stop = own.is_out() || is_removed || is_overtaken;
+    if !must_stop {
         return Verdict::Run;
     }
 
