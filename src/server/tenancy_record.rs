@@ -23,10 +23,12 @@ const UNKNOWN: &str = "unknown";
 /// Attempts to write the record while other servers do.
 const ATTEMPTS_MAX: u32 = 10;
 
-/// The number of changes so far, and the value of `--instance-from`.
+/// The stored record. As text it looks like `2 client-cert`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Record {
+    /// How often the rule has been changed with `--instance-from-change`.
     changes: u64,
+    /// The value of `--instance-from`, or [`NONE`] or [`UNKNOWN`].
     rule: String,
 }
 
@@ -50,7 +52,7 @@ impl Record {
     }
 }
 
-/// What a server's settings say.
+/// The tenancy that a server's settings ask for, which may differ from the [`Record`].
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wish {
     pub(super) rule: Option<Rule>,
@@ -84,7 +86,7 @@ enum Decision {
 /// Decides what a starting server does. Releases up to 0.3.0 and snapshots leave no record, so
 /// `has_only_tenants` says whether all keys are in other instances.
 fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decision {
-    let wished = |changes| Record {
+    let from_settings = |changes| Record {
         changes,
         rule: wish.rule().to_owned(),
     };
@@ -94,11 +96,11 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
             changes: 0,
             rule: UNKNOWN.to_owned(),
         },
-        None => return Decision::Write(wished(0)),
+        None => return Decision::Write(from_settings(0)),
     };
 
     if record.rule == UNKNOWN && wish.rule.is_some() {
-        return Decision::Write(wished(record.changes));
+        return Decision::Write(from_settings(record.changes));
     }
     if record.rule == wish.rule() {
         return Decision::Serve;
@@ -107,22 +109,22 @@ fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decisi
     // `--instance-from-change` must give the number of the next change. It therefore allows no
     // further change if it stays in the settings.
     if record.changes.checked_add(1) == Some(wish.change) {
-        Decision::Write(wished(wish.change))
+        Decision::Write(from_settings(wish.change))
     } else {
         Decision::Refuse(record)
     }
 }
 
 /// Says what a change from `record` to the wished rule does to the existing keys.
-fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
+fn consequence(record: &Record, wish: &Wish, own_instance: &str) -> String {
     match (record.rule.as_str(), wish.rule) {
         _ if wish.is_kamaji => "each client gets the instance that its user's role names, or is refused, and no keys move".to_owned(),
         (NONE, _) => format!(
-            "the existing keys stay in the instance {own}, which only operators can use, and each \
+            "the existing keys stay in the instance {own_instance}, which only operators can use, and each \
              tenant starts empty"
         ),
         (_, None) => format!(
-            "all clients share the instance {own}, and the tenants' keys stay stored but are not \
+            "all clients share the instance {own_instance}, and the tenants' keys stay stored but are not \
              served"
         ),
         _ => "each client gets the instance that another field of its certificate names, and no \
@@ -131,7 +133,7 @@ fn consequence(record: &Record, wish: &Wish, own: &str) -> String {
     }
 }
 
-fn refusal(record: &Record, wish: &Wish, own: &str) -> String {
+fn refusal(record: &Record, wish: &Wish, own_instance: &str) -> String {
     let describe = |rule: &str| match rule {
         NONE => "no --instance-from".to_owned(),
         UNKNOWN => "tenants".to_owned(),
@@ -143,7 +145,7 @@ fn refusal(record: &Record, wish: &Wish, own: &str) -> String {
         describe(&record.rule),
         describe(wish.rule()),
         record.changes.saturating_add(1),
-        consequence(record, wish, own)
+        consequence(record, wish, own_instance)
     )
 }
 
@@ -177,6 +179,8 @@ pub(super) async fn check(own: &Instance, wish: &Wish) -> Result<Option<String>>
                 return Ok(None);
             }
             (Ok(()), _) => return Ok(None),
+            // Another server wrote first, or the outcome is unknown. The next read shows the
+            // result.
             (Err(ApplyError::Conflict | ApplyError::Unknown), _) => {}
             (Err(error), _) => return Err(error.into()),
         }
@@ -225,12 +229,12 @@ async fn has_only_tenants(own: &Instance) -> Result<bool> {
         return Ok(false);
     }
 
-    let all = catalog::list_details(own.store()).await?;
-    let mut written = all
+    let instances = catalog::list_details(own.store()).await?;
+    let mut written_names = instances
         .iter()
         .filter(|instance| instance.is_written)
         .map(|instance| &instance.entry.name);
-    Ok(written.any(|name| name != own.name() && replace::original_of(name).is_none()))
+    Ok(written_names.any(|name| name != own.name() && replace::original_of(name).is_none()))
 }
 
 /// Completes with the reason once another server has changed the record.

@@ -74,8 +74,8 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
         async move {
             let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
             let header = response.header;
-            let found = range_responses(response).next().unwrap_or_default();
-            Ok(RangeResponse { header, ..found })
+            let result = range_responses(response).next().unwrap_or_default();
+            Ok(RangeResponse { header, ..result })
         }
     }
 
@@ -178,14 +178,14 @@ fn operation(request: Request) -> RequestOp {
 pub(super) fn range_responses(response: TxnResponse) -> impl Iterator<Item = RangeResponse> {
     let responses = response.responses.into_iter();
     responses.filter_map(|operation| match operation.response {
-        Some(Response::ResponseRange(found)) => Some(found),
+        Some(Response::ResponseRange(result)) => Some(result),
         _ => None,
     })
 }
 
 /// Returns the results of a transaction's single-key reads, in order.
 pub(super) fn get_results(response: TxnResponse) -> impl Iterator<Item = Option<KeyValue>> {
-    range_responses(response).map(|found| found.kvs.into_iter().next())
+    range_responses(response).map(|result| result.kvs.into_iter().next())
 }
 
 /// Returns a keys-only range request. A `limit` of 0 means no limit.
@@ -238,9 +238,9 @@ pub(super) fn nest(mut operations: Vec<RequestOp>) -> Vec<RequestOp> {
     }
 
     while operations.len() > FAN_OUT {
-        let mut rest = std::mem::take(&mut operations).into_iter();
-        while rest.len() > 0 {
-            let nested = when(Vec::new(), rest.by_ref().take(FAN_OUT).collect());
+        let mut remaining = std::mem::take(&mut operations).into_iter();
+        while remaining.len() > 0 {
+            let nested = when(Vec::new(), remaining.by_ref().take(FAN_OUT).collect());
             operations.push(operation(Request::RequestTxn(nested)));
         }
     }

@@ -21,7 +21,8 @@ struct Step {
     to: String,
     /// If set, only about this many bytes from the end of the partition move.
     tail_bytes: Option<u64>,
-    /// Moving this many bytes or more would not reduce the imbalance.
+    /// The difference in size between the two groups. Moving this many bytes or more would not
+    /// reduce the imbalance.
     gap: u64,
 }
 
@@ -36,38 +37,40 @@ struct Cut {
 /// Returns the next move, or `None` if the groups are even.
 fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
-    let load = |group: &String| {
+    let group_bytes = |group: &String| {
         known
             .owned_by(group)
             .map(|partition| size(partition.id))
             .sum::<u64>()
     };
 
-    let largest = known.groups.keys().max_by_key(|group| load(group))?;
-    let smallest = known.groups.keys().min_by_key(|group| load(group))?;
-    let mean = known.groups.keys().map(load).sum::<u64>() / known.groups.len() as u64;
-    let gap = load(largest) - load(smallest);
+    let largest = known.groups.keys().max_by_key(|group| group_bytes(group))?;
+    let smallest = known.groups.keys().min_by_key(|group| group_bytes(group))?;
+    let mean = known.groups.keys().map(group_bytes).sum::<u64>() / known.groups.len() as u64;
+    let gap = group_bytes(largest) - group_bytes(smallest);
     let slack = mean / TOLERANCE;
     if gap <= 2 * slack {
         return None;
     }
 
     // Choose the smallest partition that has about the wanted amount or more, or else the largest.
-    let wanted = (load(largest) - mean).min(mean - load(smallest)).max(1);
+    let wanted_bytes = (group_bytes(largest) - mean)
+        .min(mean - group_bytes(smallest))
+        .max(1);
     let mut owned: Vec<_> = known
         .owned_by(largest)
         .map(|partition| partition.id)
         .collect();
     owned.sort_by_key(|id| size(*id));
-    let mut sufficient = owned.iter().filter(|id| size(**id) + slack >= wanted);
+    let mut sufficient = owned.iter().filter(|id| size(**id) + slack >= wanted_bytes);
     let partition = sufficient.find(|id| size(**id) > 0).or(owned.last());
     let partition = *partition?;
 
-    let is_too_large = size(partition) > wanted + slack || size(partition) >= gap;
+    let is_too_large = size(partition) > wanted_bytes + slack || size(partition) >= gap;
     Some(Step {
         partition,
         to: smallest.clone(),
-        tail_bytes: is_too_large.then_some(wanted),
+        tail_bytes: is_too_large.then_some(wanted_bytes),
         gap,
     })
 }
@@ -81,11 +84,13 @@ impl<K: Keyspace> Operator<K> {
     /// Fails if the master or a group is unavailable, or a split or move fails.
     pub async fn balance_by_size(&self) -> Result<usize> {
         let mut known = self.configuration(None).await?;
+        // This fails if a change is in progress.
         known.next()?;
         let mut sizes = HashMap::new();
         for partition in &known.partitions {
             sizes.insert(partition.id, self.usage(partition.id, true).await?.bytes);
         }
+        // Without any data there are no sizes to compare, so even out the numbers of partitions.
         if sizes.values().sum::<u64>() == 0 {
             return self.balance().await;
         }
@@ -95,10 +100,10 @@ impl<K: Keyspace> Operator<K> {
         while moves < moves_max
             && let Some(step) = next_step(&known, &sizes)
         {
-            let mut moving = step.partition;
+            let mut moved_id = step.partition;
             if let Some(wanted) = step.tail_bytes {
-                let size = sizes.get(&moving).copied().unwrap_or(0);
-                let Some(cut) = self.find_cut(moving, size.saturating_sub(wanted)).await? else {
+                let size = sizes.get(&moved_id).copied().unwrap_or(0);
+                let Some(cut) = self.find_cut(moved_id, size.saturating_sub(wanted)).await? else {
                     break;
                 };
                 let tail_bytes = size.saturating_sub(cut.head_bytes);
@@ -108,23 +113,23 @@ impl<K: Keyspace> Operator<K> {
 
                 self.probe(&known, &step.to).await?;
                 self.split(&cut.at).await?;
-                let split = self.configuration(None).await?;
-                moving = split.partition_of(&cut.at).ok_or(Error::NoGroups)?.id;
-                sizes.extend([(step.partition, cut.head_bytes), (moving, tail_bytes)]);
+                let after_split = self.configuration(None).await?;
+                moved_id = after_split.partition_of(&cut.at).ok_or(Error::NoGroups)?.id;
+                sizes.extend([(step.partition, cut.head_bytes), (moved_id, tail_bytes)]);
             }
 
-            self.relocate(moving, &step.to).await?;
+            self.relocate(moved_id, &step.to).await?;
             moves += 1;
             known = self.configuration(None).await?;
         }
         Ok(moves)
     }
 
-    /// Returns the cut, other than at the first key, whose first part is closest to `bytes`.
-    async fn find_cut(&self, id: u64, bytes: u64) -> Result<Option<Cut>> {
+    /// Returns the cut, other than at the first key, whose first part is closest to `target_bytes`.
+    async fn find_cut(&self, id: u64, target_bytes: u64) -> Result<Option<Cut>> {
         let mut reader = self.read_partition(id).await?;
         let mut best: Option<Cut> = None;
-        let mut before = 0_u64;
+        let mut bytes_before_key = 0_u64;
         loop {
             let pairs = reader.next().await?;
             if pairs.is_empty() {
@@ -132,18 +137,20 @@ impl<K: Keyspace> Operator<K> {
             }
 
             for (key, value) in pairs {
-                let distance = before.abs_diff(bytes);
+                // The cuts come closer to the target and then move away from it, so the search ends
+                // at the first one that is worse.
+                let distance = bytes_before_key.abs_diff(target_bytes);
                 if let Some(cut) = &best
-                    && cut.head_bytes.abs_diff(bytes) < distance
+                    && cut.head_bytes.abs_diff(target_bytes) < distance
                 {
                     return Ok(best);
                 }
                 let size = (key.len() + value.len()) as u64;
-                best = (before > 0).then_some(Cut {
+                best = (bytes_before_key > 0).then_some(Cut {
                     at: key,
-                    head_bytes: before,
+                    head_bytes: bytes_before_key,
                 });
-                before += size;
+                bytes_before_key += size;
             }
         }
     }

@@ -35,7 +35,7 @@ pub(crate) struct ChangeReader<K> {
     fence_value: String,
     received: VecDeque<Event>,
     /// When the last response was returned.
-    responded: Option<Instant>,
+    last_response_at: Option<Instant>,
     state: State,
 }
 
@@ -58,7 +58,11 @@ fn unavailable(position: Position) -> Error {
 }
 
 impl<K: Keyspace> Router<K> {
-    /// Starts reading the changes after `position`.
+    /// Starts reading the changes after a position.
+    ///
+    /// - If its `since` is 0, the reader starts at the present.
+    /// - Otherwise, if its `revision` is 0, the reader starts where that assignment began.
+    /// - Otherwise the reader continues after that revision.
     pub(crate) async fn changes(&self, after: Position) -> Result<ChangeReader<K>, DataError> {
         let mut retry = Retry::new(false);
         loop {
@@ -92,6 +96,8 @@ impl<K: Keyspace> Router<K> {
                 if after.since != 0 {
                     return Err(unavailable(after).into());
                 }
+                // The group does not have the fence that this configuration names. Unless it has
+                // lost its data, a change is under way or the configuration is outdated.
                 self.fail_if_lost(&stored, &group.name).await?;
                 retry.fenced(stored.revision).await?;
                 continue;
@@ -108,7 +114,7 @@ impl<K: Keyspace> Router<K> {
                 keys: data_range(&partition.start, end.map(AsRef::as_ref)),
                 fence_value,
                 received: VecDeque::new(),
-                responded: None,
+                last_response_at: None,
                 state: State::Reading,
             });
         }
@@ -137,8 +143,8 @@ async fn first_revision<K: Keyspace>(
         ..RangeRequest::default()
     };
     match group.read(request).await {
-        Ok(found) => {
-            let fence = found.kvs.first();
+        Ok(response) => {
+            let fence = response.kvs.first();
             let had_fence = fence.is_some_and(|fence| fence.value == fence_value);
             Ok(had_fence.then_some(revision))
         }
@@ -154,7 +160,7 @@ impl<K: Keyspace> ChangeReader<K> {
         match self.state {
             State::Done => return Ok(None),
             // The first response only reports the starting position.
-            State::Reading if self.responded.is_none() => {}
+            State::Reading if self.last_response_at.is_none() => {}
             State::Reading => response.changes = self.read().await?,
             State::Ended => {}
         }
@@ -165,7 +171,7 @@ impl<K: Keyspace> ChangeReader<K> {
         }
 
         response.position = Some(self.position);
-        self.responded = Some(Instant::now());
+        self.last_response_at = Some(Instant::now());
         Ok(Some(response))
     }
 
@@ -183,7 +189,7 @@ impl<K: Keyspace> ChangeReader<K> {
 
             let changes = self.take_revisions();
             let is_due = self
-                .responded
+                .last_response_at
                 .is_none_or(|at| at.elapsed() > POSITION_INTERVAL);
             if is_due || !changes.is_empty() || self.state != State::Reading {
                 return Ok(changes);
@@ -234,7 +240,7 @@ impl<K: Keyspace> ChangeReader<K> {
         let has_assignment = |known: &Configuration| {
             known
                 .find(partition)
-                .is_ok_and(|(found, _)| found.since == since)
+                .is_ok_and(|(current, _)| current.since == since)
         };
 
         let mut number = since + 1;

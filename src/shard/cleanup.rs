@@ -79,6 +79,7 @@ impl<K: Keyspace> Operator<K> {
         let group = self.0.group(known, name)?;
         group.probe().await?;
         let (start, end) = fence_range();
+        // These are all fences at first. The current ones are removed from the list below.
         let mut strays = group.read(with_values(&start, &end, 0)).await?.kvs;
         let (record, recorded_at) = Record::load(known, &group).await?;
         if record.number > known.number {
@@ -91,6 +92,7 @@ impl<K: Keyspace> Operator<K> {
         let fence_count = strays.len();
         strays.retain(|fence| !is_current(known, name, fence));
         let current_count = fence_count - strays.len();
+        // The group lacks a current fence for one of its partitions.
         if current_count < known.load(name) {
             return self.repair(known, name, record.number).await;
         }
@@ -117,9 +119,12 @@ impl<K: Keyspace> Operator<K> {
         delete_leftovers(known, &group, recorded_at, &strays, &leftovers).await
     }
 
-    /// Gives a group new fences if the last change that it saw, `seen`, was canceled.
-    async fn repair(&self, known: &Configuration, name: &str, seen: u64) -> Result<()> {
-        for number in seen..=known.number.min(seen + 1) {
+    /// Gives a group new fences if the last change that it saw, number `last_seen`, was canceled.
+    ///
+    /// A cancellation starts a [`Task::Keep`] for the group. That task is in the configuration
+    /// `last_seen` if the group had begun it, and otherwise in the next one.
+    async fn repair(&self, known: &Configuration, name: &str, last_seen: u64) -> Result<()> {
+        for number in last_seen..=known.number.min(last_seen + 1) {
             let change = self.configuration(Some(number)).await?.change;
             let task = change.map(|change| change.task);
             if !matches!(task, Some(Task::Keep { group, .. }) if group == name) {
@@ -145,6 +150,8 @@ impl<K: Keyspace> Operator<K> {
         name: &str,
         fence: &KeyValue,
     ) -> Result<bool> {
+        // A fence's value is `PLANE SINCE`, where `SINCE` is the configuration that started the
+        // move. If the move was canceled, the next configuration says so.
         let since = fence.value.rsplit(|byte| *byte == b' ').next();
         let since = since.and_then(parse_number);
         let Some(since) = since.filter(|since| *since < known.number) else {

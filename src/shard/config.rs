@@ -14,7 +14,7 @@ pub(super) const FIRST_PARTITION: u64 = 1;
 /// One numbered version of the partition assignment, stored in the master keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configuration {
-    /// A random ID that distinguishes this plane from others.
+    /// A random ID that distinguishes this sharded service, or plane, from others.
     pub plane: String,
     /// The version number, which increases by one with each configuration.
     pub number: u64,
@@ -58,7 +58,7 @@ pub struct Change {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Task {
-    /// Assigns all keys to the first group.
+    /// Founds the service: assigns all keys to the first group.
     Found {
         /// The group name.
         group: String,
@@ -143,10 +143,10 @@ pub(super) fn decode<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Bytes
 impl Configuration {
     /// Returns the partition that contains `key`, or `None` if there are no groups yet.
     pub fn partition_of(&self, key: &[u8]) -> Option<&Partition> {
-        let after = self
+        let next_index = self
             .partitions
             .partition_point(|partition| partition.start <= key);
-        self.partitions.get(after.checked_sub(1)?)
+        self.partitions.get(next_index.checked_sub(1)?)
     }
 
     /// Returns whether `other` is a later configuration of the same plane.
@@ -281,6 +281,7 @@ impl Configuration {
     ///
     /// Fails if the group does not exist or still owns partitions, or a change is in progress.
     pub fn left(&self, group: &str) -> Result<Self> {
+        // This fails if the group does not exist.
         self.endpoints(group)?;
         if self.load(group) > 0 {
             return Err(Error::Refused(
@@ -377,21 +378,21 @@ impl Configuration {
             .groups
             .keys()
             .filter(|group| Some(group.as_str()) != leaving);
-        let least = others.min_by_key(|group| self.load(group))?;
+        let least_loaded = others.min_by_key(|group| self.load(group))?;
         let source = match leaving {
             Some(leaving) => leaving,
             None => {
-                let most = self.groups.keys().max_by_key(|group| self.load(group))?;
-                if self.load(most) <= self.load(least) + 1 {
+                let most_loaded = self.groups.keys().max_by_key(|group| self.load(group))?;
+                if self.load(most_loaded) <= self.load(least_loaded) + 1 {
                     return None;
                 }
-                most.as_str()
+                most_loaded.as_str()
             }
         };
 
         let mut partitions = self.partitions.iter();
         let partition = partitions.find(|partition| partition.group == source)?;
-        Some((partition.id, least.clone()))
+        Some((partition.id, least_loaded.clone()))
     }
 
     /// Returns the next configuration, with the current change applied.
@@ -419,6 +420,7 @@ impl Configuration {
                     start: at,
                     ..next.partitions[index].clone()
                 };
+                // A split at the first key leaves nothing of the old partition.
                 if new.start == next.partitions[index].start {
                     next.partitions[index] = new;
                 } else {
@@ -427,9 +429,9 @@ impl Configuration {
             }
             Task::Merge {
                 partition,
-                next: gone,
+                next: successor,
             } => {
-                let index = next.index_of(gone)?;
+                let index = next.index_of(successor)?;
                 next.partitions.remove(index);
                 let index = next.index_of(partition)?;
                 next.partitions[index].since = number;

@@ -1,4 +1,7 @@
-//! Deletes keys from a group that is out of space, and so cannot store a marker.
+//! Deletes keys from a group that is out of space.
+//!
+//! A write normally stores a marker, by which a retry recognizes that it was already applied. A
+//! full group cannot store one, so these deletes compare the key's mod revision instead.
 
 use super::backend::{Fault, Keyspace, delete, get, get_results, mod_revision_equals};
 use super::layout::data_key;
@@ -11,6 +14,7 @@ use bytes::Bytes;
 /// The version of a key to delete.
 #[derive(Default)]
 struct Target {
+    /// The key's mod revision. It is 0 if the key is missing or has not been read yet.
     revision: i64,
     /// The fence value under which `revision` was read.
     fence_value: Bytes,
@@ -23,12 +27,12 @@ impl<K: Keyspace> Router<K> {
     pub(super) async fn delete_when_full(&self, key: &[u8]) -> Result<()> {
         let mut retry = Retry::new(false);
         let mut target = Target::default();
-        let freed = self.delete_version(key, &mut retry, &mut target).await;
-        match (freed, retry.unresponsive) {
+        let result = self.delete_version(key, &mut retry, &mut target).await;
+        match (result, retry.unresponsive) {
             (Err(_), Some((group, reason))) if target.may_be_gone => {
                 Err(Error::Unknown { group, reason })
             }
-            (freed, _) => freed,
+            (result, _) => result,
         }
     }
 
@@ -50,6 +54,8 @@ impl<K: Keyspace> Router<K> {
                 target.revision = 0;
             }
 
+            // The first attempt expects revision 0. If the key exists, that compare fails, and the
+            // `failure` branch returns the revision for the next attempt.
             let request = TxnRequest {
                 compare: vec![
                     route.fence_compare(),
@@ -69,9 +75,9 @@ impl<K: Keyspace> Router<K> {
                 }
             };
 
-            let mut keys = get_results(response);
-            let fence = keys.next().flatten();
-            let data = keys.next().flatten();
+            let mut results = get_results(response);
+            let fence = results.next().flatten();
+            let data = results.next().flatten();
             if fence.is_none_or(|fence| fence.value != route.fence_value) {
                 retry.fenced(route.revision).await?;
             } else if target.may_be_gone {

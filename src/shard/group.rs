@@ -61,13 +61,13 @@ impl<K: Keyspace> Group<K> {
         fence: &Bytes,
         expected: &[u8],
     ) -> Result<Option<RangeResponse>, Fault> {
-        let is_stale = request.serializable;
-        let found = self.attempt_range(request).await?;
-        let read_at = found.header.map_or(0, |header| header.revision);
+        let allows_stale = request.serializable;
+        let response = self.attempt_range(request).await?;
+        let read_at = response.header.map_or(0, |header| header.revision);
 
         // The fence must be read at that revision or a later one. A cheap serializable read nearly
         // always achieves that, so it is tried first.
-        for serializable in [true, is_stale] {
+        for serializable in [true, allows_stale] {
             let check = RangeRequest {
                 key: fence.clone(),
                 serializable,
@@ -79,9 +79,9 @@ impl<K: Keyspace> Group<K> {
                 .is_some_and(|header| header.revision >= read_at)
             {
                 let fence = checked.kvs.first();
-                let held = fence
+                let was_in_place = fence
                     .is_some_and(|fence| fence.value == expected && fence.mod_revision <= read_at);
-                return Ok(held.then_some(found));
+                return Ok(was_in_place.then_some(response));
             }
         }
         Ok(None)

@@ -116,6 +116,7 @@ impl<K: Keyspace> Router<K> {
         }))
     }
 
+    /// Returns whether a group's keyspace has lost its data, or is that of another cluster.
     async fn is_lost(&self, known: &Configuration, name: &str) -> Result<bool> {
         let record = Record::find(known, &self.group(known, name)?).await?;
         Ok(record.is_none())

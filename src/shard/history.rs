@@ -85,13 +85,13 @@ impl<K: Keyspace> History<K> {
             kv: event.kv.unwrap_or_default(),
         });
         let events: Vec<_> = events.collect();
-        let reached = match events.last() {
+        let reached_revision = match events.last() {
             Some(last) => last.kv.mod_revision,
             // The response that confirms the watch comes before any events that it has to replay.
             None if response.created => 0,
             None => response.header.unwrap_or_default().revision,
         };
-        self.revision = self.revision.max(reached);
+        self.revision = self.revision.max(reached_revision);
         Ok(events)
     }
 }

@@ -1,4 +1,7 @@
 //! The key layout within a group's keyspace.
+//!
+//! A *user key* is the key that a client names, such as `color`. Its *storage key* is the one in
+//! the group's keyspace, such as `kvtool/shard/d/color`.
 
 use bytes::Bytes;
 

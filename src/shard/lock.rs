@@ -63,7 +63,7 @@ impl Record {
         let stored_record = results.next().flatten();
         let stored_name = results.next().flatten();
         let (record, mod_revision) = match stored_record {
-            Some(found) => (Self::read(&found.value)?, found.mod_revision),
+            Some(stored) => (Self::read(&stored.value)?, stored.mod_revision),
             None => (Self::default(), 0),
         };
 
@@ -90,16 +90,18 @@ impl<K: Keyspace> ChangeLock<K> {
     /// Takes over the change with this number in a group.
     pub(super) async fn take(known: &Configuration, group: Group<K>, number: u64) -> Result<Self> {
         loop {
-            let (found, mod_revision) = Record::load(known, &group).await?;
-            if found.number > number {
+            let (previous, mod_revision) = Record::load(known, &group).await?;
+            if previous.number > number {
                 return Err(Error::Ahead(group.name));
             }
 
             let record = Record {
                 number,
                 process: rand::random(),
-                revision: if found.number == number {
-                    found.revision
+                // A process that resumes the same change keeps the revision at which its copy
+                // began.
+                revision: if previous.number == number {
+                    previous.revision
                 } else {
                     0
                 },
@@ -148,7 +150,7 @@ impl<K: Keyspace> ChangeLock<K> {
         } else {
             // An earlier attempt may have succeeded and lost its response.
             match get_results(response).next().flatten() {
-                Some(found) if Record::read(&found.value)? == next => found.mod_revision,
+                Some(stored) if Record::read(&stored.value)? == next => stored.mod_revision,
                 _ => return Err(Error::Overtaken),
             }
         };

@@ -44,7 +44,7 @@ pub struct Stored {
 pub struct Master<K>(pub Group<K>);
 
 /// Returns the key of the configuration with this number.
-fn numbered(number: u64) -> Bytes {
+fn numbered_key(number: u64) -> Bytes {
     format!("kvtool/shard/configurations/{number:016x}").into()
 }
 
@@ -69,20 +69,22 @@ pub(super) fn encode(configuration: &Configuration) -> Result<Bytes> {
 }
 
 impl Stored {
-    pub(super) fn read(found: Option<KeyValue>) -> Result<Self> {
-        let Some(found) = found else {
+    /// Decodes a configuration's key. A missing key yields the empty configuration.
+    pub(super) fn read(kv: Option<KeyValue>) -> Result<Self> {
+        let Some(kv) = kv else {
             return Ok(Self::default());
         };
 
-        let versioned = serde_json::from_slice::<Versioned<IgnoredAny>>(&found.value);
+        // A newer layout may decode without an error but mean something else, so check it first.
+        let versioned = serde_json::from_slice::<Versioned<IgnoredAny>>(&kv.value);
         if versioned.is_ok_and(|versioned| versioned.layout > LAYOUT) {
             return Err(Error::Unreadable("the layout version of the configuration"));
         }
 
-        let configuration = serde_json::from_slice(&found.value);
+        let configuration = serde_json::from_slice(&kv.value);
         Ok(Self {
             configuration: configuration.map_err(|_| Error::Unreadable("the configuration"))?,
-            revision: found.mod_revision,
+            revision: kv.mod_revision,
         })
     }
 }
@@ -90,7 +92,7 @@ impl Stored {
 impl<K: Keyspace> Master<K> {
     /// Loads the configuration with the given number, or the latest one.
     pub async fn load(&self, number: Option<u64>) -> Result<Stored> {
-        let key = number.map_or(NEWEST, numbered);
+        let key = number.map_or(NEWEST, numbered_key);
         let request = TxnRequest {
             success: vec![get(&key)],
             ..TxnRequest::default()
@@ -100,14 +102,14 @@ impl<K: Keyspace> Master<K> {
 
     /// Returns whether a configuration before the one with this `number` lists `group`.
     pub(super) async fn has_listed(&self, group: &str, number: u64) -> Result<bool> {
-        let mut start = numbered(0);
-        let end = numbered(number);
+        let mut start = numbered_key(0);
+        let end = numbered_key(number);
         while start < end {
             let request = with_values(&start, &end, HISTORY_PAGE_KEYS);
             let page = self.0.read(request).await?.kvs;
             start = page.last().map_or(end.clone(), |last| successor(&last.key));
-            for found in page {
-                let earlier = Stored::read(Some(found))?.configuration;
+            for kv in page {
+                let earlier = Stored::read(Some(kv))?.configuration;
                 if earlier.groups.contains_key(group) {
                     return Ok(true);
                 }
@@ -118,8 +120,8 @@ impl<K: Keyspace> Master<K> {
 
     /// Returns the URLs that the nodes of a group last registered.
     pub(super) async fn registered(&self, group: &str) -> Result<Vec<String>> {
-        let found = self.0.read_key(&registered_key(group)).await?;
-        let text = found.map(|found| found.value).unwrap_or_default();
+        let kv = self.0.read_key(&registered_key(group)).await?;
+        let text = kv.map(|kv| kv.value).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         Ok(text.split_terminator(',').map(str::to_owned).collect())
     }
@@ -146,7 +148,7 @@ impl<K: Keyspace> Master<K> {
     ) -> Result<Option<Stored>> {
         let text = encode(&next)?;
         operations.push(put(&NEWEST, text.clone(), 0));
-        operations.push(put(&numbered(next.number), text, 0));
+        operations.push(put(&numbered_key(next.number), text, 0));
         let request = TxnRequest {
             compare: vec![mod_revision_equals(&NEWEST, before.revision)],
             success: operations,
@@ -163,8 +165,8 @@ impl<K: Keyspace> Master<K> {
         }
 
         // An earlier attempt may have stored it and lost the response.
-        let found = Stored::read(get_results(response).next().flatten())?;
-        Ok((found.configuration == next).then_some(found))
+        let newest = Stored::read(get_results(response).next().flatten())?;
+        Ok((newest.configuration == next).then_some(newest))
     }
 }
 

@@ -62,10 +62,11 @@ impl<K: Keyspace> Operator<K> {
 
         // Whether the group is listed and owns partitions must not change after the keyspace has
         // been checked.
-        let state = |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
-        let before = state(&self.verify_or_claim(&group, force).await?);
+        let membership =
+            |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
+        let before = membership(&self.verify_or_claim(&group, force).await?);
         let joined = |known: &Configuration| {
-            if state(known) != before {
+            if membership(known) != before {
                 return Err(Error::Refused(
                     "the group was changed concurrently: try again",
                 ));
@@ -75,12 +76,16 @@ impl<K: Keyspace> Operator<K> {
         self.run_change_with(joined, operations).await
     }
 
-    /// Adds this shard node's group, or updates its URLs if `own` are new. Returns whether there
-    /// was nothing to change.
+    /// Adds this shard node's group, or updates its URLs if `own_urls` are new. Returns whether
+    /// there was nothing to change.
     ///
     /// The decisions of an operator stand: URLs that were replaced stay out, and for a group that
     /// has left, this fails with [`Error::NoSuchGroup`].
-    pub(crate) async fn register(&self, own: &[String], mut urls: Vec<String>) -> Result<bool> {
+    pub(crate) async fn register(
+        &self,
+        own_urls: &[String],
+        mut urls: Vec<String>,
+    ) -> Result<bool> {
         let name = self.0.home().unwrap_or_default();
         let master = self.0.master();
         let stored = master.load(None).await?;
@@ -88,11 +93,12 @@ impl<K: Keyspace> Operator<K> {
         if let Some(listed) = known.groups.get(name) {
             // Another cluster that was given the same group name must not take the group over.
             self.0.require_data(known, name).await?;
-            let has_own = |urls: &[String]| own.iter().any(|url| urls.contains(url));
-            if has_own(&master.registered(name).await?) {
+            let includes_this_node =
+                |urls: &[String]| own_urls.iter().any(|url| urls.contains(url));
+            if includes_this_node(&master.registered(name).await?) {
                 return Ok(true);
             }
-            if has_own(listed) {
+            if includes_this_node(listed) {
                 let record = record_registered(name, listed);
                 master.apply_if_newest(&stored, record).await?;
                 return Ok(true);
@@ -101,7 +107,7 @@ impl<K: Keyspace> Operator<K> {
             return Err(Error::NoSuchGroup(name.to_owned()));
         }
 
-        urls.extend_from_slice(own);
+        urls.extend_from_slice(own_urls);
         urls.sort();
         urls.dedup();
         let record = record_registered(name, &urls);
@@ -120,6 +126,7 @@ impl<K: Keyspace> Operator<K> {
 
             let group = self.0.group(&known, name)?;
             let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
+            // A group that does not respond in time, or has no record, is skipped.
             if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known
@@ -138,47 +145,51 @@ impl<K: Keyspace> Operator<K> {
         loop {
             // The transaction below detects any change made after these reads.
             let record = group.read_key(&change_key()).await?;
-            let record_at = record.as_ref().map_or(0, |record| record.mod_revision);
-            let found = group.read_key(&name_key()).await?;
+            let record_revision = record.as_ref().map_or(0, |record| record.mod_revision);
+            let stored_name = group.read_key(&name_key()).await?;
             let known = self.configuration(None).await?;
             known.next()?;
 
-            let text = name_text(&known.plane, &group.name);
-            if let Some(found) = &found
-                && found.value != text
+            let expected_name = name_text(&known.plane, &group.name);
+            if let Some(stored_name) = &stored_name
+                && stored_name.value != expected_name
             {
-                return Err(already_a_group(&known, &found.value));
+                return Err(already_a_group(&known, &stored_name.value));
             }
 
             // The change record counts only if the keyspace already has the group's name.
             let record = record
                 .map(|record| Record::read(&record.value))
                 .transpose()?;
-            let seen = match record {
-                Some(record) if found.is_some() => record.number,
+            let last_seen_change = match record {
+                Some(record) if stored_name.is_some() => record.number,
                 _ => 0,
             };
             let owned = known.owned_by(&group.name);
             let last_assignment = owned.map(|partition| partition.since).max();
             match last_assignment {
-                Some(since) if seen >= since => return Ok(known),
+                Some(since) if last_seen_change >= since => return Ok(known),
                 Some(_) if !force => return Err(WRONG_KEYSPACE),
+                // The group owns no partitions, or `force` accepts the loss of their keys.
                 _ => {}
             }
 
             // The new record fences off all earlier changes.
             let newest = Record {
-                number: seen.max(known.number),
+                number: last_seen_change.max(known.number),
                 process: rand::random(),
                 revision: 0,
             };
             let request = TxnRequest {
                 compare: vec![
-                    mod_revision_equals(&name_key(), found.map_or(0, |found| found.mod_revision)),
-                    mod_revision_equals(&change_key(), record_at),
+                    mod_revision_equals(
+                        &name_key(),
+                        stored_name.map_or(0, |stored_name| stored_name.mod_revision),
+                    ),
+                    mod_revision_equals(&change_key(), record_revision),
                 ],
                 success: vec![
-                    put(&name_key(), text, 0),
+                    put(&name_key(), expected_name, 0),
                     put(&change_key(), newest.text()?, 0),
                 ],
                 failure: Vec::new(),
@@ -200,10 +211,10 @@ impl<K: Keyspace> Operator<K> {
             known.endpoints(name)?;
             if known.load(name) == 0 {
                 let group = self.0.group(&known, name)?;
-                let found = group.read_key(&name_key()).await;
+                let stored_name = group.read_key(&name_key()).await;
                 self.run_change(|known| known.left(name)).await?;
-                return match found {
-                    Ok(Some(found)) => release(&group, found.mod_revision).await,
+                return match stored_name {
+                    Ok(Some(stored_name)) => release(&group, stored_name.mod_revision).await,
                     Ok(None) => Ok(()),
                     // The keyspace may be lost, and it is no longer a group anyway.
                     Err(error) => {
@@ -213,8 +224,8 @@ impl<K: Keyspace> Operator<K> {
                 };
             }
 
-            let last = "no other group can take its partitions: the last group cannot leave";
-            let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(last))?;
+            let refusal = "no other group can take its partitions: the last group cannot leave";
+            let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(refusal))?;
             self.relocate(id, &to).await?;
         }
     }
@@ -247,9 +258,10 @@ fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
 }
 
 /// Deletes the keys of former partitions from a keyspace, then its group name. Stops if the
-/// keyspace has rejoined.
-async fn release<K: Keyspace>(group: &Group<K>, named_at: i64) -> Result<()> {
-    let guard = vec![mod_revision_equals(&name_key(), named_at)];
+/// keyspace has rejoined, which it notices because the name no longer has the mod revision
+/// `name_revision`.
+async fn release<K: Keyspace>(group: &Group<K>, name_revision: i64) -> Result<()> {
+    let guard = vec![mod_revision_equals(&name_key(), name_revision)];
     if group.clear(&data_range(b"", None), &guard).await? {
         let keys = [name_key(), saved_configuration_key()];
         let deletes = keys.iter().map(|key| delete(key, &Bytes::new())).collect();

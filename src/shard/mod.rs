@@ -3,6 +3,12 @@
 //! Keys are divided into partitions, and a numbered configuration assigns each partition to a
 //! group. It is stored in the master keyspace, which may also be a group. Everything uses etcd
 //! transactions, so a group can be a kvtool Raft cluster, kvtool servers on FoundationDB, or etcd.
+//!
+//! Two kinds of records in a group's keyspace appear throughout this module:
+//!
+//! - A *fence* says that the group owns a partition. Every request compares it, so a request that
+//!   was routed by an outdated configuration fails instead of reaching the old owner.
+//! - A *marker* says that a write has been applied, so that a retry does not apply it again.
 
 // Each module imports only from its own group and the groups below it.
 //

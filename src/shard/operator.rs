@@ -138,18 +138,18 @@ impl<K: Keyspace> Operator<K> {
             return Ok(());
         };
 
-        let kept = match self.probe(known, group).await {
+        let keep_result = match self.probe(known, group).await {
             Ok(()) => self.finish(stored.clone()).await,
             failed => failed,
         };
-        match kept {
+        match keep_result {
             Err(
                 Error::Unavailable { .. }
                 | Error::Keyspace { .. }
                 | Error::Refused(_)
                 | Error::Ahead(_),
             ) => self.abandon(&stored).await.map(drop),
-            ended => ended,
+            result => result,
         }
     }
 
@@ -247,24 +247,24 @@ impl<K: Keyspace> Operator<K> {
         Ok(Some(revisions))
     }
 
-    /// Stores the configuration that `next` derives from the latest one, and runs its change.
+    /// Stores the configuration that `derive_next` makes of the latest one, and runs its change.
     pub(super) async fn run_change(
         &self,
-        next: impl Fn(&Configuration) -> Result<Configuration>,
+        derive_next: impl Fn(&Configuration) -> Result<Configuration>,
     ) -> Result<()> {
-        self.run_change_with(next, Vec::new()).await
+        self.run_change_with(derive_next, Vec::new()).await
     }
 
     /// Like [`run_change`](Self::run_change), but applies `operations` to the master together with
     /// the configuration.
     pub(super) async fn run_change_with(
         &self,
-        next: impl Fn(&Configuration) -> Result<Configuration>,
+        derive_next: impl Fn(&Configuration) -> Result<Configuration>,
         operations: Vec<RequestOp>,
     ) -> Result<()> {
         loop {
             let known = self.0.master().load(None).await?;
-            let next = next(&known.configuration)?;
+            let next = derive_next(&known.configuration)?;
             let storing = self.0.master().store_with(&known, next, operations.clone());
             if let Some(stored) = storing.await? {
                 return self.finish_or_roll_back(stored).await;
@@ -286,6 +286,7 @@ impl<K: Keyspace> Operator<K> {
         };
 
         let note = format!("{task} failed and was rolled back");
+        // Failures of the master, and errors that are not listed here, leave the change in place.
         let master = &self.0.master().0.name;
         let rolled_back = match error.clone() {
             Error::Keyspace { group, error } if group != *master => Error::Keyspace {
@@ -309,8 +310,8 @@ impl<K: Keyspace> Operator<K> {
     /// Runs a configuration's change and any follow-up task.
     pub(super) async fn finish(&self, mut stored: Stored) -> Result<()> {
         while let Some(change) = stored.configuration.change.clone() {
-            let done = self.perform(&stored.configuration, &change).await;
-            if done.is_ok() {
+            let result = self.perform(&stored.configuration, &change).await;
+            if result.is_ok() {
                 let next = stored.configuration.completed()?;
                 if let Some(next) = self.0.master().store(&stored, next).await? {
                     stored = next;
@@ -321,12 +322,13 @@ impl<K: Keyspace> Operator<K> {
             // The change has failed here, or another process has stored a configuration first. That
             // process may be running the same change, and may be further along.
             let newest = self.0.master().load(None).await?;
-            let next = newest.configuration.change.as_ref();
-            if next.is_none_or(|next| next.task != change.task) {
+            let newest_change = newest.configuration.change.as_ref();
+            if newest_change.is_none_or(|newest_change| newest_change.task != change.task) {
                 return self.check_done(&stored.configuration, &change.task).await;
             }
+            // Nothing has happened in the meantime, so an error is final.
             if newest == stored {
-                done?;
+                result?;
             }
             stored = newest;
         }
@@ -352,10 +354,11 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
+    /// Carries out a change in the groups. It is safe to repeat.
     async fn perform(&self, known: &Configuration, change: &Change) -> Result<()> {
         let number = change.number;
-        let serves = |partition| assign(known, partition, number);
-        let stops = |partition| delete(&fence_key(partition), &Bytes::new());
+        let start_serving = |partition| assign(known, partition, number);
+        let stop_serving = |partition| delete(&fence_key(partition), &Bytes::new());
 
         // The fences to write, and the partitions between which keys pass.
         let (mut fences, from, to) = match &change.task {
@@ -364,24 +367,26 @@ impl<K: Keyspace> Operator<K> {
             }
             Task::Found { group } => {
                 let mut lock = self.lock(known, group, number).await?;
-                return lock.write(serves(FIRST_PARTITION)).await.map(drop);
+                return lock.write(start_serving(FIRST_PARTITION)).await.map(drop);
             }
             Task::Keep { group, .. } => return self.keep(known, group, number).await,
             Task::Clear { partition, group } => {
                 let mut lock = self.lock(known, group, number).await?;
-                return lock.write(vec![stops(*partition)]).await.map(drop);
+                return lock.write(vec![stop_serving(*partition)]).await.map(drop);
             }
+            // A split at the first key replaces the partition with the new one.
             Task::Split { partition, at, new } if known.find(*partition)?.0.start == at => {
-                (vec![stops(*partition)], *partition, *new)
+                (vec![stop_serving(*partition)], *partition, *new)
             }
-            Task::Split { partition, new, .. } => (serves(*partition), *partition, *new),
-            Task::Merge { partition, next } => (vec![stops(*next)], *next, *partition),
+            Task::Split { partition, new, .. } => (start_serving(*partition), *partition, *new),
+            Task::Merge { partition, next } => (vec![stop_serving(*next)], *next, *partition),
         };
 
-        fences.extend(serves(to));
+        fences.extend(start_serving(to));
         let mut lock = self.lock(known, &known.find(from)?.0.group, number).await?;
         lock.write(fences).await?;
 
+        // The partition that receives the keys must not issue lower timestamps than they have had.
         // No write is possible until the next configuration names the new fences, so the clock is
         // final.
         if let Some(clock) = lock.group.read_key(&clock_key(from)).await? {
@@ -394,15 +399,19 @@ impl<K: Keyspace> Operator<K> {
     async fn keep(&self, known: &Configuration, group: &str, number: u64) -> Result<()> {
         let mut lock = self.lock(known, group, number).await?;
         let (start, end) = fence_range();
-        let mut others = lock.group.read(keys_only(&start, &end, 0)).await?.kvs;
+        let mut other_fences = lock.group.read(keys_only(&start, &end, 0)).await?.kvs;
 
         let mut operations = Vec::new();
         for partition in known.owned_by(group) {
-            others.retain(|fence| fence.key != fence_key(partition.id));
+            other_fences.retain(|fence| fence.key != fence_key(partition.id));
             operations.extend(assign(known, partition.id, number));
         }
 
-        operations.extend(others.iter().map(|fence| delete(&fence.key, &Bytes::new())));
+        operations.extend(
+            other_fences
+                .iter()
+                .map(|fence| delete(&fence.key, &Bytes::new())),
+        );
         lock.write_all(operations).await
     }
 

@@ -22,10 +22,10 @@ impl<K: Keyspace> Operator<K> {
         end: Option<&[u8]>,
     ) -> Result<u64> {
         let known = self.configuration(None).await?;
-        let (group, needs_end) = check_new_range(&known, id, start, end)?;
+        let (group, needs_split_at_end) = check_new_range(&known, id, start, end)?;
         self.probe(&known, group).await?;
 
-        if needs_end && let Some(end) = end {
+        if needs_split_at_end && let Some(end) = end {
             let reserved = id.unwrap_or(0);
             self.run_change(|known| known.split_as(end, known.unused_id(reserved)))
                 .await?;
@@ -65,21 +65,21 @@ impl<K: Keyspace> Operator<K> {
 
         // A neighbor in the same group comes first, because a merge with it needs no move.
         neighbors.sort_by_key(|neighbor| neighbor.group != removed.group);
-        let only = Error::Refused("the only partition cannot be removed");
-        let heir = *neighbors.first().ok_or(only)?;
-        if heir.group == removed.group {
-            self.probe(&known, &heir.group).await?;
+        let no_neighbor = Error::Refused("the only partition cannot be removed");
+        let receiver = *neighbors.first().ok_or(no_neighbor)?;
+        if receiver.group == removed.group {
+            self.probe(&known, &receiver.group).await?;
         } else {
-            self.relocate(id, &heir.group).await?;
+            self.relocate(id, &receiver.group).await?;
         }
 
-        if heir.start < removed.start {
-            return self.merge(heir.id).await;
+        if receiver.start < removed.start {
+            return self.merge(receiver.id).await;
         }
 
         // A merge keeps the ID of the first partition, so the result is renamed.
         self.merge(id).await?;
-        self.run_change(|known| known.split_as(&removed.start, heir.id))
+        self.run_change(|known| known.split_as(&removed.start, receiver.id))
             .await
     }
 }
@@ -92,8 +92,11 @@ fn check_new_range<'a>(
     end: Option<&[u8]>,
 ) -> Result<(&'a str, bool)> {
     let invalid = |code, problem: String| Err(Error::rejected("the new partition", code, problem));
-    let around = known.partition_of(start).ok_or(Error::NoGroups)?;
-    let limit = known.find(around.id)?.1.map(|limit| &limit[..]);
+    let enclosing = known.partition_of(start).ok_or(Error::NoGroups)?;
+    let enclosing_end = known
+        .find(enclosing.id)?
+        .1
+        .map(|enclosing_end| &enclosing_end[..]);
 
     if let Some(id) = id
         && (id == 0 || known.find(id).is_ok())
@@ -105,19 +108,19 @@ fn check_new_range<'a>(
         let problem = "its range is empty: the end must sort after the start".to_owned();
         return invalid(Code::InvalidArgument, problem);
     }
-    if let Some(limit) = limit
-        && end.is_none_or(|end| end > limit)
+    if let Some(enclosing_end) = enclosing_end
+        && end.is_none_or(|end| end > enclosing_end)
     {
-        let next = known.partition_of(limit).map_or(0, |next| next.id);
+        let next = known.partition_of(enclosing_end).map_or(0, |next| next.id);
         let problem = format!(
             "its range overlaps partitions {} and {next}: choose a range within one partition",
-            around.id
+            enclosing.id
         );
         return invalid(Code::FailedPrecondition, problem);
     }
-    if around.start == start && end == limit {
-        let problem = format!("partition {} already has this range", around.id);
+    if enclosing.start == start && end == enclosing_end {
+        let problem = format!("partition {} already has this range", enclosing.id);
         return invalid(Code::FailedPrecondition, problem);
     }
-    Ok((&around.group, end != limit))
+    Ok((&enclosing.group, end != enclosing_end))
 }

@@ -17,16 +17,17 @@ const PAGE_BYTES: usize = 4 << 20;
 /// The size of the first page with values. It is small because value sizes are still unknown.
 pub(super) const FIRST_PAGE_KEYS: usize = 16;
 
-/// Returns the number of keys to request after `page`.
+/// Returns the number of keys to request after `page`. It is as many as would fill [`PAGE_BYTES`]
+/// at this page's mean size. Pages grow only gradually, because later values may be much larger.
 pub(super) fn next_page_keys(page: &[KeyValue]) -> usize {
     if page.is_empty() {
         return FIRST_PAGE_KEYS;
     }
 
     let sizes = page.iter().map(|kv| kv.key.len() + kv.value.len());
-    let fitting = page.len() * PAGE_BYTES / sizes.sum::<usize>().max(1);
-    let grown = (4 * page.len()).clamp(FIRST_PAGE_KEYS, PAGE_KEYS as usize);
-    fitting.clamp(1, grown)
+    let keys_that_fit = page.len() * PAGE_BYTES / sizes.sum::<usize>().max(1);
+    let growth_limit = (4 * page.len()).clamp(FIRST_PAGE_KEYS, PAGE_KEYS as usize);
+    keys_that_fit.clamp(1, growth_limit)
 }
 
 /// Consecutive keys and their values.
@@ -42,8 +43,10 @@ pub struct Page {
 /// Reads a range of keys across partitions. Each page is read at one revision of one group.
 pub(crate) struct Scanner<K> {
     router: Router<K>,
+    /// The key at which the next page starts, or `None` at the end of the range.
     next: Option<Bytes>,
     end: Option<Bytes>,
+    /// Whether the reads are serializable, and so may return stale data.
     is_stale: bool,
     page_keys: usize,
 }
@@ -123,7 +126,8 @@ async fn read_fenced<K: Keyspace>(
     };
 
     match read {
-        Ok(Some(found)) => return Ok(Some(found)),
+        Ok(Some(response)) => return Ok(Some(response)),
+        // The fence was not in place, so the route is outdated.
         Ok(None) => retry.fenced(route.revision).boxed().await?,
         Err(fault) => retry.failed(&group.name, fault).boxed().await?,
     }
@@ -156,8 +160,8 @@ impl<K: Keyspace> Router<K> {
                 serializable: is_stale,
                 ..RangeRequest::default()
             };
-            if let Some(mut found) = read_fenced(&route, request, &mut retry).await? {
-                return Ok(found.kvs.pop().map(|found| found.value));
+            if let Some(mut response) = read_fenced(&route, request, &mut retry).await? {
+                return Ok(response.kvs.pop().map(|kv| kv.value));
             }
         }
     }

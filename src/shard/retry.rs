@@ -36,6 +36,8 @@ pub(super) struct Retry {
 }
 
 impl Retry {
+    /// Starts the time limit of a request. With `is_local_only`, a shard node rejects keys of other
+    /// groups. Otherwise the request goes to whichever group owns its keys.
     pub(super) fn new(is_local_only: bool) -> Self {
         let deadline = Instant::now() + RETRY_TIMEOUT;
         Self {
@@ -79,9 +81,10 @@ impl Retry {
             return Ok(());
         }
 
+        // If all groups have responded, the attempts can only have failed at a fence.
         let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {
-            let moving = "its partition is moving, or `kvtool shard resume` is needed";
-            ("the group".to_owned(), moving.into())
+            let reason = "its partition is moving, or `kvtool shard resume` is needed";
+            ("the group".to_owned(), reason.into())
         });
         Err(Error::Unavailable { group, reason })
     }

@@ -70,8 +70,8 @@ impl<K> Table<K> {
 
     fn index_of(&self, key: &[u8]) -> Option<usize> {
         let partitions = &self.stored.configuration.partitions;
-        let after = partitions.partition_point(|partition| partition.start <= key);
-        after.checked_sub(1)
+        let next_index = partitions.partition_point(|partition| partition.start <= key);
+        next_index.checked_sub(1)
     }
 }
 
@@ -223,10 +223,12 @@ impl<K: Keyspace> Router<K> {
             return;
         };
 
-        let mut used = self.cached().configuration.clone();
-        used.groups
+        // Only groups that this router has contacted can hold its markers.
+        let mut contacted = self.cached().configuration.clone();
+        contacted
+            .groups
             .retain(|_, urls| self.0.keyspaces.lock().contains_key(urls));
-        self.prune(&used, session.client, session.acknowledged())
+        self.prune(&contacted, session.client, session.acknowledged())
             .await;
     }
 
@@ -256,6 +258,7 @@ impl<K: Keyspace> Router<K> {
         retry: &Retry,
         (first, last): (&[u8], &[u8]),
     ) -> Result<Arc<Route<K>>, DataError> {
+        // The fast path: no attempt has cast doubt on the cached route, and it fits the request.
         if retry.stale.is_none()
             && retry.unresponsive.is_none()
             && let Some(route) = self.cached_route(first)
@@ -269,8 +272,8 @@ impl<K: Keyspace> Router<K> {
         let routing = self.find_route(retry, first, last).boxed();
         let routed = timeout_at(retry.deadline, routing).await;
         routed.unwrap_or_else(|_| {
-            let master = || (self.0.master.0.name.clone(), "timed out".into());
-            let (group, reason) = retry.unresponsive.clone().unwrap_or_else(master);
+            let master_timed_out = || (self.0.master.0.name.clone(), "timed out".into());
+            let (group, reason) = retry.unresponsive.clone().unwrap_or_else(master_timed_out);
             Err(Error::Unavailable { group, reason }.into())
         })
     }
@@ -319,6 +322,7 @@ impl<K: Keyspace> Router<K> {
         Ok(route)
     }
 
+    /// Returns the route for `key` in `table`, and builds it on first use.
     fn route_in(&self, table: &Table<K>, key: &[u8]) -> Result<Arc<Route<K>>> {
         let index = table.index_of(key).ok_or(Error::NoGroups)?;
         if let Some(route) = table.routes[index].get() {
@@ -449,31 +453,31 @@ impl<K: Keyspace> Router<K> {
 
     /// Loads and caches the latest configuration.
     pub(super) async fn load(&self) -> Result<Arc<Stored>> {
-        let before = self.cached();
-        let at = Some(Instant::now());
+        let cached = self.cached();
+        let requested_at = Some(Instant::now());
         let stored = Arc::new(self.0.master.load(None).await?);
 
         if stored.configuration.partitions.is_empty() {
             return Err(Error::NoGroups);
         }
-        if is_outdated(&stored, &before) {
+        if is_outdated(&stored, &cached) {
             return Err(Error::PutBack);
         }
-        if self.cache(&stored, at) {
+        if self.cache(&stored, requested_at) {
             self.save().boxed().await;
         }
         Ok(stored)
     }
 
-    /// Caches a configuration that was the newest at the time `at`. Returns whether it is new.
-    fn cache(&self, stored: &Arc<Stored>, at: Option<Instant>) -> bool {
+    /// Caches a configuration that was the newest at `requested_at`. Returns whether it is new.
+    fn cache(&self, stored: &Arc<Stored>, requested_at: Option<Instant>) -> bool {
         let Known { table, read_at } = &mut *self.0.known.write();
         // A concurrent load may have cached a newer one.
         if is_outdated(stored, &table.stored) {
             return false;
         }
 
-        *read_at = at;
+        *read_at = requested_at;
         let is_new = table.stored != *stored;
         if is_new {
             *table = Table::new(stored.clone());

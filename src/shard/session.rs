@@ -109,8 +109,11 @@ impl FromStr for ClientId {
 
 /// Returns the range of the floors and markers that no server needs any more.
 pub(super) fn expired_range() -> Range {
-    let before = wall_clock().saturating_sub(CLOCK_SKEW_MAX).as_secs();
-    (floor_key(0), floor_key(u128::from(before) << RANDOM_BITS))
+    let cutoff_seconds = wall_clock().saturating_sub(CLOCK_SKEW_MAX).as_secs();
+    (
+        floor_key(0),
+        floor_key(u128::from(cutoff_seconds) << RANDOM_BITS),
+    )
 }
 
 /// Identifies one write of a client.
@@ -154,6 +157,7 @@ impl RequestId {
     /// Returns whether this write also prunes its client's markers, as one in 64 does. The number
     /// is hashed, so that no regular pattern of writes sends all of those to other groups.
     pub(super) fn is_due_to_prune(&self) -> bool {
+        // The factor is that of Fibonacci hashing. The shift keeps the top six bits of the product.
         self.acknowledged > 0 && self.number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58 == 0
     }
 }
@@ -216,8 +220,8 @@ impl Session {
     /// Returns the number up to which all writes have finished.
     pub(crate) fn acknowledged(&self) -> u64 {
         let numbers = self.numbers.lock();
-        let first = numbers.unfinished.first();
-        first.map_or(numbers.last, |first| first - 1)
+        let first_unfinished = numbers.unfinished.first();
+        first_unfinished.map_or(numbers.last, |number| number - 1)
     }
 }
 

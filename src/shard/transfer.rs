@@ -3,6 +3,10 @@
 //! The source serves the partition while its keys are copied. The writes since the start of the
 //! copy are then replayed from the source's history, in rounds that get shorter. Only for the last
 //! round does the source stop serving, so that pause does not depend on the partition's size.
+//!
+//! Several steps here write an empty list of operations. Such a write still changes the group's
+//! change record. It thus checks that this process still has the lock, serves as a heartbeat, and
+//! returns a revision that follows all earlier writes to the group.
 
 use super::backend::{
     Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WRITE_BYTES, WRITE_KEYS, batches, delete, get, get_results,
@@ -70,8 +74,8 @@ pub(super) async fn move_partition<K: Keyspace>(
     } = &mut transfer;
 
     // If the destination already has its fence, an earlier run has finished the move.
-    let found = destination.group.read_key(fence).await?;
-    if found.is_some_and(|found| found.value == known.fence_value(number)) {
+    let stored_fence = destination.group.read_key(fence).await?;
+    if stored_fence.is_some_and(|stored_fence| stored_fence.value == known.fence_value(number)) {
         return Ok(());
     }
 
@@ -81,14 +85,15 @@ pub(super) async fn move_partition<K: Keyspace>(
         // An earlier move may have left keys behind.
         destination.clear(keys).await?;
         revision = source.group.revision().await?;
-        let serves = put(fence, known.fence_value(partition.since), 0);
-        source.write_with(revision, vec![serves]).await?;
+        // An interrupted run may already have removed the source's fence.
+        let restore_fence = put(fence, known.fence_value(partition.since), 0);
+        source.write_with(revision, vec![restore_fence]).await?;
         destination.write_with(revision, Vec::new()).await?;
     }
 
     transfer.run(revision).await?;
-    let serves = assign(known, id, number);
-    transfer.destination.write(serves).await.map(drop)
+    let start_serving = assign(known, id, number);
+    transfer.destination.write(start_serving).await.map(drop)
 }
 
 fn contains((start, end): &Range, key: &Bytes) -> bool {
@@ -126,7 +131,7 @@ impl<K: Keyspace> Transfer<K> {
                 replayed => return replayed,
             }
 
-            let next = if is_last {
+            let next_revision = if is_last {
                 self.stop_source().await?
             } else {
                 self.source.write(Vec::new()).await?
@@ -135,7 +140,7 @@ impl<K: Keyspace> Transfer<K> {
                 self.compare(chunk, revision).await?;
             }
             self.copy_markers().await?;
-            revision = next;
+            revision = next_revision;
         }
         Ok(())
     }
@@ -167,7 +172,7 @@ impl<K: Keyspace> Transfer<K> {
         let markers = done_range();
         let mut changes = BTreeMap::new();
         let mut bytes = 0;
-        let mut written = Instant::now();
+        let mut last_write_at = Instant::now();
         while history.revision < end {
             let events = timeout(RETRY_TIMEOUT, history.next()).await;
             let events = events.map_err(|_| Error::Unavailable {
@@ -192,10 +197,10 @@ impl<K: Keyspace> Transfer<K> {
                 let events = std::mem::take(&mut changes).into_values().collect();
                 self.apply(events).await?;
                 bytes = 0;
-                written = Instant::now();
-            } else if written.elapsed() > HEARTBEAT_INTERVAL {
+                last_write_at = Instant::now();
+            } else if last_write_at.elapsed() > HEARTBEAT_INTERVAL {
                 self.destination.write(Vec::new()).await?;
-                written = Instant::now();
+                last_write_at = Instant::now();
             }
         }
         Ok(())
@@ -236,17 +241,17 @@ impl<K: Keyspace> Transfer<K> {
     async fn split_into_chunks(&mut self) -> Result<Vec<Range>> {
         let (mut start, end) = self.keys.clone();
         let mut chunks = Vec::new();
-        let mut next = start.clone();
+        let mut page_start = start.clone();
         loop {
-            let request = keys_only(&next, &end, CHUNKS_PER_READ * PAGE_KEYS);
+            let request = keys_only(&page_start, &end, CHUNKS_PER_READ * PAGE_KEYS);
             let page = self.source.group.read(request).await?;
             self.destination.write(Vec::new()).await?;
-            for first in page.kvs.iter().step_by(PAGE_KEYS as usize).skip(1) {
-                chunks.push((start, first.key.clone()));
-                start = first.key.clone();
+            for chunk_start in page.kvs.iter().step_by(PAGE_KEYS as usize).skip(1) {
+                chunks.push((start, chunk_start.key.clone()));
+                start = chunk_start.key.clone();
             }
             match page.kvs.last() {
-                Some(last) if page.more => next = successor(&last.key),
+                Some(last) if page.more => page_start = successor(&last.key),
                 _ => break,
             }
         }
@@ -311,9 +316,9 @@ impl<K: Keyspace> Transfer<K> {
             self.delete_others(covered, &present).await?;
 
             page.kvs.retain(|kv| kv.mod_revision > revision);
-            let changed = batches(page.kvs, FIRST_PAGE_KEYS, |kv| kv.key.len());
-            for changed in changed {
-                let request = when(Vec::new(), changed.iter().map(|kv| get(&kv.key)).collect());
+            let changed_batches = batches(page.kvs, FIRST_PAGE_KEYS, |kv| kv.key.len());
+            for batch in changed_batches {
+                let request = when(Vec::new(), batch.iter().map(|kv| get(&kv.key)).collect());
                 let values = get_results(self.source.group.txn(request).await?);
                 let values = values.flatten().collect();
                 self.put_all(values).await?;
@@ -331,10 +336,10 @@ impl<K: Keyspace> Transfer<K> {
         loop {
             let request = keys_only(&start, &end, PAGE_KEYS);
             let page = self.destination.group.read(request).await?;
-            let gone = page.kvs.iter().filter(|kv| !kept.contains(&kv.key));
-            let gone = gone.map(|kv| delete(&kv.key, &Bytes::new())).collect();
+            let surplus = page.kvs.iter().filter(|kv| !kept.contains(&kv.key));
+            let deletes = surplus.map(|kv| delete(&kv.key, &Bytes::new())).collect();
             self.destination.write(Vec::new()).await?;
-            self.destination.write_all(gone).await?;
+            self.destination.write_all(deletes).await?;
             match page.kvs.last() {
                 Some(last) if page.more => start = successor(&last.key),
                 _ => return Ok(()),

@@ -14,8 +14,9 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use tonic::Code;
 
-/// The number of keys and bytes after which a partition's size is extrapolated.
+/// The number of keys after which a partition's size is extrapolated.
 const SAMPLE_KEYS: u64 = 100_000;
+/// The number of bytes after which it is extrapolated.
 const SAMPLE_BYTES: u64 = 64 << 20;
 
 /// The size of a partition.
@@ -37,6 +38,7 @@ pub(super) struct PartitionReader<K> {
     pub(super) revision: i64,
     /// The number of keys in the partition.
     pub(super) keys: u64,
+    /// The storage key at which the next page starts, or `None` after the last page.
     next: Option<Bytes>,
     end: Bytes,
     page_keys: usize,
@@ -133,6 +135,7 @@ impl<K: Keyspace> Operator<K> {
             }
         }
 
+        // The number of keys is exact. The size is scaled from the keys that were read to all keys.
         Ok(Usage {
             keys: reader.keys,
             bytes: (u128::from(bytes) * u128::from(reader.keys) / u128::from(keys.max(1))) as u64,
@@ -154,6 +157,8 @@ impl<K: Keyspace> Operator<K> {
         usages
     }
 
+    /// Measures the partitions of one group. Each result comes with the partition's index in
+    /// `known`.
     async fn group_usages(
         &self,
         known: &Configuration,
@@ -167,6 +172,7 @@ impl<K: Keyspace> Operator<K> {
             }
             match self.usage_if_served(known, partition, is_exact).await {
                 Ok(usage) => usages.extend(usage.map(|usage| (index, usage))),
+                // Each further partition of this group would only wait for the same timeout.
                 Err(Error::Unavailable { .. }) => break,
                 Err(error) => tracing::debug!(%error, "cannot measure a partition"),
             }

@@ -43,7 +43,7 @@ pub(super) struct Pending {
     /// Set once an attempt may have been applied, or may still be: the group and the reason.
     unknown: Option<(String, Arc<str>)>,
     /// The last observed state of the key, for an append or a condition.
-    seen: Option<Seen>,
+    observed: Option<Observed>,
     /// Keeps an automatic number unfinished.
     _ticket: Option<Ticket>,
 }
@@ -58,8 +58,9 @@ enum Marker {
 
 /// A key's state and the fence under which it was read, because revisions are not comparable
 /// between groups.
-struct Seen {
-    found: Option<KeyValue>,
+struct Observed {
+    /// The key's current version, or `None` if it is missing.
+    kv: Option<KeyValue>,
     fence_value: Bytes,
 }
 
@@ -69,7 +70,8 @@ impl Pending {
         self.batch.operation == Operation::Append || self.condition.is_some()
     }
 
-    /// Returns whether the write can share a transaction with writes to other keys.
+    /// Returns whether the write is *blind*: it does not depend on the current value of a key, and
+    /// has no idempotency key. Such a write can share a transaction with writes to other keys.
     pub(super) fn is_blind(&self) -> bool {
         !self.reads() && !matches!(self.marker, Marker::Key(..))
     }
@@ -85,8 +87,11 @@ impl Pending {
 
     /// Adds the write to `txn`, and returns its outcome if the transaction succeeds.
     fn plan(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) -> Result<Outcome> {
-        let found = self.seen.as_ref().and_then(|seen| seen.found.as_ref());
-        let before = found.map(|found| &found.value[..]);
+        let current = self
+            .observed
+            .as_ref()
+            .and_then(|observed| observed.kv.as_ref());
+        let before = current.map(|kv| &kv.value[..]);
         let is_stamped = self.batch.stamp.is_some();
         let mut outcome = Outcome {
             timestamp: if is_stamped { timestamp } else { 0 },
@@ -99,7 +104,7 @@ impl Pending {
                 // The key is assumed to be missing until it has been seen. If the condition rules
                 // that out, an impossible revision turns the transaction into a read.
                 let revision = if self.condition_holds(before) {
-                    found.map_or(0, |found| found.mod_revision)
+                    current.map_or(0, |kv| kv.mod_revision)
                 } else {
                     -1
                 };
@@ -146,10 +151,13 @@ impl Pending {
     /// Makes `txn` store the write's marker, and fail if the marker exists or the client has
     /// already acknowledged the write.
     fn plan_marker(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) {
+        // The receipt is the marker's value. It lets a retry report the original timestamp, and
+        // shows whether an idempotency key was reused for another write.
         let receipt = match &self.marker {
             Marker::None => return,
             Marker::Numbered(id) => {
                 let floor = floor_key(id.client.0);
+                // The client's floor must not be above this write's number.
                 txn.compare
                     .push(value_less_than(&floor, number_text(id.number + 1)));
                 if self.batch.stamp.is_some() {
@@ -168,7 +176,8 @@ impl Pending {
     }
 
     /// Returns the keys that show why a transaction failed: the fence, the marker, the floor, the
-    /// clock and the data. The fence stands in for those that the write does not use.
+    /// clock and the data. The fence stands in for those that the write does not use, so that each
+    /// result keeps its position for [`Router::diagnose`].
     fn evidence<K>(&self, route: &Route<K>) -> [Bytes; 5] {
         let floor = match &self.marker {
             Marker::Numbered(id) => Some(floor_key(id.client.0)),
@@ -185,8 +194,8 @@ impl Pending {
     fn duplicate(&self, receipt: &[u8]) -> Result<Outcome, DataError> {
         let mut parts = receipt.split(|byte| *byte == b' ');
         let timestamp = parts.next().and_then(parse_number).unwrap_or(0);
-        if let (Marker::Key(_, own), Some(stored)) = (&self.marker, parts.next())
-            && own.as_bytes() != stored
+        if let (Marker::Key(_, fingerprint), Some(stored)) = (&self.marker, parts.next())
+            && fingerprint.as_bytes() != stored
         {
             return Err(DataError::KeyReused);
         }
@@ -257,7 +266,7 @@ impl<K: Keyspace> Router<K> {
             marker,
             retry: self.retry(),
             unknown: None,
-            seen: None,
+            observed: None,
             _ticket: ticket,
         })
     }
@@ -298,9 +307,9 @@ impl<K: Keyspace> Router<K> {
     pub(super) async fn commit_together(&self, writes: &mut [Pending]) -> Option<Vec<Outcome>> {
         let (mut first, mut last) = writes.first()?.batch.bounds();
         for pending in writes.iter() {
-            let (own_first, own_last) = pending.batch.bounds();
-            first = first.min(own_first);
-            last = last.max(own_last);
+            let (batch_first, batch_last) = pending.batch.bounds();
+            first = first.min(batch_first);
+            last = last.max(batch_last);
             pending.retry.check().ok()?;
             if let Marker::Numbered(id) = &pending.marker {
                 id.client.check().ok()?;
@@ -370,9 +379,10 @@ impl<K: Keyspace> Router<K> {
     ) -> Result<Option<Outcome>, DataError> {
         let route = self.route(&pending.retry, pending.batch.bounds()).await?;
         let group = &route.group;
+        // What was read under another fence may come from another group, so it is discarded.
         pending
-            .seen
-            .take_if(|seen| seen.fence_value != route.fence_value);
+            .observed
+            .take_if(|observed| observed.fence_value != route.fence_value);
 
         let mut lease = 0;
         match &pending.marker {
@@ -397,13 +407,15 @@ impl<K: Keyspace> Router<K> {
             }
             Ok(response) => {
                 if let Some(started) = started {
-                    let lead = attempts * started.elapsed().as_micros() as u64;
+                    let lead_micros = attempts * started.elapsed().as_micros() as u64;
                     let timestamp = outcomes.pop().map_or(0, |outcome| outcome.timestamp);
-                    let diagnosis = self.diagnose(&route, pending, response, timestamp, lead);
+                    let diagnosis =
+                        self.diagnose(&route, pending, response, timestamp, lead_micros);
                     return diagnosis.boxed().await;
                 }
             }
             Err(Fault::Refused(error::Error::LeaseNotFound)) if pending.unknown.is_none() => {
+                // The shared lease was revoked, so the next attempt takes a new one.
                 route.lease.forget().boxed().await;
                 pending.retry.check()?;
             }
@@ -411,6 +423,7 @@ impl<K: Keyspace> Router<K> {
             Err(Fault::Unsettled(reason)) => {
                 pending.lose_response(&group.name, &reason);
                 let fault = Fault::Unsettled(reason);
+                // Without a marker, a retry could apply the write a second time.
                 if matches!(pending.marker, Marker::None) {
                     return Err(fault.into_error(&group.name).into());
                 }
@@ -423,18 +436,18 @@ impl<K: Keyspace> Router<K> {
     /// Finds out why a transaction with this `timestamp` failed, and prepares the next attempt. The
     /// result is that of [`attempt`](Self::attempt).
     ///
-    /// If another server issued a later timestamp first, the next one is `lead` microseconds ahead,
-    /// or a server far from the leader would lose every time.
+    /// If another server issued a later timestamp first, the next one is `lead_micros` ahead of the
+    /// clock. Otherwise a server far from the leader would lose every time.
     async fn diagnose(
         &self,
         route: &Route<K>,
         pending: &mut Pending,
         response: TxnResponse,
         timestamp: u64,
-        lead: u64,
+        lead_micros: u64,
     ) -> Result<Option<Outcome>, DataError> {
-        let mut found = Vec::from_iter(get_results(response)).into_iter();
-        let [fence, marker, floor, clock, data] = [(); 5].map(|()| found.next().flatten());
+        let mut results = Vec::from_iter(get_results(response)).into_iter();
+        let [fence, marker, floor, clock, data] = [(); 5].map(|()| results.next().flatten());
 
         if let Some(marker) = marker
             && pending.marker_key().is_some()
@@ -447,10 +460,10 @@ impl<K: Keyspace> Router<K> {
         }
 
         // A value compare fails on a missing key, so the floor and the clock must be created.
-        let mut missing = Vec::new();
+        let mut keys_to_create = Vec::new();
         if let Marker::Numbered(id) = &pending.marker {
             match floor.map(|floor| parse_number(&floor.value)) {
-                None => missing.push((floor_key(id.client.0), id.acknowledged + 1)),
+                None => keys_to_create.push((floor_key(id.client.0), id.acknowledged + 1)),
                 Some(Some(floor)) if floor > id.number => {
                     let problem = format!("request {} was already acknowledged", id.number);
                     return Err(id.client.rejected(Code::FailedPrecondition, problem).into());
@@ -461,10 +474,10 @@ impl<K: Keyspace> Router<K> {
 
         if pending.batch.stamp.is_some() {
             match clock.map(|clock| parse_number(&clock.value)) {
-                None => missing.push((clock_key(route.partition), 0)),
+                None => keys_to_create.push((clock_key(route.partition), 0)),
                 Some(Some(latest)) if latest >= timestamp => {
-                    let ahead = wall_clock().as_micros() as u64 + lead;
-                    let next = ahead.max(latest + 1 + lead / 16);
+                    let ahead = wall_clock().as_micros() as u64 + lead_micros;
+                    let next = ahead.max(latest + 1 + lead_micros / 16);
                     self.clock().fetch_max(next, Ordering::Relaxed);
                 }
                 Some(_) => {}
@@ -476,13 +489,13 @@ impl<K: Keyspace> Router<K> {
             if !pending.condition_holds(value) {
                 return Err(DataError::ConditionFailed);
             }
-            pending.seen = Some(Seen {
-                found: data,
+            pending.observed = Some(Observed {
+                kv: data,
                 fence_value: route.fence_value.clone(),
             });
         }
 
-        for (key, number) in missing {
+        for (key, number) in keys_to_create {
             let create = vec![put(&key, number_text(number), 0)];
             let request = when(vec![mod_revision_equals(&key, 0)], create);
             if let Err(fault) = route.group.attempt(request).await {

@@ -32,69 +32,72 @@ pub(super) enum Neighbor {
     Different,
 }
 
-/// Returns the directory of kvtool's data in the data directory `given`, if there is any.
-pub(crate) fn store_in(given: &Path) -> Option<PathBuf> {
-    let mut places = [given.join(TAKEOVER_DIR), given.to_owned()].into_iter();
-    places.find(|place| place.join(FORMAT).is_file())
+/// Returns the directory of kvtool's data, if there is any. It is the subdirectory `kvtool` after a
+/// takeover, and otherwise `data_dir` itself.
+pub(crate) fn store_in(data_dir: &Path) -> Option<PathBuf> {
+    let mut candidates = [data_dir.join(TAKEOVER_DIR), data_dir.to_owned()].into_iter();
+    candidates.find(|candidate| candidate.join(FORMAT).is_file())
 }
 
-/// Returns whether kvtool's directory `own` has taken the place of an etcd.
-pub(super) fn was_taken_over(own: &Path) -> bool {
-    own.join(PROGRESS).is_file() || own.join(TAKEN_OVER).is_file()
+/// Returns whether kvtool's directory `store` has taken the place of an etcd.
+pub(super) fn was_taken_over(store: &Path) -> bool {
+    store.join(PROGRESS).is_file() || store.join(TAKEN_OVER).is_file()
 }
 
-/// Compares etcd's files in `given` with kvtool's data in `store`, which is that directory or its
-/// subdirectory.
-pub(super) fn neighbor(given: &Path, store: &Path) -> Result<Neighbor> {
-    compare(given, store).with_context(|| format!("cannot inspect the etcd in {}", given.display()))
+/// Compares etcd's files in `data_dir` with kvtool's data in `store`, which is that directory or
+/// its subdirectory.
+pub(super) fn neighbor(data_dir: &Path, store: &Path) -> Result<Neighbor> {
+    compare(data_dir, store)
+        .with_context(|| format!("cannot inspect the etcd in {}", data_dir.display()))
 }
 
-fn compare(given: &Path, store: &Path) -> Result<Neighbor> {
-    let database = match fs::metadata(given.join(ETCD_DATABASE)) {
+fn compare(data_dir: &Path, store: &Path) -> Result<Neighbor> {
+    let database = match fs::metadata(data_dir.join(ETCD_DATABASE)) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             return Ok(Neighbor::Absent);
         }
         database => database?,
     };
-    if store == given {
+    if store == data_dir {
         return Ok(Neighbor::Different);
     }
 
-    let path = store.join(PROGRESS);
-    let note = match fs::read(&path) {
-        // etcd's files were moved aside, or a snapshot was restored next to them.
+    let progress_path = store.join(PROGRESS);
+    let contents = match fs::read(&progress_path) {
+        // There is no record of etcd's position, because its files were moved aside or a snapshot
+        // was restored next to them. After the move, any database in their place is a new one.
         Err(error) if error.kind() == ErrorKind::NotFound => {
             if store.join(TAKEN_OVER).exists() || has_written_since(store)? {
                 return Ok(Neighbor::Different);
             }
             return Ok(Neighbor::Copied);
         }
-        note => note.with_context(|| format!("cannot read {}", path.display()))?,
+        contents => contents.with_context(|| format!("cannot read {}", progress_path.display()))?,
     };
-    let then: Progress =
-        serde_json::from_slice(&note).with_context(|| format!("{} is corrupt", path.display()))?;
-    if then.has_advanced(given)? {
+    let at_takeover: Progress = serde_json::from_slice(&contents)
+        .with_context(|| format!("{} is corrupt", progress_path.display()))?;
+    if at_takeover.has_advanced(data_dir)? {
         return Ok(Neighbor::Different);
     }
 
     // All restores for the same members have the same position, so only the time tells them
     // apart. Copying the whole directory can change it too.
-    let is_newer = database.modified()? > fs::metadata(&path)?.modified()?;
-    let log = given.join(LOG).join(&then.log);
-    if is_newer && restored::is_in(given, log.parent()) {
+    let is_newer = database.modified()? > fs::metadata(&progress_path)?.modified()?;
+    let log = data_dir.join(LOG).join(&at_takeover.log);
+    if is_newer && restored::is_in(data_dir, log.parent()) {
         return Ok(Neighbor::Uncertain);
     }
     Ok(Neighbor::Copied)
 }
 
-/// Returns the error for etcd files in `given` that may differ from kvtool's data in `store`.
-pub(super) fn conflict(given: &Path, store: &Path) -> anyhow::Error {
-    let member = given.join(MEMBER);
+/// Returns the error for etcd files in `data_dir` that may differ from kvtool's data in `store`.
+pub(super) fn conflict(data_dir: &Path, store: &Path) -> anyhow::Error {
+    let member = data_dir.join(MEMBER);
     let member = member.display();
-    let etcd = given.display();
+    let etcd = data_dir.display();
     let ours = store.display();
 
-    if store == given {
+    if store == data_dir {
         return anyhow!(
             "{etcd} contains both kvtool data and etcd data: move {member} away to keep kvtool's \
              data, or move everything else in {etcd} away to take over etcd's data"
@@ -114,28 +117,28 @@ pub(crate) fn check_beside(store: &Path) -> Result<()> {
         return Ok(());
     }
 
-    let is_below = store.ends_with(TAKEOVER_DIR) && was_taken_over(store);
-    let given = match store.parent() {
-        Some(parent) if is_below => parent,
+    let is_subdirectory = store.ends_with(TAKEOVER_DIR) && was_taken_over(store);
+    let data_dir = match store.parent() {
+        Some(parent) if is_subdirectory => parent,
         _ => store,
     };
-    match neighbor(given, store)? {
+    match neighbor(data_dir, store)? {
         Neighbor::Absent => {}
         Neighbor::Copied => tracing::warn!(
-            directory = %given.join(MEMBER).display(),
+            directory = %data_dir.join(MEMBER).display(),
             "etcd's files lack all writes since the takeover: move them away, so that no backup \
              job copies them"
         ),
-        Neighbor::Uncertain | Neighbor::Different => return Err(conflict(given, store)),
+        Neighbor::Uncertain | Neighbor::Different => return Err(conflict(data_dir, store)),
     }
     Ok(())
 }
 
-/// Returns a digest of the etcd database next to `own` that changes with every write, or `None` if
-/// there is no database. The file is not parsed, because its corruption may be the reason for a
+/// Returns a digest of the etcd database next to `store` that changes with every write, or `None`
+/// if there is no database. The file is not parsed, because its corruption may be the reason for a
 /// restore.
-pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
-    let database = match File::open(own.with_file_name(ETCD_DATABASE)) {
+pub(crate) fn etcd_digest(store: &Path) -> io::Result<Option<Digest>> {
+    let database = match File::open(store.with_file_name(ETCD_DATABASE)) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             return Ok(None);
         }
@@ -147,44 +150,44 @@ pub(crate) fn etcd_digest(own: &Path) -> io::Result<Option<Digest>> {
     Ok(Some(digest(&SHA256, &head)))
 }
 
-/// Marks `own` as restored from a snapshot. `etcd` is the [digest](etcd_digest) of the adjacent
+/// Marks `store` as restored from a snapshot. `etcd` is the [digest](etcd_digest) of the adjacent
 /// etcd database when the restore began, if there is one. Without this marker, the data is not
 /// served in place of that etcd.
-pub(crate) fn mark_restored(own: &Path, etcd: Option<&Digest>) -> io::Result<()> {
-    let mut note = File::create(own.join(RESTORED))?;
-    note.write_all(&rand::random::<u64>().to_be_bytes())?;
+pub(crate) fn mark_restored(store: &Path, etcd: Option<&Digest>) -> io::Result<()> {
+    let mut marker = File::create(store.join(RESTORED))?;
+    marker.write_all(&rand::random::<u64>().to_be_bytes())?;
     if let Some(etcd) = etcd {
-        note.write_all(etcd.as_ref())?;
+        marker.write_all(etcd.as_ref())?;
     }
-    note.sync_all()?;
-    File::open(own)?.sync_all()
+    marker.sync_all()?;
+    File::open(store)?.sync_all()
 }
 
 /// Returns an ID that is unique to each restore, even of the same snapshot, or `None` if the
 /// directory was not restored. Markers from older versions contain only the digest, or nothing.
-pub(crate) fn restore_id(own: &Path) -> Result<Option<u64>> {
-    match fs::read(own.join(RESTORED)) {
+pub(crate) fn restore_id(store: &Path) -> Result<Option<u64>> {
+    match fs::read(store.join(RESTORED)) {
         Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
             Ok(None)
         }
-        note => {
-            let context = || format!("cannot open the data directory {}", own.display());
-            let note = note.with_context(context)?;
-            let id = note.first_chunk().map(|id| u64::from_be_bytes(*id));
+        marker => {
+            let context = || format!("cannot open the data directory {}", store.display());
+            let marker = marker.with_context(context)?;
+            let id = marker.first_chunk().map(|id| u64::from_be_bytes(*id));
             Ok(Some(id.unwrap_or_default()))
         }
     }
 }
 
-/// Returns whether the etcd next to `own` has written to its database, as it does on every start,
+/// Returns whether the etcd next to `store` has written to its database, as it does on every start,
 /// since the restore. Also returns true if there is an etcd but no restore.
-fn has_written_since(own: &Path) -> Result<bool> {
-    let Some(etcd) = etcd_digest(own)? else {
+fn has_written_since(store: &Path) -> Result<bool> {
+    let Some(etcd) = etcd_digest(store)? else {
         return Ok(false);
     };
-    match fs::read(own.join(RESTORED)) {
+    match fs::read(store.join(RESTORED)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
-        note => Ok(!note?.ends_with(etcd.as_ref())),
+        marker => Ok(!marker?.ends_with(etcd.as_ref())),
     }
 }
 
@@ -193,9 +196,9 @@ fn has_written_since(own: &Path) -> Result<bool> {
 pub(super) struct Progress {
     /// The index of the last entry applied to the database.
     pub(super) applied: u64,
-    /// The newest WAL file, as an absolute path if it is elsewhere. `log_bytes` is its written
-    /// length.
+    /// The newest WAL file, as an absolute path if it is outside of the data directory.
     pub(super) log: String,
+    /// The length of the written part of that file.
     pub(super) log_bytes: u64,
     /// The length field of a torn record after that part, or 0.
     #[serde(default)]
@@ -212,20 +215,23 @@ impl Progress {
         }
     }
 
-    /// Returns whether the etcd in `given` has written anything since this position. On every
+    /// Returns whether the etcd in `data_dir` has written anything since this position. On every
     /// start, etcd appends to its WAL before serving, while the database may be updated later.
-    pub(super) fn has_advanced(&self, given: &Path) -> Result<bool> {
-        let file = match File::open(given.join(ETCD_DATABASE)) {
+    pub(super) fn has_advanced(&self, data_dir: &Path) -> Result<bool> {
+        let file = match File::open(data_dir.join(ETCD_DATABASE)) {
             // The database was deleted to free space, or moved to continue without it.
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
             file => file?,
         };
 
-        let mut next = [0; 8];
-        let log = File::open(given.join(LOG).join(&self.log));
-        match log.and_then(|log| log.read_exact_at(&mut next, self.log_bytes)) {
-            Ok(()) if u64::from_le_bytes(next) != self.torn => return Ok(true),
+        // A new record would have overwritten what followed the written part of the WAL: zeros, or
+        // the length field of a torn record.
+        let mut next_length = [0; 8];
+        let log = File::open(data_dir.join(LOG).join(&self.log));
+        match log.and_then(|log| log.read_exact_at(&mut next_length, self.log_bytes)) {
+            Ok(()) if u64::from_le_bytes(next_length) != self.torn => return Ok(true),
             Ok(()) => {}
+            // The WAL ends there or is gone, so only the database can show a change.
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => {}
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(error.into()),

@@ -51,25 +51,25 @@ const STORE_ENTRIES: [&str; 11] = [
     LOCK,
 ];
 
-/// Returns whether `member` in the data directory `given` stands for kvtool's data.
-pub(super) fn has_placeholder(given: &Path) -> bool {
-    given.join(PLACEHOLDER).is_file()
+/// Returns whether `member` in `data_dir` is only the [`PLACEHOLDER`] for kvtool's data.
+pub(super) fn has_placeholder(data_dir: &Path) -> bool {
+    data_dir.join(PLACEHOLDER).is_file()
 }
 
-/// Creates `member` in the data directory `given` once that holds a store. Otherwise scripts would
+/// Creates `member` in `data_dir` once that holds a store. Otherwise scripts would
 /// conclude from the missing `member` that the disk was lost, and restore a backup.
-pub(crate) fn mark_as_used(given: &Path) -> Result<()> {
-    let Some(store) = store_in(given) else {
+pub(crate) fn mark_as_used(data_dir: &Path) -> Result<()> {
+    let Some(store) = store_in(data_dir) else {
         return Ok(());
     };
-    if given.join(ETCD_DATABASE).exists() {
+    if data_dir.join(ETCD_DATABASE).exists() {
         return Ok(());
     }
 
     let mark = || {
         // An operator may have left etcd's directories empty.
-        if given.join(PLACEHOLDER).symlink_metadata().is_err() {
-            write_placeholder(given)?;
+        if data_dir.join(PLACEHOLDER).symlink_metadata().is_err() {
+            write_placeholder(data_dir)?;
         }
         if !had_member(&store) {
             File::create(store.join(HAD_MEMBER))?;
@@ -77,19 +77,19 @@ pub(crate) fn mark_as_used(given: &Path) -> Result<()> {
         }
         io::Result::Ok(())
     };
-    mark().with_context(|| format!("cannot create {}", given.join(PLACEHOLDER).display()))
+    mark().with_context(|| format!("cannot create {}", data_dir.join(PLACEHOLDER).display()))
 }
 
-/// Returns whether a restored `member` has replaced another one. Otherwise a script may have restored
-/// it only because it was missing.
+/// Returns whether a `member` directory has existed next to `store`. If so, a restored `member` has
+/// replaced that one. Otherwise a script may have restored it only because it was missing.
 pub(super) fn had_member(store: &Path) -> bool {
     was_taken_over(store) || store.join(HAD_MEMBER).is_file()
 }
 
 /// Says that `store` is served, if an operator has probably meant to reset or replace it.
-pub(super) fn warn_of_ignored_changes(given: &Path, store: &Path) {
-    let member = given.join(MEMBER);
-    if had_member(store) && !has_placeholder(given) && !given.join(ETCD_DATABASE).exists() {
+pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
+    let member = data_dir.join(MEMBER);
+    if had_member(store) && !has_placeholder(data_dir) && !data_dir.join(ETCD_DATABASE).exists() {
         tracing::warn!(
             removed = %member.display(),
             kept = %store.display(),
@@ -98,34 +98,34 @@ pub(super) fn warn_of_ignored_changes(given: &Path, store: &Path) {
         );
     }
 
-    if store != given && given.join(FORMAT).is_file() {
+    if store != data_dir && data_dir.join(FORMAT).is_file() {
         tracing::warn!(
             served = %store.display(),
-            ignored = %given.display(),
+            ignored = %data_dir.display(),
             "the data directory holds two stores; if the ignored one is a backup that you want to \
              use, move the served one away"
         );
     }
 }
 
-fn write_placeholder(given: &Path) -> io::Result<()> {
-    let member = given.join(MEMBER);
+fn write_placeholder(data_dir: &Path) -> io::Result<()> {
+    let member = data_dir.join(MEMBER);
     fs::create_dir_all(&member)?;
-    fs::write(given.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
+    fs::write(data_dir.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
     File::open(&member)?.sync_all()?;
-    File::open(given)?.sync_all()
+    File::open(data_dir)?.sync_all()
 }
 
-/// Shuts other users out of the data directory `given`, and of the data there that is not served.
-pub(super) fn restrict_access(given: &Path) {
-    restrict_data_dir(given, |name| {
+/// Shuts other users out of `data_dir`, and of the data there that is not served.
+pub(super) fn restrict_access(data_dir: &Path) {
+    restrict_data_dir(data_dir, |name| {
         name == MEMBER || name.starts_with(RETIRED) || name.starts_with(REPLACED)
     });
 }
 
-/// Returns the path to which etcd's files in `given` will be moved.
-pub(super) fn retired_path(given: &Path) -> PathBuf {
-    unused_path(given, RETIRED)
+/// Returns the path to which etcd's files in `data_dir` will be moved.
+pub(super) fn retired_path(data_dir: &Path) -> PathBuf {
+    unused_path(data_dir, RETIRED)
 }
 
 /// Returns `name` in `directory`, with a number appended if that exists.
@@ -139,35 +139,35 @@ fn unused_path(directory: &Path, name: &str) -> PathBuf {
     path
 }
 
-/// Moves etcd's files in `given` aside, and leaves a placeholder. The subdirectory `kvtool` must
+/// Moves etcd's files in `data_dir` aside, and leaves a placeholder. The subdirectory `kvtool` must
 /// have taken their place. A failure is only logged, because `member` may be a mount point.
-pub(super) fn retire_etcd(given: &Path) {
-    if let Err(error) = try_retire_etcd(given) {
-        let directory = given.join(MEMBER);
+pub(super) fn retire_etcd(data_dir: &Path) {
+    if let Err(error) = try_retire_etcd(data_dir) {
+        let directory = data_dir.join(MEMBER);
         tracing::warn!(%error, directory = %directory.display(), "cannot move etcd's outdated files aside");
     }
 }
 
-fn try_retire_etcd(given: &Path) -> io::Result<()> {
-    let own = given.join(TAKEOVER_DIR);
-    let member = given.join(MEMBER);
-    if given.join(ETCD_DATABASE).is_file() {
-        let kept = retired_path(given);
+fn try_retire_etcd(data_dir: &Path) -> io::Result<()> {
+    let store = data_dir.join(TAKEOVER_DIR);
+    let member = data_dir.join(MEMBER);
+    if data_dir.join(ETCD_DATABASE).is_file() {
+        let kept = retired_path(data_dir);
         fs::rename(&member, &kept)?;
-        File::open(given)?.sync_all()?;
+        File::open(data_dir)?.sync_all()?;
         tracing::warn!(
             kept = %kept.display(),
             "moved etcd's files aside, because they get no more writes; backup jobs must use \
              `etcdctl snapshot save`"
         );
-    } else if !was_taken_over(&own) || member.symlink_metadata().is_ok() {
+    } else if !was_taken_over(&store) || member.symlink_metadata().is_ok() {
         return Ok(());
     }
 
-    File::create(own.join(TAKEN_OVER))?;
-    ignore_missing(fs::remove_file(own.join(PROGRESS)))?;
-    File::open(&own)?.sync_all()?;
-    write_placeholder(given)
+    File::create(store.join(TAKEN_OVER))?;
+    ignore_missing(fs::remove_file(store.join(PROGRESS)))?;
+    File::open(&store)?.sync_all()?;
+    write_placeholder(data_dir)
 }
 
 fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
@@ -199,22 +199,22 @@ impl Replaced {
         Ok(Self { store, _lock: lock })
     }
 
-    /// Moves the store to a new subdirectory of the data directory `given`, and logs `reason`.
-    pub(super) fn set_aside(self, given: &Path, reason: &str) -> Result<()> {
-        let kept = unused_path(given, REPLACED);
-        let moving = || {
-            if self.store == given {
+    /// Moves the store to a new subdirectory of `data_dir`, and logs `reason`.
+    pub(super) fn set_aside(self, data_dir: &Path, reason: &str) -> Result<()> {
+        let kept = unused_path(data_dir, REPLACED);
+        let move_store = || {
+            if self.store == data_dir {
                 make_directory(&kept).map_err(io::Error::other)?;
                 for name in STORE_ENTRIES {
-                    ignore_missing(fs::rename(given.join(name), kept.join(name)))?;
+                    ignore_missing(fs::rename(data_dir.join(name), kept.join(name)))?;
                 }
             } else {
                 fs::rename(&self.store, &kept)?;
             }
             File::open(&kept)?.sync_all()?;
-            File::open(given)?.sync_all()
+            File::open(data_dir)?.sync_all()
         };
-        moving()
+        move_store()
             .with_context(|| format!("{reason}, but {} cannot be moved", self.store.display()))?;
 
         tracing::warn!(
@@ -226,32 +226,33 @@ impl Replaced {
     }
 }
 
-/// Moves the data in `given` aside if the member `name` was removed and added again.
+/// Moves the data in `data_dir` aside if the member `name` was removed and added again.
 ///
 /// etcd's runbook deletes `member` between these steps, which does not reach kvtool's data. The
-/// data is therefore given up if there is nothing in `member`, and the cluster waits for a new
+/// data is therefore data_dir up if there is nothing in `member`, and the cluster waits for a new
 /// member at this member's peer URLs.
 pub(crate) async fn make_way_to_rejoin(
-    given: &Path,
+    data_dir: &Path,
     name: &str,
     config: &ClusterConfig,
 ) -> Result<()> {
-    let is_kept = has_placeholder(given) || given.join(ETCD_DATABASE).exists();
-    let store = store_in(given).filter(|store| config.joins && !is_kept && Raft::is_member(store));
+    let has_member_files = has_placeholder(data_dir) || data_dir.join(ETCD_DATABASE).exists();
+    let store = store_in(data_dir)
+        .filter(|store| config.joins && !has_member_files && Raft::is_member(store));
     let Some(store) = store else {
         return Ok(());
     };
-    let Some(awaited) = awaited_id(name, config).await else {
+    let Some(awaited_member) = awaited_id(name, config).await else {
         return Ok(());
     };
 
     let replaced = Replaced::lock(store)?;
     match Raft::id_in(&replaced.store) {
         // This member has joined, but stopped before it could announce itself.
-        Ok(Some(id)) if id == awaited => Ok(()),
+        Ok(Some(id)) if id == awaited_member => Ok(()),
         // A corrupt log is a common reason to add a member again.
         Ok(_) | Err(StoreError::Unreadable(_)) => {
-            replaced.set_aside(given, "this member was added to its cluster again")
+            replaced.set_aside(data_dir, "this member was added to its cluster again")
         }
         // The server reports the error when it opens the directory.
         Err(_) => Ok(()),

@@ -73,7 +73,8 @@ enum Write {
     Alarm(AlarmRequest),
 }
 
-/// The fields of a request that change users, roles or whether authentication is enabled.
+/// The protobuf field numbers of the requests that change users, roles or whether authentication is
+/// enabled.
 const AUTH_CHANGES: [u32; 11] = [
     1000, 1011, 1100, 1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204,
 ];
@@ -185,6 +186,7 @@ impl Unapplied {
     }
 }
 
+/// Returns whether an encoded request has one of the fields in [`AUTH_CHANGES`].
 fn changes_auth(mut data: Bytes) -> Result<bool, prost::DecodeError> {
     use prost::encoding::{DecodeContext, decode_key, skip_field};
     while !data.is_empty() {
@@ -197,8 +199,9 @@ fn changes_auth(mut data: Bytes) -> Result<bool, prost::DecodeError> {
     Ok(false)
 }
 
-/// Applies one write. etcd checks the permissions for keys only after it has logged a request, and
-/// all others before.
+/// Applies one write. etcd checks the permissions for keys only after it has logged a request, so
+/// the WAL may hold such requests that it then denied. They are checked again, as `caller`. etcd
+/// checks all other requests before it logs them.
 async fn apply(instance: &Instance, caller: Caller, write: Write) -> Result<(), Error> {
     let client = instance.acting_as(caller);
     match write {

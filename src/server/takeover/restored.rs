@@ -36,66 +36,75 @@ struct Attributes {
     peer_urls: Vec<String>,
 }
 
-/// Returns whether the data directory `given` holds an unused restore. `log` is its WAL directory,
-/// if that is elsewhere.
-pub(super) fn is_in(given: &Path, log: Option<&Path>) -> bool {
+/// Returns whether `data_dir` holds an unused restore. `wal_dir` is its WAL directory, if that is
+/// elsewhere. Files that cannot be read do not count as a restore.
+pub(super) fn is_in(data_dir: &Path, wal_dir: Option<&Path>) -> bool {
     let check = || -> Result<bool> {
-        let file = File::open(given.join(ETCD_DATABASE))?;
+        let file = File::open(data_dir.join(ETCD_DATABASE))?;
         let bytes = file.metadata()?.len();
         let applied = meta_number(&Database::open(file, bytes)?, APPLIED)?;
-        let log = separate_log(given, log, applied)?;
-        let log = Log::read(log.unwrap_or(&given.join(LOG)), applied)?;
+        let wal_dir = separate_log(data_dir, wal_dir, applied)?;
+        let log = Log::read(wal_dir.unwrap_or(&data_dir.join(LOG)), applied)?;
         Ok(log.is_restored() && applied == log.last)
     };
     check().unwrap_or(false)
 }
 
-/// Returns `flag`, the value of `--wal-dir`, unless the database in `given` was restored with a WAL of
-/// its own. The flag then names the WAL of the data that the restore has replaced.
+/// Decides which WAL belongs to the database in `data_dir`, which has applied the entry `applied`.
 ///
-/// Fails if either WAL may be that of the database, which has applied the entry `applied`.
+/// There can be two WALs: the default one in `member/wal`, and the one in `wal_dir`, the value of
+/// `--wal-dir`. The result is:
+///
+/// - `None`, which stands for the default WAL, if the flag is not set. The same holds if a restore
+///   wrote the default WAL and the other one does not continue it. The flag then still names the
+///   WAL of the data that the restore has replaced.
+/// - `wal_dir`, if the default WAL is missing or outdated, or if both end with the same records.
+/// - An error in all other cases, because either WAL may be the right one.
 pub(super) fn separate_log<'a>(
-    given: &Path,
-    flag: Option<&'a Path>,
+    data_dir: &Path,
+    wal_dir: Option<&'a Path>,
     applied: u64,
 ) -> Result<Option<&'a Path>> {
-    let beside = given.join(LOG);
-    let Some(separate) = flag else {
+    let default_dir = data_dir.join(LOG);
+    let Some(wal_dir) = wal_dir else {
         return Ok(None);
     };
-    if !beside.is_dir() {
-        return Ok(flag);
+    if !default_dir.is_dir() {
+        return Ok(Some(wal_dir));
     }
 
-    let own = Log::read(&beside, applied)?;
+    let default_log = Log::read(&default_dir, applied)?;
     // An operator may have copied the WAL to another disk, and left the outdated files behind.
-    if own.member.is_none() || own.last < applied {
-        return Ok(flag);
+    if default_log.member.is_none() || default_log.last < applied {
+        return Ok(Some(wal_dir));
     }
 
     // An operator may also have copied the restored WAL there, and etcd has then continued it.
-    let continues = |other: Log| {
-        other.member == own.member && other.snapshots.contains(&applied) && other.last > own.last
+    let continues_restore = |other: Log| {
+        other.member == default_log.member
+            && other.snapshots.contains(&applied)
+            && other.last > default_log.last
     };
-    if own.is_restored() && !Log::read(separate, applied).is_ok_and(continues) {
+    if default_log.is_restored() && !Log::read(wal_dir, applied).is_ok_and(continues_restore) {
         return Ok(None);
     }
 
     ensure!(
-        Log::read(separate, applied)?.ends_like(&own),
+        Log::read(wal_dir, applied)?.ends_like(&default_log),
         "{0} and --wal-dir {1} hold different WALs, and either may belong to its database. If the \
          data directory comes from a backup, start without --wal-dir. If etcd has last run with that \
          flag, move {0} away",
-        beside.display(),
-        separate.display()
+        default_dir.display(),
+        wal_dir.display()
     );
-    Ok(flag)
+    Ok(Some(wal_dir))
 }
 
-/// Fails if the database, whose file has `bytes`, is a backup that the WAL in `directory` would change.
+/// Fails if the database is a backup that the WAL in `directory` would change. `file_bytes` is the
+/// size of the database file.
 pub(super) fn check_no_replay(
     database: &Database,
-    bytes: u64,
+    file_bytes: u64,
     log: &Log,
     directory: &Path,
 ) -> Result<()> {
@@ -109,7 +118,7 @@ pub(super) fn check_no_replay(
     let is_restored = log.applied <= members(database)?.len() as u64 && !has_no_keys(database)?;
     let lacks_own_log = is_restored && !log.snapshots.contains(&log.applied);
     ensure!(
-        !ends_with_hash(bytes) && !lacks_own_log,
+        !ends_with_hash(file_bytes) && !lacks_own_log,
         "its database is a backup, and the WAL in {} would apply {} other entries to it. To serve \
          the backup, move the data directory away, and write a new one with `etcdutl snapshot \
          restore`. If those entries are wanted, copy the data directory, and then start and stop \
@@ -140,28 +149,30 @@ pub(super) async fn cluster(
     }
 
     let ids = || members.iter().map(|member| member.id);
-    let own = ids().find(|id| Some(*id) == log.member);
-    let own = own.context("its WAL does not list its own member")?;
+    let own_id = ids().find(|id| Some(*id) == log.member);
+    let own_id = own_id.context("its WAL does not list its own member")?;
 
     let database = database.clone();
     let instance = instance.to_owned();
-    let reading =
+    let digest_task =
         crate::runtime::task::spawn_blocking(move || keyspace_digest(&database, &instance));
-    let cluster = cluster_id(ids().chain([reading.await??]));
-    Ok((own, Members::initial(cluster, &members)))
+    let cluster = cluster_id(ids().chain([digest_task.await??]));
+    Ok((own_id, Members::initial(cluster, &members)))
 }
 
-/// Returns what `etcdutl snapshot restore --bump-revision` has added to the revision, or 0. That flag
-/// appends a record without a key, at the new revision.
+/// Returns what `etcdutl snapshot restore --bump-revision` has added to the revision, or 0.
+///
+/// That flag appends an empty record at the new revision. So if the last record is empty, the bump
+/// is its distance from the record before it.
 pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
-    let mut newest = 0;
+    let mut previous_revision = 0;
     let mut bump = 0;
     if let Some(keys) = database.bucket(KEYS)? {
-        keys.walk::<Error>(|at, record, _| {
-            let revision = at
+        keys.walk::<Error>(|revision_key, record, _| {
+            let revision = revision_key
                 .first_chunk()
                 .map_or(0, |bytes| i64::from_be_bytes(*bytes));
-            let step = revision.saturating_sub(std::mem::replace(&mut newest, revision));
+            let step = revision.saturating_sub(std::mem::replace(&mut previous_revision, revision));
             bump = if record.is_empty() { step.max(0) } else { 0 };
             Ok(())
         })?;
@@ -173,6 +184,7 @@ pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
 /// members, because bbolt places pages in no fixed order.
 fn keyspace_digest(database: &Database, instance: &str) -> Result<u64, Error> {
     let mut hash = digest::Context::new(&digest::SHA256);
+    // Each item is preceded by its length, so that `ab`, `c` and `a`, `bc` have different digests.
     let mut add = |bytes: &[u8]| {
         hash.update(&(bytes.len() as u64).to_be_bytes());
         hash.update(bytes);

@@ -24,12 +24,13 @@ pub(crate) async fn check_space_in(
     file_bytes: u64,
 ) -> Result<()> {
     let directory = std::path::absolute(directory)?;
-    let found = directory.ancestors().find(|above| above.exists());
-    let disk = statvfs(found.unwrap_or(&directory))?;
+    let nearest_existing = directory.ancestors().find(|ancestor| ancestor.exists());
+    let disk = statvfs(nearest_existing.unwrap_or(&directory))?;
 
-    let read = database.clone();
+    let database = database.clone();
     // The check may read the whole database, so it runs on a blocking thread.
-    crate::runtime::task::spawn_blocking(move || check_space_for(&read, file_bytes, &disk)).await?
+    crate::runtime::task::spawn_blocking(move || check_space_for(&database, file_bytes, &disk))
+        .await?
 }
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
@@ -43,20 +44,20 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
 
     // Much of the file may be free pages, so measure the actual data.
     let mut bytes = 0;
-    let mut current = HashMap::new();
+    let mut current_bytes_by_key = HashMap::new();
     if let Some(keys) = database.bucket(KEYS).map_err(Error::from)? {
-        keys.walk::<Error>(|at, version, _| {
-            bytes += at.len() + version.len();
+        keys.walk::<Error>(|revision_key, version, _| {
+            bytes += revision_key.len() + version.len();
             let KeyValue { key, value, .. } =
                 KeyValue::decode(version).map_err(|_| BoltError::Damaged("a key and its value"))?;
             // The newest version is stored again as the current one, except that both share a large
             // value.
             let is_blob = value.len() > BLOB_THRESHOLD_BYTES;
-            current.insert(key, if is_blob { 0 } else { version.len() });
+            current_bytes_by_key.insert(key, if is_blob { 0 } else { version.len() });
             Ok(())
         })?;
     }
-    bytes += current.values().sum::<usize>();
+    bytes += current_bytes_by_key.values().sum::<usize>();
 
     check(bytes as u64).context(
         "the keys are copied with their history; to discard that, save a snapshot of etcd and \

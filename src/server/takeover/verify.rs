@@ -105,11 +105,13 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
     }))
 }
 
-/// Returns the files that are named `NUMBER-INDEX.EXTENSION` in order, with those two numbers.
+/// Returns the files that are named `NUMBER-INDEX.EXTENSION` in order, with those two numbers. Both
+/// are hexadecimal, as in `0000000000000002-00000000000186a1.wal`. `NUMBER` is the sequence number
+/// of a WAL file or the term of a `.snap` file, and `INDEX` is a Raft index.
 fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<(u64, u64, PathBuf)>> {
     let parse = |path: PathBuf| {
-        let (stem, found) = path.file_name()?.to_str()?.split_once('.')?;
-        if found != extension {
+        let (stem, actual_extension) = path.file_name()?.to_str()?.split_once('.')?;
+        if actual_extension != extension {
             return None;
         }
         let (number, index) = stem.split_once('-')?;

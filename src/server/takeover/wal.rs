@@ -7,8 +7,9 @@ use std::fs::{self, File};
 use std::io::{self, BufReader, ErrorKind, Read};
 use std::path::Path;
 
-/// The WAL record type of metadata. `ENTRY` is that of Raft entries.
+/// The WAL record type of metadata.
 pub(super) const METADATA: i64 = 1;
+/// The WAL record type of Raft entries.
 pub(super) const ENTRY: i64 = 2;
 /// The WAL record type of Raft's term, vote and commit index.
 const STATE: i64 = 3;
@@ -98,12 +99,14 @@ pub(crate) struct Log {
     /// The last term and commit index.
     pub(super) term: u64,
     pub(super) commit: u64,
-    /// What etcd would reject although all checksums match. They do not cover a record's type.
+    /// What etcd would reject although all checksums match, such as a missing entry. A record can
+    /// also have an invalid type, because the checksums do not cover the type.
     pub(super) anomaly: Option<String>,
     /// The index of the last entry.
     pub(super) last: u64,
-    /// The name of the newest file. `bytes` is the length of its written part.
+    /// The name of the newest file.
     pub(super) file: String,
+    /// The length of the written part of that file.
     pub(crate) bytes: u64,
     /// The length field of the incomplete record that follows the written part, if there is one.
     pub(super) torn: Option<u64>,
@@ -112,6 +115,7 @@ pub(crate) struct Log {
     /// The entries after that one, and their size.
     unapplied: Vec<Entry>,
     unapplied_bytes: usize,
+    /// The checksum of the last valid record, which the next record continues.
     checksum: u32,
 }
 
@@ -151,10 +155,12 @@ impl Log {
             ..Self::default()
         };
         for path in files {
+            // A crash can tear only the last file, so a torn record in an earlier one is
+            // corruption.
             if log.torn.is_some() {
-                let damaged = directory.join(&log.file);
+                let torn_file = directory.join(&log.file);
                 return Err(corrupt(log.bytes))
-                    .context(format!("cannot read {}", damaged.display()));
+                    .context(format!("cannot read {}", torn_file.display()));
             }
             let read = File::open(&path).and_then(|file| log.read_next(BufReader::new(file)));
             read.with_context(|| format!("cannot read {}", path.display()))?;
@@ -175,24 +181,28 @@ impl Log {
                 read => read?,
             }
             let head = u64::from_le_bytes(head);
-            // The highest byte encodes the padding after the record, if any.
-            let bytes = head & !(0xff << 56);
+            // The lower seven bytes are the length of the record. If the highest byte has its top
+            // bit set, its lowest three bits are the length of the padding after the record.
+            let record_bytes = head & !(0xff << 56);
             let flags = head >> 56;
             let padding = if flags & 0x80 == 0 { 0 } else { flags & 7 };
-            if bytes == 0 {
+            if record_bytes == 0 {
                 return Ok(());
             }
 
             let mut padded = Vec::new();
-            let wanted = bytes + padding;
-            let is_complete = file.by_ref().take(wanted).read_to_end(&mut padded)? as u64 == wanted;
+            let padded_bytes = record_bytes + padding;
+            let is_complete =
+                file.by_ref().take(padded_bytes).read_to_end(&mut padded)? as u64 == padded_bytes;
             let padded = Bytes::from(padded);
             let record = if is_complete {
-                self.verify(padded.slice(..bytes as usize))
+                self.verify(padded.slice(..record_bytes as usize))
             } else {
                 None
             };
             let Some(record) = record else {
+                // A torn write leaves the record short, or with a sector that was never written.
+                // Anything else that fails the checksum has changed after it was written.
                 if is_complete && !has_zeroed_sector(self.bytes + HEAD_BYTES, &padded) {
                     return Err(corrupt(self.bytes));
                 }
@@ -203,7 +213,7 @@ impl Log {
             let data = record.data.unwrap_or_default();
             match record.kind {
                 METADATA => self.member = Some(Metadata::decode(data)?.member),
-                ENTRY => self.take(Entry::decode(data)?)?,
+                ENTRY => self.add_entry(Entry::decode(data)?)?,
                 STATE => {
                     let state = State::decode(data)?;
                     self.term = state.term;
@@ -216,7 +226,7 @@ impl Log {
                 CHECKSUM if data.is_empty() => {}
                 kind => self.anomaly = Some(format!("has an invalid record of type {kind}")),
             }
-            self.bytes += HEAD_BYTES + wanted;
+            self.bytes += HEAD_BYTES + padded_bytes;
         }
     }
 
@@ -236,13 +246,16 @@ impl Log {
         Some(record)
     }
 
-    fn take(&mut self, entry: Entry) -> io::Result<()> {
+    /// Adds the next entry of the WAL to this summary.
+    fn add_entry(&mut self, entry: Entry) -> io::Result<()> {
         let next = self.last.max(self.snapshot).saturating_add(1);
         if self.last > 0 && entry.index > next {
             self.anomaly = Some(format!("lacks entry {next}"));
         }
 
         self.last = entry.index;
+        // The initial members are known only while all entries, from index 1 on, change the
+        // membership.
         if entry.kind == CONF_CHANGE && entry.index == self.initial_members.len() as u64 + 1 {
             let added = ConfChange::decode(entry.data.clone())?;
             self.initial_members.push(added);
@@ -271,8 +284,8 @@ impl Log {
 /// Returns whether a record at `offset` in its file has only zeros within one sector. Files are
 /// filled with zeros in advance, so that sector may never have been written.
 fn has_zeroed_sector(offset: u64, record: &[u8]) -> bool {
-    let in_first = (SECTOR_BYTES - offset % SECTOR_BYTES) as usize;
-    let (first, rest) = record.split_at(in_first.min(record.len()));
+    let bytes_in_first_sector = (SECTOR_BYTES - offset % SECTOR_BYTES) as usize;
+    let (first, rest) = record.split_at(bytes_in_first_sector.min(record.len()));
     let mut sectors = [first]
         .into_iter()
         .chain(rest.chunks(SECTOR_BYTES as usize));

@@ -19,6 +19,7 @@ pub(super) fn with_fields(value: &Bytes, fields: &Object) -> Bytes {
 
     let mut documents = serde_json::Deserializer::from_slice(value).into_iter::<&RawValue>();
     let mut edited = Vec::new();
+    // The offset in `value` up to which it has been copied to `edited`.
     let mut copied = 0;
     while let Some(Ok(document)) = documents.next() {
         if let Some(replacement) = edit(document) {

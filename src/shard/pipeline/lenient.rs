@@ -18,24 +18,26 @@ pub(super) fn normalize(value: &[u8]) -> Vec<u8> {
         text.resize(text.len() + chunk.invalid().len(), b'?');
     }
 
-    let mut at = 0;
+    let mut offset = 0;
     let mut is_in_string = false;
-    while let Some(&byte) = text.get(at) {
+    while let Some(&byte) = text.get(offset) {
         match byte {
             b'"' => is_in_string = !is_in_string,
-            b'\\' if is_in_string => at += 1,
-            ..b' ' if is_in_string => text[at] = b'?',
+            // Skip the escaped character, which may be a quote.
+            b'\\' if is_in_string => offset += 1,
+            // The bytes below the space are control characters.
+            ..b' ' if is_in_string => text[offset] = b'?',
             _ if is_in_string => {}
             _ => {
-                let found = SUBSTITUTES
+                let matching = SUBSTITUTES
                     .iter()
-                    .find(|(invalid, _)| text[at..].starts_with(invalid));
-                if let Some((_, substitute)) = found {
-                    text[at..at + substitute.len()].copy_from_slice(substitute);
+                    .find(|(invalid, _)| text[offset..].starts_with(invalid));
+                if let Some((_, substitute)) = matching {
+                    text[offset..offset + substitute.len()].copy_from_slice(substitute);
                 }
             }
         }
-        at += 1;
+        offset += 1;
     }
     text
 }

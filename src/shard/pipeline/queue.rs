@@ -31,13 +31,15 @@ struct Job {
 
 struct Reply {
     /// The number of keys before the first stage.
-    keys: usize,
+    original_key_count: usize,
     sender: oneshot::Sender<Result<Outcome, DataError>>,
 }
 
 impl Reply {
     fn send(self, pending: &Pending, result: Result<Outcome, DataError>) {
-        let filtered = self.keys.saturating_sub(pending.batch.pairs.len());
+        let filtered = self
+            .original_key_count
+            .saturating_sub(pending.batch.pairs.len());
         let result = result.map(|outcome| Outcome {
             filtered,
             ..outcome
@@ -74,10 +76,13 @@ impl Queues {
         let pending = router.begin(request)?;
         let route = router.route(&pending.retry, pending.batch.bounds()).await?;
         let partition = route.partition;
-        let keys = pending.batch.pairs.len();
+        let original_key_count = pending.batch.pairs.len();
 
         let (sender, outcome) = oneshot::channel();
-        let reply = Reply { keys, sender };
+        let reply = Reply {
+            original_key_count,
+            sender,
+        };
         let job = Job { pending, reply };
         if self.queue(router, partition).try_send(job).is_err() {
             return Err(DataError::Overloaded(format!(
@@ -134,7 +139,8 @@ async fn run_stages(
     }
 }
 
-/// Passes a write through one stage. Returns it unless it has ended there.
+/// Passes a write through one stage, and returns it for the next. Returns `None` after replying to
+/// the client if the stage rejected the write, timed out or removed all its keys.
 async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Job) -> Option<Job> {
     let processing = stage.process(partition, &mut job.pending.batch);
     let processed = tokio::time::timeout(STAGE_TIMEOUT, processing).await;
@@ -153,7 +159,8 @@ async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Jo
     None
 }
 
-/// Commits writes in order. Consecutive blind writes to distinct keys share a transaction.
+/// Commits writes in order. Consecutive [blind](Pending::is_blind) writes to distinct keys share a
+/// transaction.
 async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<Job>) {
     let mut jobs = Vec::new();
     while staged.recv_many(&mut jobs, TOGETHER_MAX).await > 0 {
@@ -172,6 +179,7 @@ async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<J
             } else {
                 router.commit_together(&mut writes).await
             };
+            // Writes that have no outcome from a shared transaction are committed one by one.
             let mut outcomes = outcomes.unwrap_or_default().into_iter();
             for (mut pending, reply) in writes.into_iter().zip(replies) {
                 let result = match outcomes.next() {

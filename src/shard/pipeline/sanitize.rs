@@ -48,13 +48,13 @@ impl Sanitize {
         };
 
         // The end of the last object or array. A string after it may be the name of a field.
-        let mut searched = 0;
+        let mut searched_end = 0;
         for document in serde_json::Deserializer::from_slice(&text).into_iter::<&RawValue>() {
             let error = match document {
                 Ok(document) => {
                     search.visit(document, 0)?;
                     if document.get().starts_with(['{', '[']) {
-                        searched = search.span(document).end;
+                        searched_end = search.span(document).end;
                     }
                     continue;
                 }
@@ -62,7 +62,7 @@ impl Sanitize {
             };
 
             // The rest is not JSON, so nothing can be removed from it.
-            if let Some(name) = self.find_name(&value[searched..]) {
+            if let Some(name) = self.find_name(&value[searched_end..]) {
                 return Err(format!(
                     "the field {name:?} cannot be removed from a value that is not JSON in UTF-8 \
                      ({error}): send valid JSON, or omit the field"
@@ -102,6 +102,8 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
+    /// Returns the byte range of `value` in the text. The parser does not report positions, but the
+    /// value borrows from the text, so its address gives the offset.
     fn span(&self, value: &RawValue) -> Range<usize> {
         let start = value.get().as_ptr().addr() - self.text.as_ptr().addr();
         start..start + value.get().len()
@@ -126,18 +128,18 @@ impl Search<'_> {
     }
 
     fn visit_members(&mut self, members: &[Member<'_>], depth: usize) -> Result<(), String> {
-        let mut has_kept = false;
+        let mut has_kept_field = false;
         for (index, (name, value)) in members.iter().enumerate() {
             let quoted = self.span(name);
             let name = lenient::decode_string(&self.original[quoted.start + 1..quoted.end - 1]);
             if !name.is_some_and(|name| self.names.contains(&name)) {
-                has_kept = true;
+                has_kept_field = true;
                 self.visit(value, depth + 1)?;
                 continue;
             }
 
             // One comma goes with the field: the one before it, unless the field would come first.
-            let cut = if has_kept {
+            let cut = if has_kept_field {
                 let (_, previous_value) = members[index - 1];
                 self.span(previous_value).end..self.span(value).end
             } else if let Some((next_name, _)) = members.get(index + 1) {

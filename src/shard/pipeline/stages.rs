@@ -79,12 +79,12 @@ impl Filter {
             return true;
         }
 
-        let Ok(found) = serde_json::from_slice::<Value>(&lenient::normalize(value)) else {
+        let Ok(document) = serde_json::from_slice::<Value>(&lenient::normalize(value)) else {
             return false;
         };
         fields
             .iter()
-            .all(|(name, wanted)| found.get(name) == Some(wanted))
+            .all(|(name, wanted)| document.get(name) == Some(wanted))
     }
 }
 

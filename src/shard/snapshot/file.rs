@@ -70,6 +70,7 @@ impl Writer {
         self.file.write_all(bytes)
     }
 
+    /// Writes `bytes` after their length, which takes four bytes in big-endian order.
     fn field(&mut self, bytes: &[u8]) -> io::Result<()> {
         let length = u32::try_from(bytes.len()).ok();
         let length = length.filter(|length| *length <= FIELD_BYTES_MAX);
@@ -103,7 +104,7 @@ pub(super) struct Reader {
     hash: Context,
     pub(super) header: Header,
     /// The number of keys that are still unread.
-    left: u64,
+    unread_keys: u64,
 }
 
 fn invalid(problem: impl Into<String>) -> io::Error {
@@ -122,7 +123,7 @@ impl Reader {
             file: BufReader::new(File::open(path)?),
             hash: Context::new(&SHA256),
             header: Header::default(),
-            left: 0,
+            unread_keys: 0,
         };
         reader.verify().map_err(|error| match error.kind() {
             ErrorKind::UnexpectedEof => invalid("the file is truncated or corrupt"),
@@ -149,10 +150,12 @@ impl Reader {
 
         let header = prost::Message::decode(self.field()?);
         self.header = header.map_err(|_| invalid("its header is corrupt"))?;
-        self.left = self.header.keys;
+        self.unread_keys = self.header.keys;
         Ok(())
     }
 
+    /// Reads the whole file. Fails unless the keys ascend within the header's range, and the file
+    /// ends with the hash of all that precedes it.
     fn verify(&mut self) -> io::Result<()> {
         self.read_header()?;
 
@@ -164,9 +167,9 @@ impl Reader {
             is_ordered &= last.replace(key.clone()).is_none_or(|last| last < key);
         }
 
-        let expected = self.hash.clone().finish();
-        let found = self.read(SHA256_OUTPUT_LEN as u32)?;
-        if !is_ordered || found != expected.as_ref() || self.file.read(&mut [0])? != 0 {
+        let computed_hash = self.hash.clone().finish();
+        let stored_hash = self.read(SHA256_OUTPUT_LEN as u32)?;
+        if !is_ordered || stored_hash != computed_hash.as_ref() || self.file.read(&mut [0])? != 0 {
             return Err(invalid(
                 "the file is corrupt: its checksum or key order is wrong",
             ));
@@ -185,6 +188,7 @@ impl Reader {
         Ok(bytes.into())
     }
 
+    /// Reads a length and that many bytes. An excessive length is reported like a truncated file.
     fn field(&mut self) -> io::Result<Bytes> {
         let length = bytes::Buf::get_u32(&mut self.read(4)?);
         if length > FIELD_BYTES_MAX {
@@ -195,10 +199,10 @@ impl Reader {
 
     /// Returns the next key and its value.
     pub(super) fn next(&mut self) -> io::Result<Option<(Bytes, Bytes)>> {
-        if self.left == 0 {
+        if self.unread_keys == 0 {
             return Ok(None);
         }
-        self.left -= 1;
+        self.unread_keys -= 1;
         Ok(Some((self.field()?, self.field()?)))
     }
 }

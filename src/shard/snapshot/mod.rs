@@ -58,11 +58,11 @@ impl<K: Keyspace> Save<K> {
         name: String,
     ) -> Result<Self> {
         let reader = operator.read_partition(partition).await?;
-        let (found, end) = reader.known.find(partition)?;
+        let (assignment, end) = reader.known.find(partition)?;
         let header = Header {
             plane: reader.known.plane.clone(),
             partition,
-            start: found.start.clone(),
+            start: assignment.start.clone(),
             end: end.cloned().unwrap_or_default(),
             revision: reader.revision,
             keys: reader.keys,
@@ -84,17 +84,18 @@ impl<K: Keyspace> Save<K> {
     /// number of keys so far.
     pub(crate) async fn run(mut self, progress: impl Fn(u64)) -> Result<()> {
         let mut writer = self.writer;
-        let mut done = 0;
+        let mut saved_keys = 0;
         loop {
             let pairs = self.reader.next().await?;
             if pairs.is_empty() {
                 return blocking(&self.name, move || writer.finish()).await;
             }
 
-            done += pairs.len() as u64;
-            let appending = move || writer.append(&pairs).map(|()| writer);
-            writer = blocking(&self.name, appending).await?;
-            progress(done);
+            saved_keys += pairs.len() as u64;
+            // The blocking thread must own the writer, so it hands it back afterwards.
+            let append = move || writer.append(&pairs).map(|()| writer);
+            writer = blocking(&self.name, append).await?;
+            progress(saved_keys);
         }
     }
 }
@@ -141,7 +142,7 @@ impl<K: Keyspace> Restore<K> {
         let record = Unfinished::begin(&self.router, &self.header, file).await?;
 
         let mut reader = self.reader;
-        let mut done = 0;
+        let mut restored_keys = 0;
         let mut start = self.header.start.clone();
         loop {
             let wanted;
@@ -154,10 +155,10 @@ impl<K: Keyspace> Restore<K> {
             };
 
             let end = successor(last);
-            done += wanted.len() as u64;
+            restored_keys += wanted.len() as u64;
             replace(&self.router, &record, start, Some(end.clone()), wanted).await?;
             start = end;
-            progress(done);
+            progress(restored_keys);
         }
     }
 }
@@ -191,17 +192,18 @@ async fn replace<K: Keyspace>(
             return write_all(router, Operation::Put, Vec::from_iter(wanted)).await;
         }
 
-        let mut gone = Vec::new();
+        let mut to_remove = Vec::new();
         for (key, value) in pairs {
             match wanted.get(&key) {
-                None => gone.push((key, Bytes::new())),
-                Some(same) if *same == value => {
+                None => to_remove.push((key, Bytes::new())),
+                Some(wanted_value) if *wanted_value == value => {
                     wanted.remove(&key);
                 }
+                // The key has another value, so it stays in `wanted` and is written at the end.
                 Some(_) => {}
             }
         }
-        write_all(router, Operation::Remove, gone).await?;
+        write_all(router, Operation::Remove, to_remove).await?;
     }
 }
 

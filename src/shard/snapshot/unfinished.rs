@@ -54,6 +54,7 @@ impl Unfinished {
         format!("{START}{}", self.id).into()
     }
 
+    /// Returns whether the range of `other` lies within that of this restore.
     fn covers(&self, other: &Self) -> bool {
         let ends_within = self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end);
         self.start <= other.start && ends_within
