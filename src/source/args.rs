@@ -122,6 +122,8 @@ impl SourceArgs {
         Ok((location, self.client.clone()))
     }
 
+    /// Like [`location`](Self::location), but allows the flags of a store together with another
+    /// source, because they may belong to an operand.
     fn selected(&self) -> Result<Location, UsageError> {
         let is_store = self.store.is_some() || self.data_dir.is_some();
         let is_offline = is_store || self.snapshot.is_some();
@@ -163,9 +165,9 @@ impl SourceArgs {
 
     /// Finds the data in a directory. After a takeover, kvtool's data is newer than etcd's.
     fn directory(&self, path: &Path) -> Location {
-        let taken = path.join(TAKEOVER_DIR);
-        if taken.join(FORMAT).is_file() {
-            return Location::Store(Backend::Raft(taken), self.instance.clone());
+        let takeover_dir = path.join(TAKEOVER_DIR);
+        if takeover_dir.join(FORMAT).is_file() {
+            return Location::Store(Backend::Raft(takeover_dir), self.instance.clone());
         }
 
         let database = path.join(ETCD_DATABASE);

@@ -50,6 +50,7 @@ impl Query {
         }
     }
 
+    /// Returns the range as the type that the `mvcc` layer uses.
     pub(super) fn span(&self) -> keyspace::KeyRange {
         keyspace::KeyRange::new(self.range.start.clone(), self.range.end.clone())
     }
@@ -71,13 +72,13 @@ pub(crate) struct Records {
     batches: mpsc::Receiver<Vec<KeyValue>>,
     task: Option<JoinHandle<Result<()>>>,
     /// The number of records until the limit.
-    left: usize,
+    until_limit: usize,
 }
 
 impl Records {
     /// Returns the next batch, which is never empty, or `None` at the end.
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<KeyValue>>> {
-        if self.left == 0 {
+        if self.until_limit == 0 {
             return Ok(None);
         }
 
@@ -89,8 +90,8 @@ impl Records {
             return Ok(None);
         };
 
-        batch.truncate(self.left);
-        self.left -= batch.len();
+        batch.truncate(self.until_limit);
+        self.until_limit -= batch.len();
         Ok(Some(batch))
     }
 }
@@ -138,7 +139,7 @@ impl Sink {
             head: Head::default(),
             batches,
             task: None,
-            left: match query.limit {
+            until_limit: match query.limit {
                 0 => usize::MAX,
                 limit => usize::try_from(limit).unwrap_or(usize::MAX),
             },

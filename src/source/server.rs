@@ -30,6 +30,7 @@ pub(crate) struct Server {
     /// The connection for looking up leases.
     client: Mutex<Option<Client>>,
     known_kind: OnceCell<Option<ServerKind>>,
+    /// Set once the server has refused a snapshot, so that it is not asked again.
     denies_snapshots: OnceCell<()>,
     /// The URL of the endpoint that responded last.
     pub(super) url: parking_lot::Mutex<String>,
@@ -145,7 +146,7 @@ impl Server {
         if self.known_kind().await? == Some(ServerKind::Kine) {
             bail!(kine::no_history());
         }
-        let (revision, newest) = self.newest_change(query).await?;
+        let (revision, newest_change) = self.newest_change(query).await?;
         let client = self.connect().await?;
 
         let mut head = Head {
@@ -153,32 +154,35 @@ impl Server {
             ..Head::default()
         };
         let mut watch = RangeWatch::open(&client, query.range.clone(), 1, false).await?;
-        let mut seen = 0;
-        while seen <= revision {
+        // The revision up to which the history has been read.
+        let mut read_up_to = 0;
+        while read_up_to <= revision {
             match watch.next().await? {
-                Step::StartsAt(start) if seen > 0 || start > revision => {
+                Step::StartsAt(start) if read_up_to > 0 || start > revision => {
                     bail!("the history was compacted while it was read: run the command again")
                 }
                 Step::StartsAt(start) => {
                     // The history begins with the keys that were live at the compacted revision.
                     head.compacted = start;
-                    seen = start;
+                    read_up_to = start;
                     sink.start(&head);
-                    let oldest = Query {
+                    let at_compaction = Query {
                         revision: start,
                         wants_count: false,
                         ..query.clone()
                     };
-                    self.keys(&oldest, sink).await?;
+                    self.keys(&at_compaction, sink).await?;
                 }
                 Step::Events(events) => {
                     sink.start(&head);
                     let mut batch: Vec<KeyValue> = events.into_iter().filter_map(record).collect();
-                    seen = batch.last().map_or(seen, |kv| kv.mod_revision);
+                    read_up_to = batch.last().map_or(read_up_to, |kv| kv.mod_revision);
                     batch.retain(|kv| (head.compacted + 1..=revision).contains(&kv.mod_revision));
                     sink.send(batch).await?;
                 }
-                Step::Reached(reached) if reached >= revision && seen >= newest => break,
+                Step::Reached(reached) if reached >= revision && read_up_to >= newest_change => {
+                    break;
+                }
                 Step::Reached(_) => {}
             }
         }
@@ -210,24 +214,24 @@ impl Server {
             return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));
         }
 
-        let mut kept = self.client.lock().await;
+        let mut cached_client = self.client.lock().await;
         let mut ttls = Vec::with_capacity(ids.len());
         let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         while ttls.len() < ids.len() {
-            let client = match kept.take() {
+            let client = match cached_client.take() {
                 Some(client) => client,
                 None => self.dialer.connect().await?,
             };
 
-            let next = &ids[ttls.len()..ids.len().min(ttls.len() + LEASES_AT_ONCE)];
+            let next_ids = &ids[ttls.len()..ids.len().min(ttls.len() + LEASES_AT_ONCE)];
             let mut lookups = Vec::new();
-            for id in next {
+            for id in next_ids {
                 lookups.push(client.look_up_lease(*id, false));
             }
             match try_join_all(lookups).await {
-                Ok(found) => {
-                    ttls.extend(found.iter().map(|lease| lease.granted_ttl));
-                    *kept = Some(client);
+                Ok(leases) => {
+                    ttls.extend(leases.iter().map(|lease| lease.granted_ttl));
+                    *cached_client = Some(client);
                     backoff = Backoff::for_command(RETRY_TIMEOUT);
                 }
                 Err(status) if !may_succeed_later(&status) => return Ok(None),

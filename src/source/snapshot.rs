@@ -105,6 +105,7 @@ impl Snapshot {
     }
 
     fn send(&self, mut index: Index, values: Values, sink: &mut Sink) -> Result<()> {
+        // If only the sizes are needed, all values are slices of this buffer and none is read.
         let mut zeros = Bytes::new();
         for entry in std::mem::take(&mut index.entries) {
             let length = entry.value_bytes as usize;
@@ -147,9 +148,10 @@ impl Snapshot {
         let walked = self.reader.changes::<anyhow::Error>(|change| {
             let change = change?;
             let mut kv = change.kv;
-            let main = change.at.main;
-            if main > compacted && main <= revision && range.contains(&kv.key) {
-                kv.mod_revision = main;
+            let change_revision = change.at.main;
+            if change_revision > compacted && change_revision <= revision && range.contains(&kv.key)
+            {
+                kv.mod_revision = change_revision;
                 kv.version = if change.is_deletion {
                     0
                 } else {
@@ -162,6 +164,7 @@ impl Snapshot {
             Ok(())
         });
 
+        // An error in the file's structure is converted, and any other is passed on as it is.
         match walked.map_err(|error| error.downcast::<BoltError>()) {
             Ok(()) => sink.blocking_flush(),
             Err(Ok(error)) => Err(Error::from(error).into()),

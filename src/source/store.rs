@@ -26,7 +26,8 @@ const LISTED_INSTANCES_MAX: usize = 10;
 /// A store that is open for reading.
 pub(crate) struct OpenStore {
     pub(crate) store: Store,
-    /// The stand-in for a data directory. It must outlive the reads.
+    /// The temporary directory that is opened in place of a data directory, so that the original is
+    /// not modified. It must outlive the reads.
     scratch: Option<Scratch>,
     /// The size of a data directory's tables.
     table_bytes: u64,
@@ -67,11 +68,11 @@ impl OpenStore {
         let copy = scratch.path();
         let opened =
             crate::runtime::task::spawn_blocking(move || open_copy(&original, &copy)).await?;
-        let names = (
+        let paths = (
             scratch.path().display().to_string(),
             path.display().to_string(),
         );
-        let (local, table_bytes) = opened.map_err(|error| renamed(error.into(), &names))?;
+        let (local, table_bytes) = opened.map_err(|error| renamed(error.into(), &paths))?;
         Ok(Self {
             store: Store::Local(local),
             scratch: Some(scratch),
@@ -80,7 +81,7 @@ impl OpenStore {
     }
 }
 
-/// Makes an error name a data directory instead of its stand-in.
+/// Makes an error name the `original` data directory instead of its temporary `copy`.
 fn renamed(error: Error, (copy, original): &(String, String)) -> Error {
     match error {
         Error::Store(StoreError::Fatal(text)) => {
@@ -99,7 +100,7 @@ pub(crate) struct Stored {
     pub(crate) reader: KeyspaceReader,
     /// A rough size, for progress bars.
     pub(crate) bytes: u64,
-    /// The paths of the stand-in and of the data directory, if there is one.
+    /// The paths of the temporary copy and of the data directory, if there is one.
     pub(crate) paths: Option<(String, String)>,
 }
 
@@ -182,19 +183,19 @@ impl Stored {
         });
 
         if compacted > 0 {
-            let oldest = Query {
+            let at_compaction = Query {
                 revision: compacted,
                 ..query.clone()
             };
-            self.keys(&oldest, sink).await?;
+            self.keys(&at_compaction, sink).await?;
         }
 
         let range = query.span();
         let mut next = Some(self.reader.changes_after(compacted));
         while let Some(start) = next {
-            let (batch, rest) = self.reader.changes(&range, &start, revision).await?;
+            let (batch, next_start) = self.reader.changes(&range, &start, revision).await?;
             sink.send(batch).await?;
-            next = rest;
+            next = next_start;
         }
         Ok(())
     }
@@ -211,12 +212,12 @@ async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, B
         return Ok((name.to_owned(), prefix));
     }
 
-    let all = store.instances().await.map_err(Error::from)?;
-    if let ([only], None) = (&all[..], wanted) {
+    let instances = store.instances().await.map_err(Error::from)?;
+    if let ([only], None) = (&instances[..], wanted) {
         return Ok(only.clone());
     }
 
-    let names = all.iter().take(LISTED_INSTANCES_MAX);
+    let names = instances.iter().take(LISTED_INSTANCES_MAX);
     let names = Vec::from_iter(names.map(|(name, _)| printable(name.as_bytes(), NAME_CHARS_MAX)));
     let hint = if names.is_empty() {
         "it is empty".to_owned()

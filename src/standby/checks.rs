@@ -36,7 +36,8 @@ const RECOVERY_POLL: Duration = Duration::from_millis(50);
 /// How often a comparison is repeated if a compaction overtakes it.
 const COMPARISON_RETRIES: usize = 3;
 const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
-/// The streams of a proxy's keep-alives are short, so the lowest of several counts omits them.
+/// How often the source's streams are counted. The streams of a proxy's keep-alives are short, so
+/// the lowest of several counts omits them.
 const STREAM_COUNTS: usize = 20;
 const COUNT_PAUSE: Duration = Duration::from_millis(50);
 /// A standby with limits above these is taken to accept whatever its source does.
@@ -82,11 +83,11 @@ pub(super) async fn check<'a>(
     } else {
         let survey = survey(standby).await;
         let members = members_of(&source.client).await?;
-        let has_all = members
+        let reached_all_members = members
             .iter()
             .all(|member| survey.reached.contains_key(&member.id));
         check_fence(standby, source.clone()).await?;
-        for problem in problems_of(&standby.options.dialer, &survey, has_all) {
+        for problem in problems_of(&standby.options.dialer, &survey, reached_all_members) {
             ensure!(
                 request.allow_unhealthy,
                 "{problem}; to go on, add --allow-unhealthy"
@@ -94,7 +95,7 @@ pub(super) async fn check<'a>(
             warnings.push(problem);
         }
 
-        warnings.extend(check_direct_clients(&survey, has_all, request).await?);
+        warnings.extend(check_direct_clients(&survey, reached_all_members, request).await?);
         warnings.extend(higher_limits(&standby.instance, &source.client).await);
         copy_leases(&standby.instance, &mut source).await?;
     }
@@ -158,13 +159,13 @@ async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> 
     Ok(())
 }
 
-/// Describes the source's unhealthy members. Once it `has_all` of them, an endpoint that does not
-/// respond belongs to none.
-fn problems_of(dialer: &Dialer, survey: &Survey, has_all: bool) -> Vec<String> {
+/// Describes the source's unhealthy members. If all members were reached, an endpoint that does not
+/// respond belongs to none of them, and is no problem.
+fn problems_of(dialer: &Dialer, survey: &Survey, reached_all_members: bool) -> Vec<String> {
     let failures = survey
         .failures
         .iter()
-        .filter(|(endpoint, _)| !has_all && dialer.is_given(endpoint.url()));
+        .filter(|(endpoint, _)| !reached_all_members && dialer.is_given(endpoint.url()));
     let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
     let errors = survey
         .reached
@@ -197,11 +198,11 @@ async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
     let bytes = options
         .max_request_bytes
         .saturating_add(REQUEST_OVERHEAD_BYTES);
-    let large = async || {
+    let accepts_more_bytes = async || {
         let request = source.request(read(vec![b'x'; bytes].into()));
         source.kv.clone().range(request).await.is_ok()
     };
-    let long = async || {
+    let accepts_more_ops = async || {
         let request = Some(Request::RequestRange(read(HEALTH_KEY)));
         let request = source.request(TxnRequest {
             failure: vec![RequestOp { request }; options.max_txn_ops + 1],
@@ -217,10 +218,10 @@ async fn higher_limits(instance: &Instance, source: &Client) -> Vec<String> {
         )
     };
     let mut warnings = Vec::new();
-    if bytes <= PROBE_BYTES_MAX && large().await {
+    if bytes <= PROBE_BYTES_MAX && accepts_more_bytes().await {
         warnings.push(warning("request-bytes", options.max_request_bytes));
     }
-    if options.max_txn_ops <= PROBE_OPS_MAX && long().await {
+    if options.max_txn_ops <= PROBE_OPS_MAX && accepts_more_ops().await {
         warnings.push(warning("txn-ops", options.max_txn_ops));
     }
     warnings
@@ -252,12 +253,12 @@ async fn compare_once(
     if !source.is_known_as(ServerKind::Kine) && state.compacted < revision {
         // This read makes sure that the member has the revision.
         source.revision().await?;
-        let theirs = source
+        let source_hash = source
             .client
             .maintenance
             .hash_kv(HashKvRequest { revision })
             .await?;
-        if instance.compute_hash(revision).await?.hash == theirs.get_ref().hash {
+        if instance.compute_hash(revision).await?.hash == source_hash.get_ref().hash {
             return Ok("hashes");
         }
     }
@@ -281,11 +282,12 @@ async fn compare_once(
 /// renew leases, unless the request provides for that.
 async fn check_direct_clients(
     survey: &Survey,
-    has_all: bool,
+    reached_all_members: bool,
     request: &PromoteRequest,
 ) -> Result<Option<String>> {
     let unknown = |why: &str| format!("cannot tell whether the source has direct clients: {why}");
-    let mut doubt = (!has_all).then(|| unknown("some of its members cannot be reached"));
+    let mut warning =
+        (!reached_all_members).then(|| unknown("some of its members cannot be reached"));
     let mut watches = u64::MAX;
     let mut keep_alives = u64::MAX;
     for _ in 0..STREAM_COUNTS {
@@ -298,7 +300,7 @@ async fn check_direct_clients(
                     total.watches += streams.watches;
                     total.keep_alives += streams.keep_alives;
                 }
-                Err(error) => doubt = Some(unknown(&describe(&error.into()))),
+                Err(error) => warning = Some(unknown(&describe(&error.into()))),
             }
         }
 
@@ -306,7 +308,7 @@ async fn check_direct_clients(
         watches = watches.min(total.watches.saturating_sub(1));
         keep_alives = keep_alives.min(total.keep_alives);
         if watches + keep_alives == 0 {
-            return Ok(doubt);
+            return Ok(warning);
         }
         sleep(COUNT_PAUSE).await;
     }
@@ -352,12 +354,13 @@ async fn open_streams(endpoint: &Endpoint) -> Result<Streams> {
         });
         calls.map(|(_, value)| value).sum()
     };
-    let open = |method| {
+    // A stream is open if it has been started and not yet handled.
+    let count_open = |method| {
         (count("grpc_server_started_total", method) - count("grpc_server_handled_total", method))
             as u64
     };
     Ok(Streams {
-        watches: open("Watch"),
-        keep_alives: open("LeaseKeepAlive"),
+        watches: count_open("Watch"),
+        keep_alives: count_open("LeaseKeepAlive"),
     })
 }

@@ -30,14 +30,15 @@ pub(super) async fn compare_regularly<'a>(
         standby.link.succeeded(Task::Comparison);
 
         let reconnected = standby.link.next_change();
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let compared = match compare_all(&standby.instance, &mut source).await {
             Err(error) if error.mismatch().is_some() => return Err(error),
             compared => compared,
         };
 
-        let took = begun.elapsed();
+        let took = started_at.elapsed();
         sleep(RECONNECTION_IDLE_FACTOR * took).await;
+        // The next comparison follows after the regular pause, or sooner after a reconnection.
         match compared {
             Ok(()) => _ = timeout(INTERVAL.max(IDLE_FACTOR * took), reconnected).await,
             Err(error) if is_overtaken(&error) => {}
@@ -52,11 +53,12 @@ pub(super) async fn compare_regularly<'a>(
 async fn compare_all(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
     // The auth revision of a restored source can reach the same number with other users.
     if instance.state().auth.enabled
-        && let Some(theirs) = rules_of(instance, source, None).await?
+        && let Some(source_rules) = rules_of(instance, source, None).await?
     {
-        let ours = instance.copied_rules().await?;
-        let is_same = ours.users == theirs.users && ours.roles == theirs.roles;
-        if ours.state == theirs.state && !is_same {
+        let copied_rules = instance.copied_rules().await?;
+        let is_same =
+            copied_rules.users == source_rules.users && copied_rules.roles == source_rules.roles;
+        if copied_rules.state == source_rules.state && !is_same {
             return Err(Mismatch::Users.into());
         }
     }

@@ -100,7 +100,9 @@ impl<'a> Standby<'a> {
         self.seen.set(self.seen.get().max(seen));
     }
 
-    /// Connects to the first usable endpoint after that of `last`, which it replaces.
+    /// Connects to the first usable endpoint after that of `last`, and stores the new client in
+    /// `last`. A caller that keeps `last` thus tries another member after each failure. With
+    /// `&mut None`, any usable endpoint is taken.
     pub(super) async fn connect_after(&self, last: &mut Option<Client>) -> Result<Upstream<'a>> {
         self.load_members().await;
         let dialer = &self.options.dialer;
@@ -143,7 +145,7 @@ impl<'a> Standby<'a> {
 
         // Clusters with default settings share an ID, and the source's address may have been given
         // to the standby.
-        let is_itself = |theirs: StandbyRecord| record.owns(theirs.fence);
+        let is_itself = |remote: StandbyRecord| record.owns(remote.fence);
         if cluster == self.instance.cluster_id()
             && client.standby_record().await?.is_some_and(is_itself)
         {

@@ -1,5 +1,8 @@
 //! The rules by which a standby fences its source, apart from how the two sides are reached.
 //!
+//! A *fence* is an alarm on the source that makes it reject writes. The alarm's member ID is not
+//! that of a member: it identifies the standby and the switch that raised it.
+//!
 //! Both sides are never writable together: a promotion is committed only after its fence has been
 //! seen to work, and a fence is removed only after the abort that rules out its promotion has been
 //! committed. Every function may run with an outdated record, as on a former leader.
@@ -35,7 +38,9 @@ pub(super) trait Sides {
     async fn catch_up(&mut self) -> Result<()>;
     /// Returns the alarms that fence the source, in the order in which they must be raised.
     async fn fence(&mut self) -> Result<&'static [AlarmType]>;
+    /// Lists the source's alarms.
     async fn alarms(&mut self) -> Result<Vec<AlarmMember>>;
+    /// Raises or disarms an alarm on the source.
     async fn set_alarm(&mut self, action: AlarmAction, alarm: AlarmMember) -> Result<()>;
     /// Returns whether the source rejects even the writes that need no space.
     async fn is_fenced(&mut self) -> Result<bool>;
@@ -71,12 +76,12 @@ impl Facts {
     /// A source without a fence does not end the doubt, because a forced promotion needs none.
     pub(super) fn is_in_doubt(&self) -> bool {
         // An old copy of the standby's data has no floor, but the source still has the later fence.
-        let is_unknown = |alarm: &AlarmMember| !self.has_begun(alarm.member_id);
+        let is_unknown = |alarm: &AlarmMember| !self.knows_switch(alarm.member_id);
         self.has_floor || self.own_alarms.iter().any(is_unknown)
     }
 
     /// Returns whether the record knows of the switch that has this fence.
-    fn has_begun(&self, fence: u64) -> bool {
+    fn knows_switch(&self, fence: u64) -> bool {
         let is_current = fence == self.record.fence && self.record.phase() != Phase::Following;
         is_current || self.record.aborted_fences().contains(&fence)
     }
@@ -103,7 +108,9 @@ impl Facts {
 pub(super) enum Cleanup {
     /// The source has none.
     Nothing,
+    /// They stay, because the standby is in doubt.
     Keep,
+    /// These alarms are disarmed.
     Remove(Vec<AlarmMember>),
 }
 

@@ -30,13 +30,13 @@ const MEMBERSHIP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Fences the former source whenever it is found writable.
 pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
-    let mut last = None;
+    let mut last_client = None;
     let mut source = None;
     while standby.record().guards_source() {
         let guarded = async {
             let mut connected = match source.take() {
                 Some(source) => source,
-                None => standby.connect_after(&mut last).await?,
+                None => standby.connect_after(&mut last_client).await?,
             };
             guard(standby, &mut connected).await?;
             source = Some(connected);
@@ -56,10 +56,11 @@ pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
     pending().await
 }
 
+/// Checks the former source once, and fences it if it is writable and should not be.
 async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     let record = standby.record();
-    let theirs = source.client.standby_record().await?;
-    if theirs.is_some_and(|theirs| has_followed(&theirs, &record)) {
+    let source_record = source.client.standby_record().await?;
+    if source_record.is_some_and(|source_record| has_followed(&source_record, &record)) {
         tracing::info!("the former source has become a standby, and is left alone from now on");
         return record_source(&standby.instance, FormerSource::Ignored).await;
     }
@@ -92,8 +93,8 @@ async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
 
 /// Returns whether the former source is a standby, or has been one of this keyspace. It must then
 /// not be fenced.
-fn has_followed(theirs: &StandbyRecord, ours: &StandbyRecord) -> bool {
-    !theirs.is_promoted() || ours.owns(theirs.source_fence)
+fn has_followed(source_record: &StandbyRecord, own_record: &StandbyRecord) -> bool {
+    !source_record.is_promoted() || own_record.owns(source_record.source_fence)
 }
 
 async fn record_source(instance: &Instance, source: FormerSource) -> Result<()> {
@@ -130,11 +131,11 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
 async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     let survey = survey(standby).await;
     // Keeping the leader saves an election.
-    let members = survey
+    let voters = survey
         .reached
         .iter()
         .filter(|(_, server)| !server.status.is_learner);
-    let Some((&kept, member)) = members.max_by_key(|(id, server)| server.status.leader == **id)
+    let Some((&kept_id, member)) = voters.max_by_key(|(id, server)| server.status.leader == **id)
     else {
         let failure = survey
             .failures
@@ -152,6 +153,7 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     );
 
     let mut others = members_of(&client).await?;
+    // An earlier attempt has already made the change.
     if others
         .iter()
         .any(|member| member.peer_ur_ls == [UNREACHABLE_URL])
@@ -159,7 +161,7 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
         return Ok(());
     }
 
-    others.retain(|member| member.id != kept);
+    others.retain(|member| member.id != kept_id);
     // The members without a leader go first, or the quorum would end before the last removal.
     others.sort_by_key(|member| {
         survey

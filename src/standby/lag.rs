@@ -32,13 +32,16 @@ const SAMPLES_MAX: usize = 4096;
 /// The revisions that a member has seen on the source.
 #[derive(Default)]
 pub(super) struct Lag {
-    /// Revisions that the copy has not reached, each with a time before which it covers all writes.
+    /// Revisions that the copy has not reached, oldest first. Each comes with the time at which the
+    /// source was asked for it, and so includes all writes that were acknowledged before that time.
     samples: VecDeque<(i64, i64)>,
+    /// The copy has all writes from before this time, in milliseconds since the Unix epoch.
     complete_ms: i64,
 }
 
 impl Lag {
     pub(super) fn add(&mut self, revision: i64, asked_ms: i64) {
+        // If the queue is full, the new sample replaces the newest one.
         self.samples.truncate(SAMPLES_MAX - 1);
         self.samples.push_back((revision, asked_ms));
     }
@@ -63,6 +66,7 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
     let revision = instance.state().revision;
     let keyspace = Keyspace { instance, revision };
     let feed = Feed::open(&mut source, &keyspace).await;
+    // The lag is recorded even if the source has compacted the revisions that the copy needs.
     if let Err(SourceError::HistoryGone(_)) = feed {
         sample(instance, link, &mut source).await?;
     }
@@ -81,20 +85,22 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
     let broken = link.connect(client.clone(), standby.options.dialer.anonymous(&client));
     let polling = async {
         loop {
-            let had = instance.state().revision;
+            let revision_before = instance.state().revision;
             for _ in 0..POLLS_PER_CHECK {
                 sleep(POLL).await;
-                unless_frozen(standby, &client, sample(instance, link, &mut source)).await?;
+                poll_unless_frozen(standby, &client, sample(instance, link, &mut source)).await?;
             }
 
             let check = async {
                 // A proxy must not accept writes that its copy will never get.
-                if source.has_compacted(had).await? && had == instance.state().revision {
-                    return Err(SourceError::HistoryGone(had));
+                if source.has_compacted(revision_before).await?
+                    && revision_before == instance.state().revision
+                {
+                    return Err(SourceError::HistoryGone(revision_before));
                 }
                 check_source(standby, &mut source).await
             };
-            unless_frozen(standby, &client, check).await?;
+            poll_unless_frozen(standby, &client, check).await?;
         }
     };
     tokio::select! {
@@ -109,14 +115,16 @@ async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Resul
 
     let alarms = source.alarms().await?;
     let record = standby.record();
-    let (own, others): (Vec<_>, Vec<_>) = alarms
+    let (own_alarms, other_alarms): (Vec<_>, Vec<_>) = alarms
         .into_iter()
         .partition(|alarm| record.owns(alarm.member_id));
-    check_not_fenced(&others)?;
+    check_not_fenced(&other_alarms)?;
 
     let is_following = record.phase() == Phase::Following;
-    standby.link.note_fence(is_following && !own.is_empty());
-    let is_full = others
+    standby
+        .link
+        .note_fence(is_following && !own_alarms.is_empty());
+    let is_full = other_alarms
         .iter()
         .any(|alarm| alarm.alarm() == AlarmType::Nospace);
     standby.link.is_full.store(is_full, Ordering::Relaxed);
@@ -126,14 +134,14 @@ async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Resul
 
 /// Tracks whether the copy still gets changes, or confirmations that there are none.
 pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallible {
-    let mut last = (0, 0);
+    let mut last_progress = (0, 0);
     let mut advanced_at = Instant::now();
     loop {
         sleep(SLOW_POLL).await;
         let revision = instance.state().revision;
         let (_, complete_ms) = link.lag.lock().at(revision);
-        if last != (revision, complete_ms) {
-            last = (revision, complete_ms);
+        if last_progress != (revision, complete_ms) {
+            last_progress = (revision, complete_ms);
             advanced_at = Instant::now();
         }
 
@@ -145,7 +153,7 @@ pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallibl
 
 /// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
 /// its timeout would cost the proxy's clients their short leases.
-async fn unless_frozen(
+async fn poll_unless_frozen(
     standby: &Standby<'_>,
     client: &Client,
     poll: impl Future<Output = Result<()>>,
@@ -165,15 +173,17 @@ async fn unless_frozen(
     }
 }
 
+/// Asks the source for its revision, and records it.
 async fn sample(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> Result<()> {
-    let has = instance.state().revision;
+    let copy_revision = instance.state().revision;
     let asked_ms = clock::now_ms();
     let revision = source.revision().await?;
-    check_not_ahead(has, revision)?;
+    check_not_ahead(copy_revision, revision)?;
 
     let mut lag = link.lag.lock();
     lag.add(revision, asked_ms);
-    lag.at(has);
+    // This drops the samples that the copy has already reached.
+    lag.at(copy_revision);
     Ok(())
 }
 

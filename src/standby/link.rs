@@ -79,9 +79,11 @@ enum State {
 }
 
 struct Connection {
+    /// The client that uses the standby's own credentials.
     own: Client,
     anonymous: Client,
-    /// Takes the first error after which the connection must be replaced.
+    /// Takes the first error after which the connection must be replaced. It is `None` once that
+    /// error has been sent, so `Some` means that the connection is still usable.
     broken: Mutex<Option<oneshot::Sender<Status>>>,
 }
 
@@ -117,6 +119,7 @@ impl Link {
             .send_replace(State::Connected(Arc::new(connection)));
         match error.await {
             Ok(status) => status,
+            // The connection was replaced without an error.
             Err(_) => pending().await,
         }
     }
@@ -153,9 +156,10 @@ impl Link {
             *unfenced_at = Some(Instant::now());
         }
 
-        let is_left = has_fence && unfenced_at.is_none_or(|time| time.elapsed() > FENCE_GRACE);
-        let was_left = self.is_left_fenced.swap(is_left, Ordering::Relaxed);
-        if is_left && !was_left {
+        let is_left_fenced =
+            has_fence && unfenced_at.is_none_or(|time| time.elapsed() > FENCE_GRACE);
+        let was_left_fenced = self.is_left_fenced.swap(is_left_fenced, Ordering::Relaxed);
+        if is_left_fenced && !was_left_fenced {
             tracing::warn!("the source is fenced, so neither side accepts writes: {KEPT_FENCE}");
         }
     }
@@ -180,14 +184,15 @@ impl Link {
         response.await.unwrap_or(Err(Error::Stopped))
     }
 
+    /// Waits for a usable connection, until `deadline` or the promotion.
     async fn connection(&self, deadline: Instant) -> Result<Arc<Connection>> {
         let mut states = self.state.subscribe();
-        let known = states.wait_for(|state| match state {
+        let settled = states.wait_for(|state| match state {
             State::Connecting => false,
             State::Connected(connection) => connection.broken.lock().is_some(),
             State::Closed => true,
         });
-        let Ok(Ok(state)) = timeout_at(deadline, known).await else {
+        let Ok(Ok(state)) = timeout_at(deadline, settled).await else {
             return Err(Error::SourceUnreachable);
         };
         match &*state {
@@ -196,6 +201,7 @@ impl Link {
         }
     }
 
+    /// Completes when `used` is no longer the current connection.
     async fn replacement_of(&self, used: &Arc<Connection>) {
         let is_used = |state: &State| matches!(state, State::Connected(current) if Arc::ptr_eq(current, used));
         // The sender lives as long as `self`.
@@ -257,17 +263,18 @@ impl Link {
 
     /// Asks for the source's position. All callers that arrive during one request share the next.
     async fn shared_position(self: Arc<Self>, access: Access) -> Result<Position> {
-        let arrived = Instant::now();
+        let arrived_at = Instant::now();
         let mut last = self.positions[access as usize].lock().await;
-        if let Some((_, position)) = last.as_ref().filter(|(asked, _)| *asked > arrived) {
+        // Only a request that began after this call can reflect all writes before the call.
+        if let Some((_, position)) = last.as_ref().filter(|(asked_at, _)| *asked_at > arrived_at) {
             return position.clone();
         }
 
-        let asked = Instant::now();
+        let asked_at = Instant::now();
         let position = self.call(access, true, |client| {
             requests::position(client, access).boxed()
         });
-        last.insert((asked, position.await)).1.clone()
+        last.insert((asked_at, position.await)).1.clone()
     }
 }
 
@@ -323,10 +330,10 @@ impl Source for Link {
         let problems = self.errors.lock();
         let is_stopped =
             |record: &StandbyRecord| !record.is_promoted() && record.mismatch() != Mismatch::None;
-        let stored = record
+        let stored_problem = record
             .filter(is_stopped)
             .map(|record| Problem::of(&record.mismatch().into()));
-        let cut_off = stored.as_ref().or(problems.get(&Task::Lag));
+        let cut_off = stored_problem.as_ref().or(problems.get(&Task::Lag));
 
         // While the standby is cut off, the other tasks' errors only repeat that. The exception is
         // a new copy after a compaction, which can fail for its own reasons.

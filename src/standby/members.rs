@@ -34,8 +34,12 @@ pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Resul
     let mut updates = Vec::new();
     if !source.is_known_as(ServerKind::Kine) {
         let members = members_of(&source.client).await?;
-        let used = source.client.url();
-        let urls = urls_of(&members, used, standby.options.dialer.is_given(used));
+        let used_url = source.client.url();
+        let urls = urls_of(
+            &members,
+            used_url,
+            standby.options.dialer.is_given(used_url),
+        );
         if urls != instance.source_members().await? {
             tracing::info!(urls, "the source's members have changed");
             updates.push(Update::Members(urls.into()));

@@ -117,7 +117,7 @@ fn remedy(error: &SourceError) -> &'static str {
 /// Returns whether the source or the standby's own store is only unavailable.
 pub(super) fn is_outage(error: &SourceError) -> bool {
     error.is_transient()
-        || matches!(error.root(), SourceError::Local(own) if own.code() == tonic::Code::Unavailable)
+        || matches!(error.root(), SourceError::Local(local) if local.code() == tonic::Code::Unavailable)
 }
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) 
     };
     let _ = reply.send(response.map_err(|error| match SourceError::from(error) {
         // The command can repeat its request after such an error.
-        SourceError::Local(own) if own.source().is_none() => own,
+        SourceError::Local(local) if local.source().is_none() => local,
         error => Error::relayed(Code::FailedPrecondition, &describe(&error)),
     }));
 }
@@ -138,12 +138,14 @@ async fn force(
 ) -> Result<PromoteResponse> {
     check_source_is_lost(standby).await?;
 
-    let own = standby.instance.state().revision;
-    let (missing, _) = standby.link.lag.lock().at(own);
+    // Clients must not see the revision go back. So the floor is the highest of the operator's
+    // bump, a margin above the source's last known revision, and the floor of an earlier recovery.
+    let own_revision = standby.instance.state().revision;
+    let (lag_revisions, _) = standby.link.lag.lock().at(own_revision);
     let now_ms = clock::now_ms();
-    let given = if request.is_default_bump { 0 } else { bump };
-    let above_source = revision_after(own + missing, BUMP_MARGIN, now_ms);
-    let floor = revision_at_least(own, given, now_ms).max(above_source);
+    let explicit_bump = if request.is_default_bump { 0 } else { bump };
+    let above_source = revision_after(own_revision + lag_revisions, BUMP_MARGIN, now_ms);
+    let floor = revision_at_least(own_revision, explicit_bump, now_ms).max(above_source);
     let floor = floor.max(standby.instance.pending_floor().await?);
 
     let mut response = PromoteResponse::default();
@@ -209,6 +211,7 @@ async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
     let check = async |endpoint: &Endpoint| {
         let read = async { Upstream::over(dialer, dialer.connect_to(endpoint).await?).await };
         match read.await {
+            // The address now belongs to another cluster.
             Ok(source) if source.cluster != standby.record().source => Ok(()),
             Ok(_) => bail!(
                 "the source still serves requests at {}, so --force would leave two writable \

@@ -59,14 +59,16 @@ impl<'a> Replacer<'a> {
         Self { standby, new_copy }
     }
 
-    /// Replaces a copy that has fallen behind a compaction or cannot hold the next revision, and
-    /// returns only if that is not the case.
+    /// Replaces a copy that has fallen behind a compaction or cannot hold the next revision.
+    ///
+    /// Returns `Ok` if no new copy is needed after all. After a successful replacement it never
+    /// returns. After a failure it pauses, and then returns the error.
     pub(super) async fn heal(
         &self,
         mut source: Upstream<'_>,
         cause: &SourceError,
     ) -> Result<(), SourceError> {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let healing = async {
             source.reconnect().await?;
             let instance = &self.standby.instance;
@@ -103,7 +105,7 @@ impl<'a> Replacer<'a> {
         let error = error.context("the new copy has failed");
         Task::Revisions.report(self.standby, &error).await;
         let shortest = timers::RESYNC_PAUSE.get();
-        sleep(shortest.max(IDLE_FACTOR * begun.elapsed())).await;
+        sleep(shortest.max(IDLE_FACTOR * started_at.elapsed())).await;
         Err(error)
     }
 
@@ -123,9 +125,13 @@ impl<'a> Replacer<'a> {
              accepts writes"
         );
 
-        let theirs = source.client.standby_record().await?;
+        let source_record = source.client.standby_record().await?;
         ensure!(
-            !theirs.is_some_and(|theirs| is_downstream(&theirs, &record, instance.cluster_id())),
+            !source_record.is_some_and(|source_record| is_downstream(
+                &source_record,
+                &record,
+                instance.cluster_id()
+            )),
             "{url} is this keyspace or a standby of it: check --follow"
         );
 
@@ -168,8 +174,8 @@ impl<'a> Replacer<'a> {
 
     async fn replace(&self, source: Upstream<'_>) -> Result<()> {
         let instance = &self.standby.instance;
-        let _only = self.new_copy.lock().await;
-        let is_full = async {
+        let _copy_guard = self.new_copy.lock().await;
+        let disk_becomes_full = async {
             while !instance.store().is_full() {
                 sleep(SPACE_POLL).await;
             }
@@ -178,7 +184,7 @@ impl<'a> Replacer<'a> {
             let name = instance.original().begin_copy().await?;
             tokio::select! {
                 biased;
-                () = is_full => bail!("the disk has no space for a second copy: free some"),
+                () = disk_becomes_full => bail!("the disk has no space for a second copy: free some"),
                 made = self.make_copy(source, &name) => made?,
             }
 
@@ -214,11 +220,11 @@ impl<'a> Replacer<'a> {
         let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
         let mut mirror = Mirror::open(store, &layout, source.cluster).await?;
         source.reconnect().await?;
-        let wanted = source.revision().await?;
+        let target_revision = source.revision().await?;
         source.revision_bytes_max = self.standby.revision_bytes_max();
         let mut feed = Feed::open(&mut source, &mirror).await?;
-        while mirror.revision() < wanted {
-            feed.step(&mut source, &mut mirror, wanted).await?;
+        while mirror.revision() < target_revision {
+            feed.step(&mut source, &mut mirror, target_revision).await?;
         }
         drop(feed);
 
@@ -236,7 +242,7 @@ impl<'a> Replacer<'a> {
 
     /// Frees the space of the copies that are no longer being made, and of a replaced keyspace.
     pub(super) async fn discard_new_copies(&self) {
-        if let Ok(_only) = self.new_copy.try_lock()
+        if let Ok(_copy_guard) = self.new_copy.try_lock()
             && let Err(error) = self.standby.instance.original().discard_copies().await
         {
             tracing::debug!(%error, "could not delete an unused copy of the source");
@@ -244,11 +250,11 @@ impl<'a> Replacer<'a> {
     }
 }
 
-/// Returns whether `theirs` is the record of an unpromoted standby that is the keyspace of `ours`
-/// or follows it. That keyspace has the ID `cluster`.
-fn is_downstream(theirs: &StandbyRecord, ours: &StandbyRecord, cluster: u64) -> bool {
-    let follows = ours.is_promoted() && theirs.source == cluster;
-    !theirs.is_promoted() && (ours.owns(theirs.fence) || follows)
+/// Returns whether `other` is the record of an unpromoted standby that is this keyspace or follows
+/// it. This keyspace has the record `own` and the ID `cluster`.
+fn is_downstream(other: &StandbyRecord, own: &StandbyRecord, cluster: u64) -> bool {
+    let follows = own.is_promoted() && other.source == cluster;
+    !other.is_promoted() && (own.owns(other.fence) || follows)
 }
 
 #[cfg(test)]

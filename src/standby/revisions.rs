@@ -48,14 +48,18 @@ async fn copy_revisions(
     let mut keyspace = Keyspace { instance, revision };
     let mut feed = Feed::open(&mut source, &keyspace).await?;
 
-    let mut wanted = revision;
+    let mut target_revision = revision;
     loop {
-        let is_idle = !feed.step(&mut source, &mut keyspace, wanted).await?;
+        let is_idle = !feed
+            .step(&mut source, &mut keyspace, target_revision)
+            .await?;
         if is_idle {
             // A member of the source that has lost its quorum sends no events and no error.
-            wanted = logged_in(&mut source, async |source| source.revision().await).await?;
+            target_revision =
+                logged_in(&mut source, async |source| source.revision().await).await?;
         }
-        if keyspace.revision > revision || (is_idle && wanted == revision) {
+        // The task works again if it has copied something, or if there is nothing to copy.
+        if keyspace.revision > revision || (is_idle && target_revision == revision) {
             standby.link.succeeded(Task::Revisions);
         }
     }
@@ -101,18 +105,18 @@ impl Replica for Keyspace<'_> {
 
     async fn append(&mut self, changes: Vec<KeyValue>) -> Result<()> {
         let mut updates = Vec::new();
-        let mut last = self.revision;
+        let mut last_revision = self.revision;
         for kv in changes {
-            let is_same = kv.mod_revision == last;
-            last = kv.mod_revision;
+            let is_same_revision = kv.mod_revision == last_revision;
+            last_revision = kv.mod_revision;
             match updates.last_mut() {
-                Some(Update::Revision(changes)) if is_same => changes.push(kv),
+                Some(Update::Revision(changes)) if is_same_revision => changes.push(kv),
                 _ => updates.push(Update::Revision(vec![kv])),
             }
         }
 
         self.instance.update(updates).await?;
-        self.revision = last;
+        self.revision = last_revision;
         Ok(())
     }
 

@@ -116,8 +116,8 @@ pub(super) async fn download(
 
     tracing::info!(source = source.client.url(), "downloading the keyspace");
     let mut record = StandbyRecord::new(source.cluster, clock::now_ms());
-    let theirs = source.client.standby_record().await?;
-    record.source_fence = theirs.map_or(0, |theirs| theirs.fence);
+    let source_record = source.client.standby_record().await?;
+    record.source_fence = source_record.map_or(0, |source_record| source_record.fence);
     source.check_log().await?;
     record.raft_index = source.seen.raft_index;
     record.raft_revision = source.seen.revision;
@@ -144,7 +144,7 @@ async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> boo
         error.root(),
         SourceError::Local(Error::Store(StoreError::Fatal(_)))
     );
-    let state = async || {
+    let read_state_record = async || {
         let layout = Layout::new(store.find_instance(name).await.ok()??);
         let read = store
             .view_and_get(&layout.state(), Consistency::Linearizable)
@@ -155,10 +155,11 @@ async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> boo
         return false;
     }
 
-    let before = state().await;
+    // If another server is making the copy, the state record soon changes or the copy is finished.
+    let before = read_state_record().await;
     for _ in 0..OTHER_WRITER_PAUSES {
         sleep(PAUSE).await;
-        if state().await != before || is_ready(store, name).await == Ok(true) {
+        if read_state_record().await != before || is_ready(store, name).await == Ok(true) {
             return true;
         }
     }

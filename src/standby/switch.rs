@@ -44,7 +44,7 @@ pub(super) async fn await_switch(
             sides.source.ttls_read_at = Some(Instant::now());
             tokio::select! {
                 switched = fence::switch(&mut sides, record) => switched?,
-                _ = standby.wait_for(|now| now.fence != record.fence) => {}
+                _ = standby.wait_for(|current| current.fence != record.fence) => {}
             }
         }
 
@@ -130,6 +130,7 @@ impl Sides for Connected<'_> {
         let members = survey(self.standby).await.reached.into_values();
         let fences = members.map(|member| fence::alarms_for(&member.status.version, has_auth));
         let fences = fences.collect::<Result<Vec<_>>>()?;
+        // Older versions need more alarms, so the longest list fences all members.
         let strictest = fences.into_iter().max_by_key(|alarms| alarms.len());
         strictest.context("no member of the source reports its version")
     }

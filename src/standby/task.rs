@@ -59,18 +59,18 @@ impl Task {
         work: impl Fn(Upstream<'a>) -> F + 'a,
     ) -> LocalBoxFuture<'a, Infallible> {
         Box::pin(async move {
-            let stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
-            let freezing_of = async |url: String| {
+            let copying_stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
+            let wait_until_frozen = async |url: String| {
                 let mut frozen = standby.link.frozen.subscribe();
                 while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
             };
 
-            let mut failed = None;
+            let mut last_client = None;
             let mut backoff = Backoff::for_standby();
             loop {
-                let connected = standby.connect_after(&mut failed).await;
+                let connected = standby.connect_after(&mut last_client).await;
                 // A slow attempt to connect is not a healthy run.
-                let begun = Instant::now();
+                let started_at = Instant::now();
                 let Err(error) = match connected {
                     Ok(mut source) => {
                         if self == Self::Lag && standby.record().mismatch() != Mismatch::None {
@@ -80,11 +80,11 @@ impl Task {
                         tokio::select! {
                             biased;
                             // A fence must be removed even from a source that is not copied.
-                            record = stopped(), if self != Self::Switch => {
+                            record = copying_stopped(), if self != Self::Switch => {
                                 Err(record.mismatch().into())
                             }
                             failed = work(source) => failed,
-                            () = freezing_of(url) => continue,
+                            () = wait_until_frozen(url) => continue,
                         }
                     }
                     Err(error) => Err(error),
@@ -93,7 +93,7 @@ impl Task {
                 if self == Self::Lag {
                     standby.link.disconnect();
                 }
-                if begun.elapsed() > HEALTHY_RUN {
+                if started_at.elapsed() > HEALTHY_RUN {
                     backoff = Backoff::for_standby();
                 }
                 self.report(standby, &error).await;
@@ -112,12 +112,12 @@ impl Task {
         self.repeat(standby, move |mut source| async move {
             standby.await_check(self, &mut source).await?;
             loop {
-                let begun = Instant::now();
+                let started_at = Instant::now();
                 step(&mut source).await?;
                 standby.link.succeeded(self);
 
-                let longest = if self == Self::Leases { POLL_MAX } else { POLL };
-                sleep((IDLE_FACTOR * begun.elapsed()).clamp(POLL, longest)).await;
+                let pause_max = if self == Self::Leases { POLL_MAX } else { POLL };
+                sleep((IDLE_FACTOR * started_at.elapsed()).clamp(POLL, pause_max)).await;
             }
         })
     }

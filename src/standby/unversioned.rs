@@ -31,24 +31,24 @@ pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) 
 /// Compacts the copy as far as the source. No cheap request reports the compacted revision, so
 /// it is found by bisection.
 pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) -> Result<()> {
-    let is_gone = async |revision| source.has_compacted(revision).await;
+    let is_compacted = async |revision| source.has_compacted(revision).await;
     let state = instance.state();
-    let mut gone = state.compacted.max(1);
-    let mut kept = state.revision;
+    let mut last_compacted = state.compacted.max(1);
+    let mut first_kept = state.revision;
     // A copy that has fallen behind a compaction keeps its history, which no one else has.
-    if !is_gone(gone).await? || is_gone(kept).await? {
+    if !is_compacted(last_compacted).await? || is_compacted(first_kept).await? {
         return Ok(());
     }
 
-    while gone + 1 < kept {
-        let middle = gone.midpoint(kept);
-        if is_gone(middle).await? {
-            gone = middle;
+    while last_compacted + 1 < first_kept {
+        let middle = last_compacted.midpoint(first_kept);
+        if is_compacted(middle).await? {
+            last_compacted = middle;
         } else {
-            kept = middle;
+            first_kept = middle;
         }
     }
-    Ok(instance.update(vec![Update::Compact(kept)]).await?)
+    Ok(instance.update(vec![Update::Compact(first_kept)]).await?)
 }
 
 pub(super) async fn copy_users(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
@@ -75,10 +75,13 @@ pub(super) async fn rules_of(
 
 /// Waits until the copy has the source's current revision, users and roles.
 pub(super) async fn catch_up(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
-    let had = instance.state();
+    let state_before = instance.state();
     let revision = source.revision().await?;
-    check_not_ahead(had.revision, revision)?;
-    let auth = source.auth_state_after(had.auth).await?.unwrap_or_default();
+    check_not_ahead(state_before.revision, revision)?;
+    let auth = source
+        .auth_state_after(state_before.auth)
+        .await?
+        .unwrap_or_default();
 
     let copied =
         instance.wait_for_state(|state| state.revision >= revision && !auth.is_after(state.auth));

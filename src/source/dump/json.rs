@@ -17,6 +17,7 @@ struct Document {
 /// Where [`Scanner::object`] has stopped.
 #[derive(PartialEq, Eq)]
 enum Stop {
+    /// At the end of the object, or of the input.
     End,
     /// After the bracket that opens the field `records`.
     Records,
@@ -115,17 +116,19 @@ impl<R: BufRead> Scanner<R> {
     /// Appends the rest of an object to `json`, in which `depth` brackets are open. It also stops
     /// at the end of the input, which leaves `json` truncated.
     fn object(&mut self, json: &mut Vec<u8>, mut depth: usize) -> Result<Stop> {
-        let start = self.line;
+        let start_line = self.line;
         let mut is_quoted = false;
         let mut is_escaped = false;
         loop {
             let buffer = self.input.fill_buf();
             let buffer = buffer.map_err(|error| invalid(self.line, error))?;
             let mut stop = buffer.is_empty().then_some(Stop::End);
-            let before = json.len();
+            let length_before = json.len();
             for byte in buffer {
                 match byte {
-                    b'\n' if is_quoted => return Err(invalid(start, "the record is truncated")),
+                    b'\n' if is_quoted => {
+                        return Err(invalid(start_line, "the record is truncated"));
+                    }
                     b'\n' => self.line += 1,
                     _ if is_escaped => is_escaped = false,
                     b'"' => is_quoted = !is_quoted,
@@ -142,10 +145,10 @@ impl<R: BufRead> Scanner<R> {
                 }
             }
 
-            self.input.consume(json.len() - before);
+            self.input.consume(json.len() - length_before);
             self.last_line = self.line;
             if json.len() > RECORD_BYTES_MAX {
-                return Err(too_long(start));
+                return Err(too_long(start_line));
             }
             if let Some(stop) = stop {
                 return Ok(stop);
@@ -154,6 +157,7 @@ impl<R: BufRead> Scanner<R> {
     }
 }
 
+/// Returns whether `json` ends with `"records":`, so that the value of that field comes next.
 fn ends_with_records(json: &[u8]) -> bool {
     let name = json.trim_ascii_end().strip_suffix(b":");
     name.is_some_and(|name| name.trim_ascii_end().ends_with(b"\"records\""))

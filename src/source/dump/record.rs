@@ -82,11 +82,12 @@ fn describe_malformed(error: serde_json::Error) -> String {
             "the record is malformed at column {}: {cause}",
             error.column()
         ),
-        within => format!("the record is malformed in its line {within}: {cause}"),
+        line => format!("the record is malformed in its line {line}: {cause}"),
     }
 }
 
-/// Decodes the one field that is present, of the text, the base64 and the hexadecimal one.
+/// Decodes a key or a value, which `name` says. A dump has it in one of three `fields`: as text, in
+/// base64 or in hexadecimal. Returns `None` if all are absent, and fails if several are present.
 fn decode(name: &str, fields: [Option<String>; 3]) -> Result<Option<Vec<u8>>, String> {
     let (bytes, encoding) = match fields {
         [None, None, None] => return Ok(None),

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 /// The maximum number of records. Each takes about 300 bytes of memory besides its key.
 const RECORDS_MAX: usize = 10_000_000;
 
-/// Records, each with a note of the type `T`.
+/// Records by key. The caller can attach a note of the type `T` to each.
 pub(crate) struct Spool<T> {
     pub(crate) index: BTreeMap<Bytes, Kept<T>>,
     /// The path of the dump.
@@ -25,6 +25,7 @@ pub(crate) struct Spool<T> {
 pub(crate) struct Kept<T> {
     pub(crate) note: T,
     record: Record,
+    /// The offset of the value in the temporary file.
     position: u64,
     value_bytes: usize,
 }

@@ -1,4 +1,14 @@
 //! Splits the YAML of `kvtool dump` into records. It has one field per line, with a value in JSON.
+//!
+//! ```yaml
+//! revision: 7
+//! records:
+//! - key: "color"
+//!   value: "blue"
+//!   version: 1
+//! ```
+//!
+//! Each record is rewritten as a JSON object, so that no YAML parser is needed.
 
 use super::{NOT_A_DUMP, RECORD_BYTES_MAX, Visit, invalid, too_long};
 use anyhow::Result;
@@ -52,9 +62,9 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
 
     // The fields of the current record as JSON, and the line on which that record starts.
     let mut json = Vec::new();
-    let mut start = 0;
-    // Whether the input may end here.
-    let mut is_whole = false;
+    let mut start_line = 0;
+    // Whether the current record is complete, or the dump has said that it has no records.
+    let mut may_end_here = false;
     loop {
         let has_line = lines.advance()?;
         let line = lines.line();
@@ -62,25 +72,27 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
             return Err(invalid(lines.number, "the dump is truncated"));
         }
         if line.starts_with(b"records:") {
-            is_whole = line.ends_with(b"[]");
+            may_end_here = line.ends_with(b"[]");
             continue;
         }
 
         // A record ends where the next one begins, or at the end of the input.
         let is_first_field = line.starts_with(b"- ");
         let ends_record = !json.is_empty() && (!has_line || is_first_field);
-        if !is_whole && (!has_line || ends_record) {
+        if !may_end_here && (!has_line || ends_record) {
             return Err(invalid(lines.number, "the dump is truncated"));
         }
         if ends_record {
             json.push(b'}');
-            visit(start, &json)?;
+            visit(start_line, &json)?;
             json.clear();
         }
         if !has_line {
             return Ok(revision);
         }
 
+        // A field follows either `- ` or two spaces. After the split, `value` starts with the
+        // colon.
         let field = line.get(2..).unwrap_or_default();
         let colon = field.iter().position(|byte| *byte == b':');
         let Some((name, value)) = colon.map(|colon| field.split_at(colon)) else {
@@ -91,15 +103,15 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
         }
 
         if is_first_field {
-            start = lines.number;
-            is_whole = false;
+            start_line = lines.number;
+            may_end_here = false;
         }
         // Every record has a version, and only its lease follows.
-        is_whole |= name == b"version";
+        may_end_here |= name == b"version";
         json.extend(if is_first_field { b"{\"" } else { b",\"" });
         json.extend([name, &b"\""[..], value].concat());
         if json.len() > RECORD_BYTES_MAX {
-            return Err(too_long(start));
+            return Err(too_long(start_line));
         }
     }
 }
