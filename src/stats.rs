@@ -53,14 +53,15 @@ impl Counter {
 
     /// Returns the sum of all stripes.
     pub fn get(&self) -> u64 {
-        let parts = self.0.iter().map(|line| line.0.load(Ordering::Relaxed));
-        parts.fold(0, u64::wrapping_add)
+        let stripes = self.0.iter().map(|stripe| stripe.0.load(Ordering::Relaxed));
+        stripes.fold(0, u64::wrapping_add)
     }
 }
 
 /// A histogram with exponential buckets: each upper bound is twice the previous one.
 #[derive(Debug)]
 pub struct Histogram {
+    /// The upper bound of the first bucket.
     first: u64,
     /// One count per bucket, plus one for values above the last bound.
     counts: Vec<AtomicU64>,
@@ -81,8 +82,8 @@ pub struct Distribution {
 impl Distribution {
     /// Merges in another distribution, which must have the same bounds.
     pub fn plus(mut self, other: &Self) -> Self {
-        for ((_, values), (_, delta)) in self.up_to.iter_mut().zip(&other.up_to) {
-            *values += delta;
+        for ((_, count), (_, delta)) in self.up_to.iter_mut().zip(&other.up_to) {
+            *count += delta;
         }
         self.count += other.count;
         self.sum += other.sum;
@@ -107,6 +108,8 @@ impl Histogram {
 
     /// Records a value.
     pub fn note(&self, value: u64) {
+        // The bucket is the number of times that `first` must be doubled to reach the value. With
+        // a `first` of 10, the values up to 10 go to bucket 0, up to 20 to 1, and up to 40 to 2.
         let doublings = match value.div_ceil(self.first) {
             0 | 1 => 0,
             times => (times - 1).ilog2() as usize + 1,
@@ -125,8 +128,8 @@ impl Histogram {
     pub fn get(&self) -> Distribution {
         let mut count = 0;
         let mut up_to = Vec::with_capacity(self.counts.len());
-        for (doublings, within) in self.counts.iter().enumerate() {
-            count += within.load(Ordering::Relaxed);
+        for (doublings, bucket) in self.counts.iter().enumerate() {
+            count += bucket.load(Ordering::Relaxed);
             up_to.push((self.first << doublings, count));
         }
         // The overflow bucket has no bound.

@@ -49,7 +49,8 @@ impl<'a, B: Base> Overlay<'a, B> {
         }
     }
 
-    /// Adds a batch atomically on top of the earlier ones.
+    /// Adds a batch atomically on top of the earlier ones. The outer error is a failed read of the
+    /// base, and the inner one a rejected batch, which changes nothing.
     pub(super) fn add(&mut self, batch: Batch) -> Result<ApplyResult, B::Error> {
         if let Some(guard) = batch.guard
             && self.get(&guard.key)? != guard.expected
@@ -61,14 +62,14 @@ impl<'a, B: Base> Overlay<'a, B> {
         let mut changes = ChangeSet::new();
         // Point writes since the last range deletion. They arrive in a few sorted runs, so building
         // the map in bulk is faster than inserting each key.
-        let mut latest = Vec::with_capacity(batch.ops.len());
+        let mut point_writes = Vec::with_capacity(batch.ops.len());
         let mut cleared_bytes = 0;
         for op in batch.ops {
             match op {
-                Op::Set(key, value) => latest.push((key, Some(value))),
-                Op::Clear(key) => latest.push((key, None)),
+                Op::Set(key, value) => point_writes.push((key, Some(value))),
+                Op::Clear(key) => point_writes.push((key, None)),
                 Op::ClearRange(start, end) if start < end => {
-                    merge_into(&mut changes, latest.drain(..).collect());
+                    merge_into(&mut changes, point_writes.drain(..).collect());
                     for key in self.keys(&start, &end) {
                         let key = key?;
                         cleared_bytes += key.len();
@@ -77,6 +78,7 @@ impl<'a, B: Base> Overlay<'a, B> {
                         }
                         changes.insert(key, None);
                     }
+                    // The range also deletes the keys that this batch itself has set so far.
                     for (_, value) in changes.range_mut::<Bytes, _>(start..end) {
                         *value = None;
                     }
@@ -85,7 +87,7 @@ impl<'a, B: Base> Overlay<'a, B> {
             }
         }
 
-        merge_into(&mut changes, latest.into_iter().collect());
+        merge_into(&mut changes, point_writes.into_iter().collect());
         merge_into(&mut self.changes, changes);
         Ok(Ok(()))
     }
@@ -98,11 +100,11 @@ impl<'a, B: Base> Overlay<'a, B> {
     }
 }
 
-/// Merges `changes` into `below`, overwriting existing entries.
-fn merge_into(below: &mut ChangeSet, changes: ChangeSet) {
-    if below.is_empty() {
-        *below = changes;
+/// Merges `changes` into `target`, overwriting existing entries.
+fn merge_into(target: &mut ChangeSet, changes: ChangeSet) {
+    if target.is_empty() {
+        *target = changes;
     } else {
-        below.extend(changes);
+        target.extend(changes);
     }
 }

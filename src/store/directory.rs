@@ -98,8 +98,8 @@ pub async fn prefix(store: &Store, name: &str) -> Result<Bytes, StoreError> {
     let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
     // Each attempt reads the entry first, which resolves both conflicts and unknown outcomes.
     for sequence in 0..ATTEMPTS_MAX {
-        match attempt(store, &entry, sequence.into()).await {
-            Ok(Some(number)) => return encode(number),
+        match find_or_allocate(store, &entry, sequence.into()).await {
+            Ok(Some(number)) => return prefix_of_number(number),
             Ok(None) | Err(StoreError::ViewExpired) => {}
             Err(error) => return Err(error),
         }
@@ -119,7 +119,7 @@ pub async fn instances(view: &View) -> Result<Vec<(String, Bytes)>, StoreError> 
         let page = view.scan(&from, &end, PAGE, Direction::Forward).await?;
         for (key, value) in &page.items {
             let name = String::from_utf8_lossy(&key[ENTRY.len()..]).into_owned();
-            instances.push((name, encode(decode(value)?)?));
+            instances.push((name, prefix_of_number(decode_number(value)?)?));
         }
         match page.items.last() {
             Some((last, _)) if page.more => from = [last, b"\0".as_slice()].concat(),
@@ -140,7 +140,9 @@ impl Store {
         }
         let view = self.view(Consistency::Linearizable).await?;
         let number = view.get(&[ENTRY, name.as_bytes()].concat()).await?;
-        number.map(|number| encode(decode(&number)?)).transpose()
+        number
+            .map(|number| prefix_of_number(decode_number(&number)?))
+            .transpose()
     }
 
     /// Removes the instance `name` and gives its name to the instance `new`, in one step that takes
@@ -179,14 +181,15 @@ impl Store {
     /// Fails if the instance directory cannot be read or is corrupt.
     pub async fn is_new_for(&self, name: &str) -> Result<bool, StoreError> {
         let view = self.view(Consistency::Linearizable).await?;
-        let Some(last) = view.get(LAST_NUMBER).await? else {
+        let Some(last_number) = view.get(LAST_NUMBER).await? else {
             return Ok(true);
         };
 
         let number = view.get(&[ENTRY, name.as_bytes()].concat()).await?;
-        let one = PageLimit { items: 1, ..PAGE };
-        let written = view.scan(&[1], &[2], one, Direction::Forward).await?;
-        Ok(decode(&last)? == 1 && number.is_some() && written.items.is_empty())
+        // The keys of all instances start with the byte 1.
+        let one_item = PageLimit { items: 1, ..PAGE };
+        let written = view.scan(&[1], &[2], one_item, Direction::Forward).await?;
+        Ok(decode_number(&last_number)? == 1 && number.is_some() && written.items.is_empty())
     }
 }
 
@@ -208,7 +211,7 @@ pub(super) fn states_of(keys: &[Bytes], get: Get<'_>) -> Result<States, StoreErr
     let mut states = States::new();
     for key in keys {
         if let Some((name, number)) = key.strip_prefix(ENTRY).zip(get(key)?) {
-            let state = get(&[&encode(decode(&number)?)?, STATE_KEY].concat())?;
+            let state = get(&[&prefix_of_number(decode_number(&number)?)?, STATE_KEY].concat())?;
             states.insert(String::from_utf8_lossy(name).into_owned(), state);
         }
     }
@@ -220,8 +223,8 @@ pub(crate) type Get<'a> = &'a dyn Fn(&[u8]) -> Result<Option<Bytes>, StoreError>
 
 /// Returns the prefix of every instance that a store has ever had.
 pub(super) fn prefixes(get: Get<'_>) -> Result<Vec<Bytes>, StoreError> {
-    let last = get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode)?;
-    (1..=last).map(encode).collect()
+    let last = get(LAST_NUMBER)?.as_ref().map_or(Ok(0), decode_number)?;
+    (1..=last).map(prefix_of_number).collect()
 }
 
 /// Removes the instance `name`. Returns `false` if it does not exist.
@@ -243,7 +246,7 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
             return Ok(true);
         }
 
-        let prefix = encode(decode(&value)?)?;
+        let prefix = prefix_of_number(decode_number(&value)?)?;
         let guard = Guard {
             key: entry.clone(),
             expected: Some(value.clone()),
@@ -262,9 +265,10 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     ))
 }
 
-/// Returns the operations that end the instance with this number, except for its name.
+/// Returns the operations that mark the instance with this number for deletion, and delete its
+/// state record. The caller deals with its name.
 fn removal(number: &Bytes) -> Result<Vec<Op>, StoreError> {
-    let prefix = encode(decode(number)?)?;
+    let prefix = prefix_of_number(decode_number(number)?)?;
     Ok(vec![
         Op::Set([PENDING_DELETION, number].concat().into(), Bytes::new()),
         Op::Clear([&prefix, STATE_KEY].concat().into()),
@@ -281,14 +285,15 @@ async fn try_replace(
     let entry = Bytes::from([ENTRY, name.as_bytes()].concat());
     let new_entry = Bytes::from([ENTRY, new.as_bytes()].concat());
     let view = store.view(Consistency::Linearizable).await?;
-    let Some((old, new)) = view.get(&entry).await?.zip(view.get(&new_entry).await?) else {
+    let Some((old_number, new_number)) = view.get(&entry).await?.zip(view.get(&new_entry).await?)
+    else {
         return Ok(false);
     };
 
-    let mut ops = removal(&old)?;
+    let mut ops = removal(&old_number)?;
     // Clearing the guard's key makes any delayed earlier attempt fail its guard.
     ops.push(Op::Clear(guard.key.clone()));
-    ops.extend([Op::Set(entry, new), Op::Clear(new_entry)]);
+    ops.extend([Op::Set(entry, new_number), Op::Clear(new_entry)]);
     match apply(store, Some(guard.clone()), ops).await {
         Ok(()) | Err(ApplyError::Unknown) => Ok(true),
         Err(ApplyError::Conflict) => Ok(false),
@@ -311,7 +316,7 @@ pub async fn sweep(store: &Store) -> Result<(), StoreError> {
         let Some((mark, _)) = pending.items.into_iter().next() else {
             return Ok(());
         };
-        let prefix = encode(decode(&mark.slice(PENDING_DELETION.len()..))?)?;
+        let prefix = prefix_of_number(decode_number(&mark.slice(PENDING_DELETION.len()..))?)?;
 
         // Repeat until a pass finds nothing. A pass can miss late writes by servers that have not
         // noticed the removal, and deletions with an unknown outcome.
@@ -325,14 +330,14 @@ pub async fn sweep(store: &Store) -> Result<(), StoreError> {
 async fn clear_all(store: &Store, prefix: &Bytes) -> Result<bool, StoreError> {
     let mut from = prefix.to_vec();
     let end = [prefix.as_ref(), &[0xff]].concat();
-    let mut is_found = false;
+    let mut has_found_keys = false;
     loop {
         let view = store.view(Consistency::Linearizable).await?;
         let page = view.scan(&from, &end, SWEEP, Direction::Forward).await?;
         let Some((last, _)) = page.items.last() else {
-            return Ok(is_found);
+            return Ok(has_found_keys);
         };
-        is_found = true;
+        has_found_keys = true;
 
         // Scanning from the start would have to skip the tombstones of all earlier pages.
         from = [last, b"\0".as_slice()].concat();
@@ -388,7 +393,8 @@ fn to_store_error(error: ApplyError) -> StoreError {
     }
 }
 
-fn encode(number: u32) -> Result<Bytes, StoreError> {
+/// Returns the key prefix of an instance. For example, number 2 has the prefix `01 00 00 02`.
+fn prefix_of_number(number: u32) -> Result<Bytes, StoreError> {
     if number > NUMBER_MAX {
         let message = format!("the store has used all {NUMBER_MAX} instance numbers");
         return Err(StoreError::Fatal(message.into()));
@@ -397,22 +403,32 @@ fn encode(number: u32) -> Result<Bytes, StoreError> {
     Ok(Bytes::copy_from_slice(&[1, a, b, c]))
 }
 
-fn decode(value: &Bytes) -> Result<u32, StoreError> {
+fn decode_number(value: &Bytes) -> Result<u32, StoreError> {
     let number = value.as_ref().try_into().map(u32::from_be_bytes);
     number.map_err(|_| StoreError::Unreadable("the instance directory is corrupt".into()))
 }
 
-/// Reads the entry and, if it is missing, tries once to create it.
-async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u32>, StoreError> {
+/// Reads the entry and, if it is missing, tries once to create it. Returns the instance's number,
+/// or `None` if the caller must try again.
+async fn find_or_allocate(
+    store: &Store,
+    entry: &Bytes,
+    sequence: u64,
+) -> Result<Option<u32>, StoreError> {
     let view = store.view(Consistency::Linearizable).await?;
     if let Some(value) = view.get(entry).await? {
-        return decode(&value).map(Some);
+        return decode_number(&value).map(Some);
     }
 
-    let last = view.get(LAST_NUMBER).await?;
-    let number = last.as_ref().map(decode).transpose()?.unwrap_or(0) + 1;
+    let last_number = view.get(LAST_NUMBER).await?;
+    let number = last_number
+        .as_ref()
+        .map(decode_number)
+        .transpose()?
+        .unwrap_or(0)
+        + 1;
     // A number that does not fit in a prefix must not be stored.
-    encode(number)?;
+    prefix_of_number(number)?;
     let value = Bytes::copy_from_slice(&number.to_be_bytes());
 
     let applied = store
@@ -423,7 +439,7 @@ async fn attempt(store: &Store, entry: &Bytes, sequence: u64) -> Result<Option<u
             },
             guard: Some(Guard {
                 key: Bytes::from_static(LAST_NUMBER),
-                expected: last,
+                expected: last_number,
             }),
             ops: vec![
                 Op::Set(Bytes::from_static(LAST_NUMBER), value.clone()),
@@ -510,7 +526,7 @@ mod tests {
         recreator.abort();
         assert!(recreator.await.unwrap_err().is_cancelled());
         let last = store.instance_prefix("one").await;
-        assert_eq!(last, encode(REMOVALS + 1));
+        assert_eq!(last, prefix_of_number(REMOVALS + 1));
     }
 
     /// The failure may have taken a long time, so the caller decides whether to retry.

@@ -31,9 +31,9 @@ pub fn spare_bytes(disk: &StatVfs) -> Option<u64> {
 /// Returns whether the remaining space should be reserved for the store's compactions and logs. The
 /// threshold has hysteresis, because each compaction uses space temporarily.
 fn is_nearly_full(disk: &StatVfs, table_bytes: u64, was_full: bool) -> bool {
-    let nearly_full = nearly_full_bytes(disk).max(table_bytes.min(MERGED_BYTES_MAX));
-    let margin = if was_full { nearly_full / 4 } else { 0 };
-    disk.f_blocks > 0 && free_bytes(disk) < nearly_full + margin
+    let threshold = nearly_full_bytes(disk).max(table_bytes.min(MERGED_BYTES_MAX));
+    let margin = if was_full { threshold / 4 } else { 0 };
+    disk.f_blocks > 0 && free_bytes(disk) < threshold + margin
 }
 
 /// Checks that `bytes` can be written with the disk staying well above the nearly-full threshold.
@@ -51,6 +51,7 @@ pub(crate) fn check_fit(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     check_free(disk, bytes, nearly_full_bytes(disk) / 16)
 }
 
+/// Fails unless `reserve_bytes` stay free after `bytes` have been written.
 fn check_free(disk: &StatVfs, bytes: u64, reserve_bytes: u64) -> io::Result<()> {
     if disk.f_blocks == 0 {
         return Ok(());

@@ -119,8 +119,9 @@ impl DiskCache {
     /// Returns the entry key for a key of the store, if that is a chunk of an opened instance.
     pub(super) fn key_of(&self, key: &[u8]) -> Option<Key> {
         let epochs = self.epochs.read();
-        let up_to = (Bound::Unbounded, Bound::Included(key));
-        let (prefix, epoch) = epochs.range::<[u8], _>(up_to).next_back()?;
+        // The only prefix that can match is the greatest one that does not sort after the key.
+        let up_to_key = (Bound::Unbounded, Bound::Included(key));
+        let (prefix, epoch) = epochs.range::<[u8], _>(up_to_key).next_back()?;
         let chunk = key.strip_prefix(&prefix[..])?;
         let chunk = chunk.strip_prefix(&[BLOB_SUBSPACE])?;
         Some([&epoch.to_be_bytes(), chunk].concat())

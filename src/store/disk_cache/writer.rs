@@ -38,6 +38,7 @@ pub(super) struct Queue {
 struct Entry {
     key: Key,
     chunk: Bytes,
+    /// The entry's share of [`QUEUE_BYTES`], which is freed when the entry is dropped.
     room: OwnedSemaphorePermit,
 }
 
@@ -67,6 +68,7 @@ pub(super) async fn start(options: Options) -> io::Result<(Arc<Disk>, Queue)> {
             Ok(runtime) => runtime.block_on(async {
                 let opened = open(options).await.map_err(io::Error::other);
                 let disk = opened.as_ref().ok().cloned();
+                // The writer runs only if the cache has opened and the caller still waits for it.
                 if let (Ok(()), Some(disk)) = (reply.send(opened), disk) {
                     write(&disk, receiver).await;
                 }

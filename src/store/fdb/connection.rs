@@ -54,11 +54,11 @@ impl Connection {
             Some(file) => Some(file.path()),
             None => options.cluster_file.as_deref(),
         };
-        let name = match file {
+        let source = match file {
             Some(_) => errors::ClusterSource::String,
             None => errors::ClusterSource::File(cluster_file),
         };
-        let failed = |error| errors::open(error, &name);
+        let failed = |error| errors::open(error, &source);
         let path = cluster_file.map(|path| path.to_string_lossy());
 
         let read_from = match file {
@@ -68,14 +68,14 @@ impl Connection {
 
         let database = Database::new(path.as_deref()).map_err(failed)?;
         let milliseconds = TRANSACTION_TIMEOUT.as_millis() as i32;
-        let wanted = [
+        let database_options = [
             DatabaseOption::TransactionTimeout(milliseconds),
             DatabaseOption::SnapshotRywDisable,
             // Each open instance has three watches, so the limit is raised to FoundationDB's
             // maximum.
             DatabaseOption::MaxWatches(1_000_000),
         ];
-        for option in wanted {
+        for option in database_options {
             database.set_option(option).map_err(failed)?;
         }
 
@@ -84,7 +84,8 @@ impl Connection {
             Ok(Err(error)) if error.code() == errors::LOCKED || !error.is_retryable() => {
                 return Err(failed(error));
             }
-            Ok(Err(_)) | Err(_) => return Err(errors::unreachable(&name, OPEN_TIMEOUT)),
+            // The cluster kept returning retryable errors, or did not respond in time.
+            Ok(Err(_)) | Err(_) => return Err(errors::unreachable(&source, OPEN_TIMEOUT)),
         }
         Ok(Self {
             database,

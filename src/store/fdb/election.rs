@@ -58,9 +58,9 @@ impl Elections {
         let candidacy = Candidacy {
             key: key.clone(),
             candidate,
-            seen: None,
+            last_seen: None,
             has_changed: false,
-            own: None,
+            last_written: None,
         };
         crate::runtime::task::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
         elections.insert(key.clone(), receiver.clone());
@@ -82,6 +82,7 @@ impl Elections {
     /// Returns whether no caller holds a receiver any more, and if so leaves the election.
     fn is_over(&self, key: &Bytes, sender: &watch::Sender<Leadership>) -> bool {
         let mut elections = self.0.lock();
+        // The map of elections holds one receiver itself.
         let is_over = sender.receiver_count() <= 1;
         if is_over {
             elections.remove(key);
@@ -126,11 +127,11 @@ struct Candidacy {
     key: Bytes,
     candidate: u64,
     /// The last record read, and the time at which it was first seen.
-    seen: Option<(Option<Record>, Instant)>,
+    last_seen: Option<(Option<Record>, Instant)>,
     /// Whether the record has changed since the first read.
     has_changed: bool,
     /// The last record that this server wrote.
-    own: Option<Record>,
+    last_written: Option<Record>,
 }
 
 impl Candidacy {
@@ -148,8 +149,8 @@ impl Candidacy {
                 return;
             };
             if store.0.elections.is_over(&self.key, &sender) {
-                if let Some(own) = self.own {
-                    vacate(&store, &self.key, own.term).await;
+                if let Some(written) = self.last_written {
+                    vacate(&store, &self.key, written.term).await;
                 }
                 return;
             }
@@ -187,27 +188,29 @@ impl Candidacy {
     ///   over in the next term.
     /// - Otherwise it follows the record's leader.
     async fn tick(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
-        let begin = Instant::now();
+        let started_at = Instant::now();
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(&self.key)).await?;
         let record = stored.clone().map(Record::decode).transpose()?;
-        if self.seen.is_none_or(|(seen, _)| seen != record) {
-            self.has_changed = self.seen.is_some();
-            self.seen = Some((record, begin));
+        if self.last_seen.is_none_or(|(seen, _)| seen != record) {
+            self.has_changed = self.last_seen.is_some();
+            self.last_seen = Some((record, started_at));
         }
-        let since = self.seen.map_or(begin, |(_, since)| since);
+        let unchanged_since = self.last_seen.map_or(started_at, |(_, since)| since);
 
         // Each term has one leader, so it identifies this server's heartbeats, including any with
         // an unknown outcome.
         let leads = self
-            .own
+            .last_written
             .zip(record)
-            .is_some_and(|(own, record)| (own.term, own.leader) == (record.term, record.leader));
+            .is_some_and(|(written, record)| {
+                (written.term, written.leader) == (record.term, record.leader)
+            });
         let is_vacant = record.is_none_or(|record| record.leader == 0);
         let timeout = match record {
             Some(record) if record.leader == self.candidate => RESTART_ELECTION_TIMEOUT,
             _ => ELECTION_TIMEOUT,
         };
-        let has_timed_out = begin.duration_since(since) > timeout;
+        let has_timed_out = started_at.duration_since(unchanged_since) > timeout;
 
         let next = match record {
             Some(record) if leads => Record {
@@ -220,7 +223,7 @@ impl Candidacy {
                 heartbeat: 0,
             },
             _ => {
-                self.own = None;
+                self.last_written = None;
                 return Ok(Leadership {
                     is_leader: false,
                     leader: record.map(|record| record.leader),
@@ -233,13 +236,13 @@ impl Candidacy {
 
         match write(store, &self.key, stored, next).await {
             Ok(()) => {
-                self.own = Some(next);
+                self.last_written = Some(next);
                 Ok(Leadership {
                     is_leader: true,
                     leader: Some(self.candidate),
                     is_heard: true,
                     term: next.term,
-                    until: Some(begin + LEASE_DURATION),
+                    until: Some(started_at + LEASE_DURATION),
                 })
             }
             Err(ApplyError::Fatal(message)) => Err(StoreError::Fatal(message)),
@@ -255,11 +258,11 @@ impl Candidacy {
 
 /// Publishes the leadership. A lease extension is stored but does not wake receivers.
 fn publish(sender: &watch::Sender<Leadership>, leadership: Leadership) {
-    sender.send_if_modified(|held| {
+    sender.send_if_modified(|published| {
         let identity =
             |state: &Leadership| (state.is_leader, state.leader, state.is_heard, state.term);
-        let has_changed = identity(held) != identity(&leadership);
-        *held = leadership;
+        let has_changed = identity(published) != identity(&leadership);
+        *published = leadership;
         has_changed
     });
 }

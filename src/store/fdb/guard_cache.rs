@@ -24,7 +24,8 @@ struct CacheEntry {
     version: Option<i64>,
     /// Whether the last two reads had the same version, which means that the cluster was idle.
     is_steady: bool,
-    at: Instant,
+    /// When the entry was created, or its value last recorded.
+    updated_at: Instant,
     /// Whether this process wrote the value.
     is_own: bool,
     /// Whether this process is writing a batch guarded by the key.
@@ -45,8 +46,8 @@ pub(super) struct Writing<'a> {
 
 impl Drop for Writing<'_> {
     fn drop(&mut self) {
-        if let Some(known) = self.guards.0.lock().get(self.key) {
-            known.writing.send_replace(false);
+        if let Some(entry) = self.guards.0.lock().get(self.key) {
+            entry.writing.send_replace(false);
         }
     }
 }
@@ -64,10 +65,10 @@ impl GuardCache {
     /// Marks the guard key as being written and returns a recent version at which the guard held.
     pub(super) fn seen_at(&self, guard: &Guard) -> Option<i64> {
         let mut guards = self.0.lock();
-        if let Some(known) = guards.get_mut(&guard.key) {
-            known.writing.send_replace(true);
-            let holds = known.value == guard.expected && known.at.elapsed() < AGE_MAX;
-            return if holds { known.version } else { None };
+        if let Some(entry) = guards.get_mut(&guard.key) {
+            entry.writing.send_replace(true);
+            let holds = entry.value == guard.expected && entry.updated_at.elapsed() < AGE_MAX;
+            return if holds { entry.version } else { None };
         }
 
         // Start caching reads of this key.
@@ -79,18 +80,20 @@ impl GuardCache {
     /// after version `since`.
     pub(super) fn writing(&self, key: &[u8], since: i64) -> Option<watch::Receiver<bool>> {
         let guards = self.0.lock();
-        let known = guards.get(key)?;
-        let has_written = known.is_own && known.version.is_some_and(|version| version > since);
-        let is_writing = *known.writing.borrow();
-        (is_writing || has_written).then(|| known.writing.subscribe())
+        let entry = guards.get(key)?;
+        let has_written = entry.is_own && entry.version.is_some_and(|version| version > since);
+        let is_writing = *entry.writing.borrow();
+        (is_writing || has_written).then(|| entry.writing.subscribe())
     }
 
     /// Returns a version after `version` at which `key` held a value written by this process.
     pub(super) fn own_since(&self, key: &[u8], version: i64) -> Option<i64> {
         let guards = self.0.lock();
-        let known = guards.get(key)?;
-        let is_own = known.is_own && known.at.elapsed() < AGE_MAX;
-        known.version.filter(|own| is_own && *own > version)
+        let entry = guards.get(key)?;
+        let is_own = entry.is_own && entry.updated_at.elapsed() < AGE_MAX;
+        entry
+            .version
+            .filter(|cached_version| is_own && *cached_version > version)
     }
 
     /// Returns whether this process wrote `value` to `key`.
@@ -98,7 +101,7 @@ impl GuardCache {
         let guards = self.0.lock();
         guards
             .get(key)
-            .is_some_and(|known| known.is_own && known.value == *value)
+            .is_some_and(|entry| entry.is_own && entry.value == *value)
     }
 
     /// Records the result of a read at `version`.
@@ -115,33 +118,36 @@ impl GuardCache {
     /// still has that version. Starts caching an unknown key.
     pub(super) fn steady(&self, key: &[u8]) -> Option<(i64, Option<Bytes>)> {
         let mut guards = self.0.lock();
-        let Some(known) = guards.get(key) else {
+        let Some(entry) = guards.get(key) else {
             remember(&mut guards, key);
             return None;
         };
-        if !known.is_steady {
+        if !entry.is_steady {
             return None;
         }
-        Some((known.version?, known.value.clone()))
+        Some((entry.version?, entry.value.clone()))
     }
 
     /// Ages all cache entries by the given duration.
     #[cfg(test)]
     pub(super) fn age(&self, by: Duration) {
         let mut guards = self.0.lock();
-        guards.values_mut().for_each(|known| known.at -= by);
+        guards.values_mut().for_each(|entry| entry.updated_at -= by);
     }
 
+    /// Updates the entry of `key`, unless the key is not cached or its entry has a later version.
     fn note(&self, key: &[u8], value: &Option<Bytes>, version: i64, is_own: bool) {
-        if let Some(known) = self.0.lock().get_mut(key)
-            && known.version.is_none_or(|known| known <= version)
+        if let Some(entry) = self.0.lock().get_mut(key)
+            && entry
+                .version
+                .is_none_or(|cached_version| cached_version <= version)
         {
-            known.is_steady = known.version == Some(version);
-            let is_still_own = known.is_own && known.value == *value;
-            known.is_own = is_own || is_still_own;
-            known.value.clone_from(value);
-            known.version = Some(version);
-            known.at = Instant::now();
+            entry.is_steady = entry.version == Some(version);
+            let is_still_own = entry.is_own && entry.value == *value;
+            entry.is_own = is_own || is_still_own;
+            entry.value.clone_from(value);
+            entry.version = Some(version);
+            entry.updated_at = Instant::now();
         }
     }
 }
@@ -151,17 +157,17 @@ fn remember<'a>(guards: &'a mut HashMap<Bytes, CacheEntry>, key: &[u8]) -> &'a m
     if guards.len() >= GUARDS_MAX {
         guards.clear();
     }
-    let unknown = || CacheEntry {
+    let empty_entry = || CacheEntry {
         value: None,
         version: None,
         is_steady: false,
-        at: Instant::now(),
+        updated_at: Instant::now(),
         is_own: false,
         writing: watch::Sender::new(false),
     };
     guards
         .entry(Bytes::copy_from_slice(key))
-        .or_insert_with(unknown)
+        .or_insert_with(empty_entry)
 }
 
 /// The prefixes of the instances that this process has opened, used to recognise bulk keys. None is
@@ -178,8 +184,9 @@ impl Prefixes {
     /// Returns the prefix of the known instance that contains `key`.
     pub(super) fn of(&self, key: &[u8]) -> Option<Bytes> {
         let prefixes = self.0.read();
-        let up_to = (Bound::Unbounded, Bound::Included(key));
-        let prefix = prefixes.range::<[u8], _>(up_to).next_back()?;
+        // The only prefix that can match is the greatest one that does not sort after the key.
+        let up_to_key = (Bound::Unbounded, Bound::Included(key));
+        let prefix = prefixes.range::<[u8], _>(up_to_key).next_back()?;
         key.starts_with(prefix).then(|| prefix.clone())
     }
 }

@@ -12,8 +12,9 @@ use std::ops::ControlFlow;
 
 /// The directory that holds the directories of all instances.
 const ROOT: &str = "kvtool";
-/// The directory layer's node subspace, keyed by prefix, and the entry that every node has.
+/// The directory layer's node subspace, which is keyed by the prefix of each directory.
 const DIRECTORIES: &[u8] = b"\xfe";
+/// The entry that every node has. Its value is empty for a plain directory.
 const LAYER: &[u8] = b"layer";
 /// The entry of a node under which the prefixes of its subdirectories are stored, by name.
 const SUBDIRECTORIES: i64 = 0;
@@ -45,8 +46,8 @@ impl Fdb {
                 .iter()
                 .map(|name| self.0.prefix_of(&transaction, name));
             let prefixes = try_join_all(prefixes).await.map_err(read_error)?;
-            let found = names.iter().cloned().zip(prefixes);
-            instances.extend(found.filter_map(|(name, prefix)| Some((name, prefix?))));
+            let named_prefixes = names.iter().cloned().zip(prefixes);
+            instances.extend(named_prefixes.filter_map(|(name, prefix)| Some((name, prefix?))));
         }
         Ok(instances)
     }
@@ -113,26 +114,26 @@ impl Fdb {
     /// conflict.
     pub async fn remove_instance(&self, name: &str) -> Result<bool, StoreError> {
         let mut transaction = self.0.transaction(Mode::Buffered)?;
-        let mut found = None;
+        let mut first_prefix = None;
         for _ in 0..ATTEMPTS {
             let removed = self.0.remove(&transaction, name).await;
             // An earlier attempt with an unknown outcome may have removed the directory.
             if let Ok(Some(prefix)) = &removed
-                && *found.get_or_insert_with(|| prefix.clone()) != *prefix
+                && *first_prefix.get_or_insert_with(|| prefix.clone()) != *prefix
             {
                 // The instance has been recreated since.
                 return Ok(true);
             }
 
             match self.0.finish(transaction, removed).await? {
-                ControlFlow::Break(_) => return Ok(found.is_some()),
+                ControlFlow::Break(_) => return Ok(first_prefix.is_some()),
                 ControlFlow::Continue(retry) => transaction = retry,
             }
 
             // A continuous writer would win every conflict, so clear the contents unconditionally,
             // which deletes its guard key. The writer misses this only if both commits have the
             // same version, and then the loop repeats.
-            if let Some(prefix) = &found {
+            if let Some(prefix) = &first_prefix {
                 transaction.clear_range(prefix, &end(prefix));
                 transaction = match self.0.finish(transaction, Ok(())).await? {
                     ControlFlow::Break(()) => self.0.transaction(Mode::Buffered)?,
@@ -168,6 +169,7 @@ impl Fdb {
         let replaced = replaced.await;
         Ok(match self.0.finish(transaction, replaced).await? {
             ControlFlow::Break(is_replaced) => is_replaced,
+            // The caller checks whether the commit took effect, and otherwise tries again.
             ControlFlow::Continue(_) => true,
         })
     }
@@ -188,13 +190,15 @@ impl Shared {
             Ok::<_, FdbError>(value.as_deref().map(Bytes::copy_from_slice))
         };
 
-        let expected = self.root.lock().clone();
+        // The second read needs the parent's prefix. It uses the cached one, so that both reads can
+        // run at once, and the first read shows whether that was right.
+        let cached_root = self.root.lock().clone();
         let (root, prefix) = tokio::try_join!(
             get(nodes.pack(&(DIRECTORIES, SUBDIRECTORIES, ROOT))),
-            get(nodes.pack(&(&expected[..], SUBDIRECTORIES, name))),
+            get(nodes.pack(&(&cached_root[..], SUBDIRECTORIES, name))),
         )?;
 
-        let is_root_unchanged = root.as_ref() == Some(&expected);
+        let is_root_unchanged = root.as_ref() == Some(&cached_root);
         let prefix = match prefix {
             Some(prefix) if is_root_unchanged => prefix,
             _ => {
@@ -237,11 +241,11 @@ impl Shared {
         transaction: &Transaction,
         batch: &Batch,
     ) -> Result<bool, FdbError> {
-        let set = batch.ops.iter().find_map(|op| match op {
+        let first_set_key = batch.ops.iter().find_map(|op| match op {
             Op::Set(key, _) => Some(key),
             Op::Clear(_) | Op::ClearRange(..) => None,
         });
-        let Some(prefix) = set.and_then(|key| self.prefixes.of(key)) else {
+        let Some(prefix) = first_set_key.and_then(|key| self.prefixes.of(key)) else {
             return Ok(true);
         };
 

@@ -49,22 +49,22 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
         None,
     )];
 
-    let mut files = variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY");
-    let mut directories = variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY");
+    let mut files = paths_in_variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY");
+    let mut directories = paths_in_variable("FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY");
     directories.extend(options.external_client_dir.clone());
     for directory in directories {
         let entries = std::fs::read_dir(&directory)
             .into_iter()
             .flatten()
             .flatten();
-        let (found, ignored): (Vec<_>, Vec<_>) = entries
+        let (library_files, other_files): (Vec<_>, Vec<_>) = entries
             .map(|entry| entry.path())
             .partition(|file| file.to_string_lossy().ends_with(DLL_SUFFIX));
         // A directory may stay empty between upgrades.
-        if found.is_empty() && (!ignored.is_empty() || directory.read_dir().is_err()) {
+        if library_files.is_empty() && (!other_files.is_empty() || directory.read_dir().is_err()) {
             libraries.push(describe(&directory, None, Some(Unusable::EmptyDirectory)));
         }
-        files.extend(found);
+        files.extend(library_files);
     }
 
     files.sort();
@@ -86,7 +86,8 @@ fn check_external(path: &Path, main: Option<&Library>, api_version: i32) -> Clie
     describe(path, Some(library), problem(library, main, was_selected))
 }
 
-fn variable(name: &str) -> Vec<PathBuf> {
+/// Returns the paths that an environment variable lists.
+fn paths_in_variable(name: &str) -> Vec<PathBuf> {
     let paths = var_os(name).filter(|value| !value.is_empty());
     paths.iter().flat_map(split_paths).collect()
 }
@@ -100,12 +101,13 @@ fn load(path: &Path) -> Result<&'static Library, Unusable> {
     }
 }
 
-fn has(library: &Library, function: &str) -> bool {
+fn has_function(library: &Library, function: &str) -> bool {
     // SAFETY: the address is not used.
     unsafe { library.get::<*const ()>(function) }.is_ok()
 }
 
-/// Selects the API version, and returns whether the main library had done so.
+/// Selects the API version, and returns whether the main library had already done so. Returns
+/// `None` if the file is not a client library that supports this version.
 fn select(library: &Library, version: c_int) -> Option<bool> {
     type Select = extern "C" fn(c_int, c_int) -> c_int;
     // SAFETY: this is the signature in fdb_c.h.
@@ -117,9 +119,11 @@ fn select(library: &Library, version: c_int) -> Option<bool> {
     }
 }
 
+/// Returns why the main library cannot use an external `library`, if there is a reason.
 fn problem(library: &Library, main: Option<&Library>, was_selected: bool) -> Option<Unusable> {
-    let is_missing =
-        |function: &&str| main.is_some_and(|main| has(main, function)) && !has(library, function);
+    let is_missing = |function: &&str| {
+        main.is_some_and(|main| has_function(main, function)) && !has_function(library, function)
+    };
     if let Some(function) = BLOB_GRANULES.into_iter().find(is_missing) {
         return Some(Unusable::Lacks(function));
     }
@@ -133,7 +137,7 @@ fn problem(library: &Library, main: Option<&Library>, was_selected: bool) -> Opt
     Some(Unusable::Rejected)
 }
 
-/// The library must have an API version selected.
+/// Returns the version of a library, which must have an API version selected.
 fn version(library: &Library) -> Option<String> {
     // SAFETY: this is the signature in fdb_c.h, and the result is a string that the library keeps.
     let text = unsafe {

@@ -94,7 +94,7 @@ struct Shared {
     /// The prefix that the parent directory of the instances had when it was last read.
     root: Mutex<Bytes>,
     disk_cache: OnceLock<Arc<DiskCache>>,
-    notices: Watches,
+    watches: Watches,
     elections: election::Elections,
     newest: Mutex<Option<Newest>>,
     status: status::LastStatus,
@@ -244,7 +244,8 @@ impl Shared {
         }
     }
 
-    fn lagging_version(&self) -> Option<i64> {
+    /// Returns the newest known version, if it is recent enough for a serializable read.
+    fn recent_version(&self) -> Option<i64> {
         let newest = self.newest.lock();
         let newest = newest
             .as_ref()
@@ -252,18 +253,18 @@ impl Shared {
         Some(newest.version)
     }
 
-    /// Commits a batch at most once and returns its commit version. `known` is a version at which
-    /// the guard held, which spares the commit a read of the guard's key.
+    /// Commits a batch at most once and returns its commit version. `guard_version` is a version at
+    /// which the guard held, which spares the commit a read of the guard's key.
     async fn commit(
         &self,
         mode: Mode,
         batch: &Batch,
-        known: Option<i64>,
+        guard_version: Option<i64>,
         packing: Packing,
     ) -> Result<i64, ApplyError> {
         let mut transaction = self.new_transaction(mode).map_err(not_applied)?;
         for _ in 0..COMMIT_ATTEMPTS_MAX {
-            let prepared = self.prepare(&transaction, mode, batch, known, packing);
+            let prepared = self.prepare(&transaction, mode, batch, guard_version, packing);
             let retry = match prepared.await {
                 Ok(Some(rejection)) => return Err(rejection),
                 Ok(None) => {
@@ -297,20 +298,20 @@ impl Shared {
     }
 
     /// Writes a batch into a transaction. Returns a rejection instead if the guard does not hold,
-    /// the `known` version is no longer valid or the instance was deleted. If the guard expects a
+    /// the `guard_version` is no longer valid or the instance was deleted. If the guard expects a
     /// value, a deleted instance shows up as a conflict.
     async fn prepare(
         &self,
         transaction: &Transaction,
         mode: Mode,
         batch: &Batch,
-        known: Option<i64>,
+        guard_version: Option<i64>,
         packing: Packing,
     ) -> Result<Option<ApplyError>, FdbError> {
         // FoundationDB throttles a transaction when it asks for a read version. A commit would
         // escape that if it uses a cached version, or if it lacks the server's tag. Such a commit
         // waits for the admission of another transaction.
-        let may_escape_throttle = known.is_some() || self.tag.is_some();
+        let may_escape_throttle = guard_version.is_some() || self.tag.is_some();
         if mode != Mode::Urgent && may_escape_throttle && !self.shares_admission(batch) {
             let begin = || {
                 #[cfg(test)]
@@ -322,20 +323,22 @@ impl Shared {
         }
 
         if let Some(guard) = &batch.guard {
-            if let Some(version) = known {
+            if let Some(version) = guard_version {
                 // The wait may be long, and the cluster may have been restored during it.
                 if mode != Mode::Urgent && self.guards.seen_at(guard).is_none() {
                     return Ok(Some(ApplyError::Conflict));
                 }
+                // With this read version and a read conflict on the key, the commit fails if the
+                // key has been written since the guard held.
                 transaction.set_read_version(version);
-                let after = [&guard.key, b"\0".as_slice()].concat();
-                transaction.add_conflict_range(&guard.key, &after, ConflictRangeType::Read)?;
+                let key_end = [&guard.key, b"\0".as_slice()].concat();
+                transaction.add_conflict_range(&guard.key, &key_end, ConflictRangeType::Read)?;
             } else {
                 #[cfg(test)]
                 self.costs
                     .note(|| call_counter::Call::Get(guard.key.clone()));
-                let held = transaction.get(&guard.key, false).await?;
-                if held.as_deref() != guard.expected.as_deref() {
+                let stored = transaction.get(&guard.key, false).await?;
+                if stored.as_deref() != guard.expected.as_deref() {
                     return Ok(Some(ApplyError::Conflict));
                 }
             }
@@ -408,7 +411,7 @@ impl Fdb {
             prefixes: Prefixes::default(),
             root: Mutex::default(),
             disk_cache: OnceLock::new(),
-            notices: Watches::default(),
+            watches: Watches::default(),
             elections: election::Elections::default(),
             newest: Mutex::new(None),
             status: status::LastStatus::default(),
@@ -445,12 +448,17 @@ impl Fdb {
     ///
     /// Fails if the cluster is unavailable or the store is closed.
     pub async fn view(&self, consistency: Consistency) -> Result<FdbView, StoreError> {
-        match (consistency, self.0.lagging_version()) {
+        match (consistency, self.0.recent_version()) {
             (Consistency::Serializable, Some(version)) => {
-                let begun = Instant::now();
+                let started_at = Instant::now();
                 let transaction = self.0.transaction(Mode::Direct)?;
                 transaction.set_read_version(version);
-                Ok(FdbView::new(self.0.clone(), transaction, version, begun))
+                Ok(FdbView::new(
+                    self.0.clone(),
+                    transaction,
+                    version,
+                    started_at,
+                ))
             }
             _ => Ok(self.fresh_view(Mode::Direct, None).await?.0),
         }
@@ -471,9 +479,9 @@ impl Fdb {
         mode: Mode,
         key: Option<&[u8]>,
     ) -> Result<(FdbView, Option<Bytes>), StoreError> {
-        let begun = Instant::now();
+        let started_at = Instant::now();
         let (transaction, version, value) = self.0.begin(mode, key).await?;
-        let view = FdbView::new(self.0.clone(), transaction, version, begun);
+        let view = FdbView::new(self.0.clone(), transaction, version, started_at);
         Ok((view, value))
     }
 
@@ -513,11 +521,11 @@ impl Fdb {
 
         let guard = batch.guard.as_ref();
         let writing = guard.map(|guard| self.0.guards.begin(guard));
-        let known = writing.as_ref().and_then(|writing| writing.seen_at);
-        let committed = match self.0.commit(mode, &batch, known, packing).await {
+        let guard_version = writing.as_ref().and_then(|writing| writing.seen_at);
+        let committed = match self.0.commit(mode, &batch, guard_version, packing).await {
             // The key may have been rewritten with the same value, or the cached version may be too
             // old. Retry with a real read of the guard.
-            Err(ApplyError::Conflict) if known.is_some() => {
+            Err(ApplyError::Conflict) if guard_version.is_some() => {
                 self.0.commit(mode, &batch, None, packing).await
             }
             outcome => outcome,
@@ -527,11 +535,12 @@ impl Fdb {
 
         // A read-only commit has version -1. Any other commit version must exceed all earlier
         // versions.
-        if known.is_some_and(|known| (0..=known).contains(&version)) {
+        if guard_version.is_some_and(|guard_version| (0..=guard_version).contains(&version)) {
             return Err(ApplyError::InstanceRestored);
         }
 
         if let Some(guard) = guard {
+            // Find the last operation on the guard's key. `Some(None)` means that it was cleared.
             let written = batch.ops.iter().rev().find_map(|op| match op {
                 Op::Set(key, value) if *key == guard.key => Some(Some(value.clone())),
                 Op::Clear(key) if *key == guard.key => Some(None),
@@ -551,12 +560,12 @@ impl Fdb {
 
     /// Completes when any server may have changed the value of `key`.
     pub fn changed(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.0.notices.next(&self.0, key, Wanted::Any)
+        self.0.watches.next(&self.0, key, Wanted::Any)
     }
 
     /// Like [`changed`](Self::changed), but ignores this process's own batches that `key` guards.
     pub fn changed_elsewhere(&self, key: &[u8]) -> BoxFuture<'static, ()> {
-        self.0.notices.next(&self.0, key, Wanted::Elsewhere)
+        self.0.watches.next(&self.0, key, Wanted::Elsewhere)
     }
 
     /// Joins the election whose record is stored under `key`.
@@ -605,7 +614,7 @@ impl Fdb {
         self.0.check_open()?;
         self.0.elections.resign(self).await;
         self.0.closed.store(true, Ordering::Release);
-        self.0.notices.end();
+        self.0.watches.end();
         Ok(())
     }
 }

@@ -65,10 +65,10 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
 
     check_paths(options)?;
     load(options.library.as_deref())?;
-    let newest = foundationdb::api::get_max_api_version();
-    if newest < API_VERSION {
+    let newest_api_version = foundationdb::api::get_max_api_version();
+    if newest_api_version < API_VERSION {
         return Err(fatal(format!(
-            "FoundationDB's client library is too old (it supports API version {newest}, but \
+            "FoundationDB's client library is too old (it supports API version {newest_api_version}, but \
              {API_VERSION} is required): install version 7.1 or later"
         )));
     }
@@ -198,6 +198,7 @@ fn check_paths(options: &Options) -> Result<(), StoreError> {
     Ok(())
 }
 
+/// Returns the options to set, each with a description for the error if the library rejects it.
 fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
     let path = |path: &Option<std::path::PathBuf>| {
         path.as_ref()

@@ -51,10 +51,12 @@ pub struct Tls {
 #[derive(Debug)]
 #[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
 pub(crate) enum Probed {
+    /// The cluster has responded with the key's value, or `None` if the key is missing.
     Read(Option<Bytes>),
     /// A restore or a switchover has locked the database.
     Locked,
     /// The cluster does not respond, and the cluster file has changed since it was read.
     Moved,
+    /// The read has failed or timed out for another reason.
     Unavailable,
 }

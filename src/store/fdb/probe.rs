@@ -16,9 +16,9 @@ const DEFAULT_FILES: [&str; 3] = [
 ];
 
 /// Returns the cluster file that the client library will read, and its contents.
-pub(super) fn read_cluster_file(given: Option<&Path>) -> Option<(PathBuf, Vec<u8>)> {
+pub(super) fn read_cluster_file(configured: Option<&Path>) -> Option<(PathBuf, Vec<u8>)> {
     let variable = std::env::var_os("FDB_CLUSTER_FILE").map(PathBuf::from);
-    let paths = given.map(Path::to_owned).into_iter().chain(variable);
+    let paths = configured.map(Path::to_owned).into_iter().chain(variable);
     let mut paths = paths.chain(DEFAULT_FILES.map(PathBuf::from));
     paths.find_map(|path| std::fs::read(&path).ok().map(|text| (path, text)))
 }

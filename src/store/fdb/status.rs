@@ -20,10 +20,11 @@ const AGE_MAX: Duration = Duration::from_secs(45);
 pub(super) struct LastStatus {
     /// The last status, and when it arrived.
     received: Mutex<Option<(Instant, FoundationDbStatus)>>,
-    asking: tokio::sync::Mutex<()>,
+    refresh_lock: tokio::sync::Mutex<()>,
 }
 
 impl LastStatus {
+    /// Returns the last status, if it is younger than `age`.
     fn within(&self, age: Duration) -> Option<FoundationDbStatus> {
         let (at, status) = self.received.lock().clone()?;
         (at.elapsed() < age).then_some(status)
@@ -33,7 +34,9 @@ impl LastStatus {
 impl Fdb {
     /// Returns whether the cluster is available, with its last status.
     pub(crate) async fn status(&self) -> FoundationDbStatus {
-        let (urgent, usual, _) = tokio::join!(
+        // An urgent request bypasses throttling, so it shows whether the cluster is available. If
+        // only the normal request times out, the cluster is throttling.
+        let (urgent, normal, _) = tokio::join!(
             timeout(WAIT_MAX, self.fresh_view(Mode::Urgent, None)),
             timeout(WAIT_MAX, self.fresh_view(Mode::Direct, None)),
             timeout(
@@ -46,7 +49,8 @@ impl Fdb {
         status.libraries = network::LIBRARIES.get().cloned().unwrap_or_default();
         status.is_available = matches!(urgent, Ok(Ok(_)));
         // Once the ratekeeper grants nothing at all, the cluster no longer reports why.
-        if status.is_available && usual.is_err() {
+        if status.is_available && normal.is_err() {
+            // FoundationDB reports `workload` when nothing but the clients limits it.
             let reason = status
                 .limited_by
                 .take()
@@ -63,7 +67,7 @@ impl Fdb {
         if !is_due {
             return None;
         }
-        let _asking = last.asking.try_lock().ok()?;
+        let _refresh_guard = last.refresh_lock.try_lock().ok()?;
 
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
         let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);

@@ -27,9 +27,9 @@ pub(super) struct Throttle {
 impl Throttle {
     /// Returns whether a commit of `bytes` may go without a request of its own.
     pub(super) fn try_share(&self, bytes: usize) -> bool {
-        let mut left = self.shared_bytes.lock();
-        *left = left.saturating_sub(bytes.max(COMMIT_BYTES_MIN));
-        *left > 0
+        let mut remaining_bytes = self.shared_bytes.lock();
+        *remaining_bytes = remaining_bytes.saturating_sub(bytes.max(COMMIT_BYTES_MIN));
+        *remaining_bytes > 0
     }
 
     /// Waits until FoundationDB admits one transaction of the kind that `begin` creates.

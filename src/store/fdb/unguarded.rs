@@ -9,7 +9,8 @@ use foundationdb::options::TransactionOption;
 use foundationdb::{FdbError, Transaction};
 use std::borrow::Cow;
 
-/// The keys of an instance that are never used as guards.
+/// The keys of an instance that are never used as guards, which are its bulk keys. It holds the
+/// instance's prefix, or `None` if the instance is unknown, in which case it contains no key.
 pub(super) struct Unguarded(Option<Bytes>);
 
 impl Shared {
@@ -33,8 +34,8 @@ impl Unguarded {
 
     fn has(&self, key: &[u8]) -> bool {
         let prefix = self.0.as_deref();
-        let rest = prefix.and_then(|prefix| key.strip_prefix(prefix));
-        rest.is_some_and(is_bulk)
+        let key_in_instance = prefix.and_then(|prefix| key.strip_prefix(prefix));
+        key_in_instance.is_some_and(is_bulk)
     }
 
     /// Writes operations into a transaction. Keys that are never guards get no write conflict

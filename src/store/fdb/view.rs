@@ -24,23 +24,23 @@ pub struct FdbView {
     shared: Arc<Shared>,
     transaction: Arc<Transaction>,
     version: i64,
-    begun: Instant,
+    started_at: Instant,
 }
 
 impl FdbView {
-    /// Wraps a transaction that started at `begun`, which may be long before it got its read
+    /// Wraps a transaction that started at `started_at`, which may be long before it got its read
     /// version.
     pub(super) fn new(
         shared: Arc<Shared>,
         transaction: Transaction,
         version: i64,
-        begun: Instant,
+        started_at: Instant,
     ) -> Self {
         Self {
             shared,
             transaction: Arc::new(transaction),
             version,
-            begun,
+            started_at,
         }
     }
 
@@ -58,7 +58,7 @@ impl FdbView {
         *attempts += 1;
         match errors::read(error) {
             StoreError::ViewExpired
-                if *attempts < ATTEMPTS_MAX && self.begun.elapsed() < EXPIRY_AGE =>
+                if *attempts < ATTEMPTS_MAX && self.started_at.elapsed() < EXPIRY_AGE =>
             {
                 Ok(())
             }
@@ -94,7 +94,7 @@ impl FdbView {
             return self.get_appended(&appended, key).await;
         }
 
-        let age = self.begun.elapsed();
+        let age = self.started_at.elapsed();
         let mut attempts = 0;
         let value = loop {
             match self.transaction.get(key, true).await {
@@ -226,7 +226,7 @@ impl ReadRecords for FdbView {
             ..RangeOption::default()
         };
 
-        let age = self.begun.elapsed();
+        let age = self.started_at.elapsed();
         let mut attempts = 0;
         loop {
             match self.transaction.get_range(&options, 1, true).await {

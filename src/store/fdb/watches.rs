@@ -33,7 +33,9 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// The changes that a waiter wants to hear of.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Wanted {
+    /// Every change.
     Any,
+    /// Every change except this process's own batches that the key guards.
     Elsewhere,
 }
 
@@ -112,27 +114,29 @@ async fn watch_key(
     wanted: Wanted,
     sender: watch::Sender<ChangeCounts>,
 ) {
+    // From this time on, this process counts as the key's only writer. Each change by another
+    // server postpones it.
     let mut alone_from = Instant::now();
     let mut last = None;
     let mut has_fired = false;
     loop {
-        let Some(strong) = shared.upgrade() else {
+        let Some(store) = shared.upgrade() else {
             return;
         };
-        if strong.check_open().is_err() || strong.notices.forget(&key) {
+        if store.check_open().is_err() || store.watches.forget(&key) {
             return;
         }
 
         // If this process made the change, resume watching from the version of that write.
         let own_version = last
             .as_ref()
-            .and_then(|last: &Observation| strong.guards.own_since(&key, last.version));
-        let observed = read_and_watch(&strong, &key, own_version).await;
+            .and_then(|last: &Observation| store.guards.own_since(&key, last.version));
+        let observed = read_and_watch(&store, &key, own_version).await;
         match observed {
             Ok((current, changed)) => {
-                let is_own = own_version.is_some() || strong.guards.is_own(&key, &current.value);
-                let interval = strong.notices.poll_interval();
-                drop(strong);
+                let is_own = own_version.is_some() || store.guards.is_own(&key, &current.value);
+                let interval = store.watches.poll_interval();
+                drop(store);
 
                 // The first value counts as a change for waiters that subscribed before it was
                 // read. So does a fired watch, because the value may have changed and changed back.
@@ -152,12 +156,12 @@ async fn watch_key(
                 if let Some(writing) = shared.upgrade().and_then(own_writes) {
                     let is_alone = wanted == Wanted::Elsewhere && alone_from <= Instant::now();
                     let quiet = if is_alone { QUIET_ALONE } else { QUIET };
-                    let _ = timeout(POLL_INTERVAL, pause(writing, quiet)).await;
+                    let _ = timeout(POLL_INTERVAL, wait_until_quiet(writing, quiet)).await;
                 }
                 last = Some(current);
             }
             Err(error) => {
-                drop(strong);
+                drop(store);
                 tracing::debug!(%error, "cannot watch a key");
                 sleep(RETRY_PAUSE).await;
             }
@@ -167,7 +171,7 @@ async fn watch_key(
 
 /// Waits while this process writes the key in quick succession. No watch is needed then, because a
 /// write by another server causes a conflict.
-async fn pause(mut writing: watch::Receiver<bool>, quiet: Duration) {
+async fn wait_until_quiet(mut writing: watch::Receiver<bool>, quiet: Duration) {
     while writing.wait_for(|writing| !*writing).await.is_ok() {
         sleep(quiet).await;
         if !writing.has_changed().is_ok_and(|has_written| has_written) {
@@ -182,14 +186,14 @@ struct Observation {
     version: i64,
 }
 
-/// Reads a key at version `at`, or at a fresh version, and returns a future for its next change.
+/// Reads a key at `read_version`, or at a fresh version, and returns a future for its next change.
 async fn read_and_watch(
     shared: &Shared,
     key: &[u8],
-    at: Option<i64>,
+    read_version: Option<i64>,
 ) -> Result<(Observation, BoxFuture<'static, FdbResult<()>>), StoreError> {
     let transaction = shared.transaction(Mode::Buffered)?;
-    if let Some(version) = at {
+    if let Some(version) = read_version {
         transaction.set_read_version(version);
     }
     let value = transaction.get(key, true).await.map_err(errors::read)?;

@@ -58,8 +58,8 @@ impl Acknowledged {
 
     /// Returns the file number and the offset up to which the Raft log was synced.
     pub(in crate::store) fn log_end(&self) -> (u64, u64) {
-        let both = self.read(LOG_END_AT).map_or(0, u128::from_be_bytes);
-        ((both >> 64) as u64, both as u64)
+        let file_and_offset = self.read(LOG_END_AT).map_or(0, u128::from_be_bytes);
+        ((file_and_offset >> 64) as u64, file_and_offset as u64)
     }
 
     /// Returns whether the file holds an intact end of the log other than `expected`. Only the log's
@@ -79,8 +79,8 @@ impl Acknowledged {
     }
 
     pub(in crate::store) fn set_log_end(&self, (file, offset): (u64, u64)) -> io::Result<()> {
-        let both = (u128::from(file) << 64) | u128::from(offset);
-        self.write(LOG_END_AT, &both.to_be_bytes())
+        let file_and_offset = (u128::from(file) << 64) | u128::from(offset);
+        self.write(LOG_END_AT, &file_and_offset.to_be_bytes())
     }
 
     /// Makes the records durable.
@@ -88,16 +88,18 @@ impl Acknowledged {
         self.0.sync_data()
     }
 
-    fn write(&self, at: u64, numbers: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, numbers: &[u8]) -> io::Result<()> {
         let record = [numbers, &crc32c(numbers).to_be_bytes()].concat();
-        self.0.write_all_at(&record, at)
+        self.0.write_all_at(&record, offset)
     }
 
-    fn read<const BYTES: usize>(&self, at: u64) -> Option<[u8; BYTES]> {
+    fn read<const BYTES: usize>(&self, offset: u64) -> Option<[u8; BYTES]> {
         let mut numbers = [0; BYTES];
-        let mut check = [0; 4];
-        self.0.read_exact_at(&mut numbers, at).ok()?;
-        self.0.read_exact_at(&mut check, at + BYTES as u64).ok()?;
-        (check == crc32c(&numbers).to_be_bytes()).then_some(numbers)
+        let mut checksum = [0; 4];
+        self.0.read_exact_at(&mut numbers, offset).ok()?;
+        self.0
+            .read_exact_at(&mut checksum, offset + BYTES as u64)
+            .ok()?;
+        (checksum == crc32c(&numbers).to_be_bytes()).then_some(numbers)
     }
 }

@@ -38,6 +38,7 @@ pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreEr
     let _lock = lock(path)?;
     move_store(path, &target).map_err(fatal(path, MOVING))?;
     // The directory is empty if the store had not been created yet.
+    // Removing it then succeeds, and there is no store to return.
     Ok(fs::remove_dir(&target).is_err().then_some(target))
 }
 
@@ -47,9 +48,9 @@ pub(in crate::store) fn keep(path: &Path, moved: &Path) -> Result<(), StoreError
     let rename = || {
         let mut numbered = (1..).map(|number| path.join(format!("{REPLACED}-{number}")));
         if newest.exists()
-            && let Some(free) = numbered.find(|name| !name.exists())
+            && let Some(unused_name) = numbered.find(|name| !name.exists())
         {
-            fs::rename(&newest, free)?;
+            fs::rename(&newest, unused_name)?;
         }
 
         fs::rename(moved, &newest)?;
@@ -105,9 +106,9 @@ pub(in crate::store) fn delete(path: &Path, store: &Path) -> Result<(), StoreErr
 
 /// Returns an empty directory in which a restore builds a store.
 pub(crate) fn begin_restore(path: &Path) -> Result<PathBuf, StoreError> {
-    let private = path.join(RESTORE_NEW);
-    remove_tree(&private).map_err(fatal(path, "deleting an unfinished restore"))?;
-    make_directory(&private).map(|()| private)
+    let directory = path.join(RESTORE_NEW);
+    remove_tree(&directory).map_err(fatal(path, "deleting an unfinished restore"))?;
+    make_directory(&directory).map(|()| directory)
 }
 
 /// Moves the store of [`begin_restore`] into place. Returns `false`, and deletes the restored store,
@@ -154,12 +155,13 @@ fn lock(path: &Path) -> Result<File, StoreError> {
     try_lock(&lock, path).map(|()| lock)
 }
 
-/// Moves `FORMAT` last, because that file makes a directory a store.
+/// Moves the entries of a store in two passes. The second pass moves only `FORMAT`, because that
+/// file makes a directory a store, and so must not arrive before the other entries are durable.
 fn move_store(from: &Path, to: &Path) -> io::Result<()> {
-    for is_format in [false, true] {
+    for is_format_pass in [false, true] {
         for entry in fs::read_dir(from)? {
             let name = entry?.file_name();
-            if name.to_str().is_some_and(is_store_entry) && (name == FORMAT) == is_format {
+            if name.to_str().is_some_and(is_store_entry) && (name == FORMAT) == is_format_pass {
                 fs::rename(from.join(&name), to.join(&name))?;
             }
         }

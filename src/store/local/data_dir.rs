@@ -70,7 +70,7 @@ const NEW_STORE_NAMES: [&str; 12] = [
 /// The store of the server's previous member, and that store while it is being moved.
 pub(super) const REPLACED: &str = "replaced";
 pub(super) const REPLACED_NEW: &str = "replaced.new";
-/// 0.3.0 deleted the store beside this directory at its next start.
+/// A marker of release 0.3.0, which deleted the store next to it at its next start.
 pub(super) const DISCARDED: &str = "discarded";
 /// A store that is being deleted.
 pub(super) const REMOVING: &str = "removing";
@@ -131,6 +131,8 @@ const OWNER_ONLY: u32 = 0o700;
 /// The subdirectories that hold keys and values between two starts.
 const PRIVATE: [&str; 4] = [DATA, DATA_SNAPSHOT, DATA_CORRUPT, "log"];
 
+/// Returns a function that converts an I/O error. `doing` completes "while ...", as in "locking
+/// it".
 pub(super) fn fatal(path: &Path, doing: &str) -> impl Fn(io::Error) -> StoreError {
     move |error| errors::io(path, doing, &error)
 }
@@ -242,7 +244,7 @@ impl DataDir {
     /// versions refuse the directory.
     pub(super) fn upgrade_format(&self, number: u64) -> Result<(), StoreError> {
         match format(&self.path)? {
-            Some(named) if named >= number => Ok(()),
+            Some(current) if current >= number => Ok(()),
             _ => write_format(&self.path, number).map_err(fatal(&self.path, "writing its format")),
         }
     }
@@ -250,14 +252,17 @@ impl DataDir {
     /// Fails if the directory was deleted, or if a volume now hides it. Writes to its open files
     /// would succeed and be lost, and new files would overwrite those of the volume.
     pub(super) fn check_exists(&self) -> Result<(), StoreError> {
-        let Ok(held) = self.lock.metadata() else {
+        let Ok(lock_file) = self.lock.metadata() else {
             return Ok(());
         };
-        match held.nlink() {
+        match lock_file.nlink() {
             // The store survives the deletion of its lock file alone.
             0 if self.path.join(FORMAT).exists() => Ok(()),
             0 => Err(errors::deleted(&self.path)),
-            _ if file_id(&self.path.join(LOCK)) == Some((held.dev(), held.ino())) => Ok(()),
+            // The path still leads to the lock file that this process has open.
+            _ if file_id(&self.path.join(LOCK)) == Some((lock_file.dev(), lock_file.ino())) => {
+                Ok(())
+            }
             _ if self.path.exists() => Err(errors::hidden(&self.path)),
             _ => Ok(()),
         }
@@ -342,12 +347,12 @@ impl DataDir {
     /// Creates the engine atomically.
     pub(super) fn create(
         &self,
-        engine: impl FnOnce(&Path, &Path) -> Result<(), StoreError>,
+        create_engine: impl FnOnce(&Path, &Path) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
         let fatal = fatal(&self.path, "creating the store");
         make_staging(&self.path).map_err(&fatal)?;
         let staging = self.path.join(DATA_NEW);
-        engine(&self.path, &staging)?;
+        create_engine(&self.path, &staging)?;
         sync_directory(&staging).map_err(&fatal)?;
         fs::rename(staging, self.data()).map_err(&fatal)?;
         sync_directory(&self.path).map_err(&fatal)
@@ -557,8 +562,9 @@ fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
 /// Fails if the directory cannot be listed.
 pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
-    // The proposed commands save these in the working directory, which in the image is this one.
-    let is_saved = |name: &str| {
+    // The commands that kvtool's messages propose save such files in the working directory. In the
+    // container image, that is the data directory.
+    let is_saved_copy = |name: &str| {
         (name.starts_with("snapshot.") || name.starts_with("copy."))
             && !aside::kept(path).is_empty()
     };
@@ -566,7 +572,7 @@ pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
         let is_known =
-            |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name) || is_saved(name);
+            |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name) || is_saved_copy(name);
         if !name.to_str().is_some_and(is_known) {
             return Ok(Some(name));
         }
@@ -577,9 +583,12 @@ pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
 /// Returns advice for a non-empty directory that holds no kvtool store.
 fn foreign_directory_hint(path: &Path) -> String {
     let database = path.join(ETCD_DATABASE);
-    let taken = path.join(TAKEOVER_DIR);
-    match (taken.is_dir(), database.is_file()) {
-        (true, _) => format!("the data is in {}; specify that directory", taken.display()),
+    let takeover_dir = path.join(TAKEOVER_DIR);
+    match (takeover_dir.is_dir(), database.is_file()) {
+        (true, _) => format!(
+            "the data is in {}; specify that directory",
+            takeover_dir.display()
+        ),
         (false, true) => format!(
             "it is an etcd data directory; stop etcd and create a new directory with `kvtool \
              snapshot restore {} --skip-hash-check`",

@@ -48,6 +48,7 @@ pub(in crate::store) struct Engine {
     dir: DataDir,
 }
 
+/// Returns the change that sets an internal counter to `number`.
 pub(super) fn entry(key: &'static [u8], number: u64) -> (Bytes, Option<Bytes>) {
     let value = Bytes::copy_from_slice(&number.to_be_bytes());
     (Bytes::from_static(key), Some(value))
@@ -94,8 +95,8 @@ impl Engine {
         // member's state.
         engine.check_standalone()?;
 
-        let fault = |error| engine.store_error("reading its counters", &error);
-        let term = engine.number(TERM_KEY).map_err(fault)? + 1;
+        let to_store_error = |error| engine.store_error("reading its counters", &error);
+        let term = engine.number(TERM_KEY).map_err(to_store_error)? + 1;
         engine
             .commit(BTreeMap::from([entry(TERM_KEY, term)]))
             .map_err(|error| engine.store_error("starting a new term", &error))?;
@@ -163,8 +164,8 @@ impl Engine {
             dir,
         };
 
-        let fault = |error| engine.store_error("reading its counters", &error);
-        let last_commit = engine.number(COMMIT_KEY).map_err(fault)?;
+        let to_store_error = |error| engine.store_error("reading its counters", &error);
+        let last_commit = engine.number(COMMIT_KEY).map_err(to_store_error)?;
         engine.dir.check_complete(last_commit)?;
         *engine.last_commit.lock() = last_commit;
         Ok(engine)
@@ -233,8 +234,8 @@ impl Engine {
     /// Converts an error from reading a view into a store error.
     pub(super) fn read_error(&self, error: &fjall::Error) -> StoreError {
         let is_corrupt = self.tree.trees().suspicion.note(error);
-        if is_corrupt && let Some(named) = self.corruption.error() {
-            return named;
+        if is_corrupt && let Some(error_naming_file) = self.corruption.error() {
+            return error_naming_file;
         }
         errors::reading(self.dir.path(), error)
     }
@@ -248,7 +249,7 @@ impl Engine {
     pub(in crate::store) fn commit(&self, changes: ChangeSet) -> fjall::Result<()> {
         let mut last_commit = self.last_commit.lock();
         let write = |changes| self.tree.write(changes, true);
-        self.count(&mut last_commit, changes, write)?;
+        self.write_numbered(&mut last_commit, changes, write)?;
         Ok(self.dir.acknowledge(*last_commit)?)
     }
 
@@ -260,7 +261,7 @@ impl Engine {
         notify: impl FnOnce(),
     ) -> fjall::Result<()> {
         let write = |changes| self.tree.write_and_notify(changes, notify);
-        self.count(&mut self.last_commit.lock(), changes, write)
+        self.write_numbered(&mut self.last_commit.lock(), changes, write)
     }
 
     /// Returns the index of a recent Raft log entry that was committed and durable.
@@ -305,7 +306,9 @@ impl Engine {
         Ok(self.dir.acknowledge(*last_commit)?)
     }
 
-    fn count(
+    /// Adds the next commit number to `changes`, and passes them to `write`. `last_commit` advances
+    /// only if that succeeds.
+    fn write_numbered(
         &self,
         last_commit: &mut u64,
         mut changes: ChangeSet,
@@ -315,9 +318,9 @@ impl Engine {
         changes.extend([entry(COMMIT_KEY, number)]);
         self.ledger.note(&changes);
 
-        let begin = Instant::now();
+        let started_at = Instant::now();
         write(changes)?;
-        self.commit_times.note_time(begin.elapsed());
+        self.commit_times.note_time(started_at.elapsed());
         *last_commit = number;
         Ok(())
     }

@@ -58,6 +58,7 @@ pub(super) fn deleted(directory: &Path) -> StoreError {
     StoreError::Fatal(message.into())
 }
 
+/// Returns the error for a data directory whose path now leads to another directory.
 pub(super) fn hidden(directory: &Path) -> StoreError {
     let message = format!(
         "{} is no longer the directory that the server has opened, because a volume was mounted or \

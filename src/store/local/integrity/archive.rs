@@ -40,33 +40,33 @@ pub(super) fn checksum(mut reader: impl Read) -> io::Result<u128> {
 pub(super) fn sections(file: &File) -> io::Result<Option<Vec<Section>>> {
     let length = file.metadata()?.len();
     let start = length.saturating_sub(END_BYTES_MAX);
-    let mut end = vec![0; (length - start) as usize];
-    file.read_exact_at(&mut end, start)?;
-    Ok(parse(&end, start))
+    let mut tail = vec![0; (length - start) as usize];
+    file.read_exact_at(&mut tail, start)?;
+    Ok(parse(&tail, start))
 }
 
-/// Parses the end of a file, which begins at the offset `start`.
-fn parse(end: &[u8], start: u64) -> Option<Vec<Section>> {
-    let (before, trailer) = end.split_last_chunk::<TRAILER_BYTES>()?;
+/// Parses the `tail` of a file, which begins at the offset `start`.
+fn parse(tail: &[u8], start: u64) -> Option<Vec<Section>> {
+    let (before_trailer, trailer) = tail.split_last_chunk::<TRAILER_BYTES>()?;
     let mut trailer = trailer.strip_prefix(TRAILER_START)?;
-    let expected = trailer.get_u128_le();
+    let expected_checksum = trailer.get_u128_le();
     let offset = trailer.get_u64_le();
 
     let contents_start = usize::try_from(offset.checked_sub(start)?).ok()?;
-    let contents = before.get(contents_start..)?;
-    if checksum(contents).ok()? != expected {
+    let contents = before_trailer.get(contents_start..)?;
+    if checksum(contents).ok()? != expected_checksum {
         return None;
     }
 
-    let mut rest = contents.strip_prefix(b"TOC!")?;
-    let count = rest.try_get_u32_le().ok()?;
+    let mut unparsed = contents.strip_prefix(b"TOC!")?;
+    let count = unparsed.try_get_u32_le().ok()?;
     let mut sections = Vec::new();
     for _ in 0..count {
-        let offset = rest.try_get_u64_le().ok()?;
-        let length = rest.try_get_u64_le().ok()?;
-        let name_bytes = rest.try_get_u16_le().ok()?;
-        let (name, after_name) = rest.split_at_checked(name_bytes.into())?;
-        rest = after_name;
+        let offset = unparsed.try_get_u64_le().ok()?;
+        let length = unparsed.try_get_u64_le().ok()?;
+        let name_bytes = unparsed.try_get_u16_le().ok()?;
+        let (name, after_name) = unparsed.split_at_checked(name_bytes.into())?;
+        unparsed = after_name;
         sections.push(Section {
             name: name.to_vec(),
             range: offset..offset.checked_add(length)?,

@@ -27,6 +27,7 @@ pub(in crate::store::local) struct Corruption {
     /// The absolute path of the engine's directory.
     data: PathBuf,
     trees: Trees,
+    /// Whether the operator accepts files that may hold wrong data, by the file `ACCEPT_CORRUPT`.
     accepts_all: bool,
     faults: Mutex<Vec<Fault>>,
     /// The error of every further read, once a file may have returned wrong data.
@@ -72,17 +73,17 @@ impl Corruption {
 
     /// Like [`error`](Self::error), but first searches a limited amount of data if no file is known.
     pub(in crate::store::local) fn search(&self) -> Option<StoreError> {
-        let mut total = 0;
-        let mut limit = |bytes| {
-            total += bytes;
-            if total > WAITED_BYTES_MAX {
+        let mut searched_bytes = 0;
+        let mut check_limit = |bytes| {
+            searched_bytes += bytes;
+            if searched_bytes > WAITED_BYTES_MAX {
                 return Err(io::Error::other("the search has reached its limit"));
             }
             Ok(())
         };
 
         for file in self.files() {
-            if self.has_faults() || self.verify(&file, &mut limit).is_err() {
+            if self.has_faults() || self.verify(&file, &mut check_limit).is_err() {
                 break;
             }
         }
@@ -95,7 +96,7 @@ impl Corruption {
         &self,
         report: &dyn Fn(u64),
     ) -> Result<Vec<StoreError>, StoreError> {
-        let mut found = Vec::new();
+        let mut corrupt_files = Vec::new();
         for file in self.files() {
             let verified = file.verify(&mut |bytes| {
                 report(bytes);
@@ -103,9 +104,9 @@ impl Corruption {
             });
             let failed = |error| errors::io(&self.directory, "verifying its files", &error);
             let fault = verified.map_err(failed)?;
-            found.extend(fault.map(|fault| errors::corrupted(&self.directory, fault)));
+            corrupt_files.extend(fault.map(|fault| errors::corrupted(&self.directory, fault)));
         }
-        Ok(found)
+        Ok(corrupt_files)
     }
 
     /// Returns the files that the engine uses now.
@@ -155,7 +156,7 @@ impl Corruption {
         Ok(())
     }
 
-    /// Logs and saves the files that the start has found.
+    /// Logs and saves the corrupt files that were found before the engine opened.
     pub(super) fn announce(&self) {
         let faults = self.faults.lock();
         for fault in faults.iter() {
@@ -181,9 +182,9 @@ impl Corruption {
 
         let files = self.files();
         let mut faults = self.faults.lock();
-        let before = faults.len();
+        let count_before = faults.len();
         faults.retain(|fault| files.iter().any(|file| file.path == fault.path));
-        if faults.len() < before {
+        if faults.len() < count_before {
             self.save(&faults);
         }
 
@@ -193,6 +194,7 @@ impl Corruption {
         }
     }
 
+    /// Writes the paths of the corrupt files to [`KNOWN`], or deletes that file if there are none.
     fn save(&self, faults: &[Fault]) {
         let path = self.data.join(KNOWN);
         let line = |fault| format!("{}\n", relative(fault, &self.data).display());

@@ -160,17 +160,17 @@ impl DataFile {
             };
 
             file.seek(SeekFrom::Start(section.range.start))?;
-            let mut rest = BufReader::new(file).take(section.range.end - section.range.start);
-            while has_blocks && rest.limit() > 0 {
+            let mut reader = BufReader::new(file).take(section.range.end - section.range.start);
+            while has_blocks && reader.limit() > 0 {
                 let header = if self.is_table {
-                    block_header(&mut rest)
+                    block_header(&mut reader)
                 } else {
-                    blob_header(&mut rest)
+                    blob_header(&mut reader)
                 };
                 let Some((bytes, expected)) = header else {
                     return Ok(true);
                 };
-                if checksum(rest.by_ref().take(bytes))? != expected {
+                if checksum(reader.by_ref().take(bytes))? != expected {
                     return Ok(true);
                 }
             }
@@ -190,11 +190,11 @@ fn blob_header(reader: &mut impl Read) -> Option<(u64, u128)> {
     let mut header = [0; BLOB_HEADER_BYTES];
     reader.read_exact(&mut header).ok()?;
 
-    let mut rest = header.strip_prefix(b"BLOB")?;
-    let expected = rest.get_u128_le();
-    let _seqno = rest.get_u64_le();
-    let key_bytes = rest.get_u16_le();
-    let _value_bytes = rest.get_u32_le();
-    let stored_bytes = rest.get_u32_le();
+    let mut fields = header.strip_prefix(b"BLOB")?;
+    let expected = fields.get_u128_le();
+    let _seqno = fields.get_u64_le();
+    let key_bytes = fields.get_u16_le();
+    let _value_bytes = fields.get_u32_le();
+    let stored_bytes = fields.get_u32_le();
     Some((u64::from(key_bytes) + u64::from(stored_bytes), expected))
 }

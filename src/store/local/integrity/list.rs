@@ -64,6 +64,8 @@ impl TableList {
             return Ok(Err(Fault::new(&path, problem)));
         };
 
+        // A crash can leave one list after the current one. If there are more, `current` is
+        // outdated.
         Ok(match newest_number(tree)?.saturating_sub(number) {
             0 => Ok(list),
             1 => Ok(list.next()?.unwrap_or(list)),
@@ -105,20 +107,21 @@ impl TableList {
 
         let files = || {
             let mut files = Vec::new();
-            let mut rest = section(b"tables")?;
-            for _level in 0..rest.try_get_u8().ok()? {
-                for _run in 0..rest.try_get_u8().ok()? {
-                    for _ in 0..rest.try_get_u32_le().ok()? {
-                        let (id, checksum) = take_file(&mut rest)?;
-                        rest.try_get_u64_le().ok()?;
+            let mut unparsed = section(b"tables")?;
+            for _level in 0..unparsed.try_get_u8().ok()? {
+                for _run in 0..unparsed.try_get_u8().ok()? {
+                    for _ in 0..unparsed.try_get_u32_le().ok()? {
+                        let (id, checksum) = take_file(&mut unparsed)?;
+                        // Skip the sequence offset.
+                        unparsed.try_get_u64_le().ok()?;
                         files.push(DataFile::table(tree, id, checksum));
                     }
                 }
             }
 
-            let mut rest = section(b"blob_files")?;
-            for _ in 0..rest.try_get_u32_le().ok()? {
-                let (id, checksum) = take_file(&mut rest)?;
+            let mut unparsed = section(b"blob_files")?;
+            for _ in 0..unparsed.try_get_u32_le().ok()? {
+                let (id, checksum) = take_file(&mut unparsed)?;
                 files.push(DataFile::blobs(tree, id, checksum));
             }
             Some(files)
@@ -272,10 +275,10 @@ fn numbers(tree: &Path) -> io::Result<BTreeSet<u64>> {
     Ok(numbers)
 }
 
-/// Removes the first file from `rest`, and returns its ID and checksum.
-fn take_file(rest: &mut &[u8]) -> Option<(u64, u128)> {
-    let id = rest.try_get_u64_le().ok()?;
-    let _checksum_type = rest.try_get_u8().ok()?;
-    let checksum = rest.try_get_u128_le().ok()?;
+/// Removes the first file from `unparsed`, and returns its ID and checksum.
+fn take_file(unparsed: &mut &[u8]) -> Option<(u64, u128)> {
+    let id = unparsed.try_get_u64_le().ok()?;
+    let _checksum_type = unparsed.try_get_u8().ok()?;
+    let checksum = unparsed.try_get_u128_le().ok()?;
     Some((id, checksum))
 }

@@ -24,7 +24,7 @@ pub(in crate::store::local) struct Scrub {
 }
 
 impl Scrub {
-    /// Starts with the files that the start has not read.
+    /// Starts the thread. It first reads the files that the check at startup has left unread.
     pub(in crate::store::local) fn start(
         corruption: Arc<Corruption>,
         checked: Checked,
@@ -112,6 +112,7 @@ impl Scrubber {
 
     fn verify(&self, file: &DataFile) {
         let verified = self.corruption.verify(file, &mut |bytes| {
+            // Pausing after each read limits the rate, except during a search.
             if !self.must_search() {
                 thread::park_timeout(Duration::from_secs_f64(bytes as f64 / BYTES_PER_SECOND));
             }
