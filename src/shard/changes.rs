@@ -215,8 +215,9 @@ impl<K: Keyspace> ChangeReader<K> {
             }
 
             self.position.revision = revision;
+            let (keys_start, keys_end) = &self.keys;
             if let Some(Event { kv, is_deletion }) = self.received.pop_front()
-                && (&self.keys.0..&self.keys.1).contains(&&kv.key)
+                && (keys_start..keys_end).contains(&&kv.key)
             {
                 bytes += kv.key.len() + kv.value.len();
                 changes.push(Change {

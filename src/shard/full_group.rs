@@ -69,7 +69,9 @@ impl<K: Keyspace> Router<K> {
                 Ok(response) => response,
                 Err(fault) => {
                     let is_unsettled = matches!(fault, Fault::Unsettled(_));
-                    target.may_be_gone |= is_unsettled && target.revision > 0;
+                    if is_unsettled && target.revision > 0 {
+                        target.may_be_gone = true;
+                    }
                     retry.failed(&route.group.name, fault).await?;
                     continue;
                 }

@@ -69,10 +69,14 @@ impl<K: Keyspace> Router<K> {
             checks.push(self.check_group(known.clone(), name));
         }
 
-        let checked = known.groups.keys().zip(join_all(checks).await);
-        let problems =
-            checked.filter_map(|(name, result)| Some((name.clone(), result.err()?.to_string())));
-        problems.collect()
+        let results = join_all(checks).await;
+        let mut problems = BTreeMap::new();
+        for (name, result) in known.groups.keys().zip(results) {
+            if let Err(error) = result {
+                problems.insert(name.clone(), error.to_string());
+            }
+        }
+        problems
     }
 
     async fn check_group(&self, mut known: Configuration, name: &str) -> Result<()> {

@@ -93,10 +93,8 @@ fn check_new_range<'a>(
 ) -> Result<(&'a str, bool)> {
     let invalid = |code, problem: String| Err(Error::rejected("the new partition", code, problem));
     let enclosing = known.partition_of(start).ok_or(Error::NoGroups)?;
-    let enclosing_end = known
-        .find(enclosing.id)?
-        .1
-        .map(|enclosing_end| &enclosing_end[..]);
+    let (_, next_start) = known.find(enclosing.id)?;
+    let enclosing_end = next_start.map(|key| &key[..]);
 
     if let Some(id) = id
         && (id == 0 || known.find(id).is_ok())

@@ -208,13 +208,14 @@ impl<K: Keyspace> Transfer<K> {
 
     /// Writes changes to distinct keys to the destination.
     async fn apply(&mut self, events: Vec<Event>) -> Result<()> {
+        let (_, data_end) = &self.keys;
         let mut operations = Vec::with_capacity(events.len());
         for Event { kv, is_deletion } in events {
             operations.push(if is_deletion {
                 delete(&kv.key, &Bytes::new())
             } else if kv.key == self.clock || is_floor_key(&kv.key) {
                 raise(&kv.key, kv.value)
-            } else if kv.lease != 0 && kv.key >= self.keys.1 {
+            } else if kv.lease != 0 && kv.key >= *data_end {
                 // This is a marker that expires. Its lease exists only in the source.
                 let lease = self.lease.get(&self.destination.group).await?;
                 put(&kv.key, kv.value, lease)

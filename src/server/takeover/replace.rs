@@ -229,7 +229,7 @@ impl Replaced {
 /// Moves the data in `data_dir` aside if the member `name` was removed and added again.
 ///
 /// etcd's runbook deletes `member` between these steps, which does not reach kvtool's data. The
-/// data is therefore data_dir up if there is nothing in `member`, and the cluster waits for a new
+/// data is therefore given up if there is nothing in `member`, and the cluster waits for a new
 /// member at this member's peer URLs.
 pub(crate) async fn make_way_to_rejoin(
     data_dir: &Path,
@@ -237,11 +237,12 @@ pub(crate) async fn make_way_to_rejoin(
     config: &ClusterConfig,
 ) -> Result<()> {
     let has_member_files = has_placeholder(data_dir) || data_dir.join(ETCD_DATABASE).exists();
-    let store = store_in(data_dir)
-        .filter(|store| config.joins && !has_member_files && Raft::is_member(store));
-    let Some(store) = store else {
+    let Some(store) = store_in(data_dir) else {
         return Ok(());
     };
+    if !config.joins || has_member_files || !Raft::is_member(&store) {
+        return Ok(());
+    }
     let Some(awaited_member) = awaited_id(name, config).await else {
         return Ok(());
     };

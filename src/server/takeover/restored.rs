@@ -172,7 +172,8 @@ pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
             let revision = revision_key
                 .first_chunk()
                 .map_or(0, |bytes| i64::from_be_bytes(*bytes));
-            let step = revision.saturating_sub(std::mem::replace(&mut previous_revision, revision));
+            let step = revision.saturating_sub(previous_revision);
+            previous_revision = revision;
             bump = if record.is_empty() { step.max(0) } else { 0 };
             Ok(())
         })?;

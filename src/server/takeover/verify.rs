@@ -54,10 +54,12 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
         bail!("{shown} contains no WAL file");
     };
     for pair in files.windows(2) {
-        let missing = pair[0].0.saturating_add(1);
+        let (number, _, _) = pair[0];
+        let (next_number, _, _) = pair[1];
+        let expected = number.saturating_add(1);
         ensure!(
-            pair[1].0 == missing,
-            "{shown} lacks WAL file {missing:016x}"
+            next_number == expected,
+            "{shown} lacks WAL file {expected:016x}"
         );
     }
 

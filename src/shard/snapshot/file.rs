@@ -160,11 +160,15 @@ impl Reader {
         self.read_header()?;
 
         let Header { start, end, .. } = self.header.clone();
-        let mut last = None;
+        let mut previous_key: Option<Bytes> = None;
         let mut is_ordered = true;
         while let Some((key, _)) = self.next()? {
-            is_ordered &= key >= start && (end.is_empty() || key < end);
-            is_ordered &= last.replace(key.clone()).is_none_or(|last| last < key);
+            let is_in_range = key >= start && (end.is_empty() || key < end);
+            let is_ascending = previous_key.is_none_or(|previous| previous < key);
+            if !is_in_range || !is_ascending {
+                is_ordered = false;
+            }
+            previous_key = Some(key);
         }
 
         let computed_hash = self.hash.clone().finish();
