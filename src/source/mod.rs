@@ -106,15 +106,17 @@ impl Source {
 
     /// Says which instances of a server with tenants the source leaves out.
     pub(crate) async fn warn_of_others(&self) {
+        let Self::Server(server) = self else {
+            return;
+        };
+        let uses_tls = server
+            .dialer
+            .endpoints()
+            .iter()
+            .any(|endpoint| endpoint.is_encrypted());
+
         // The first read reports a server that is unavailable.
-        if let Self::Server(server) = self
-            && server
-                .dialer
-                .endpoints()
-                .iter()
-                .any(|endpoint| endpoint.is_encrypted())
-            && let Ok(client) = server.dialer.connect().await
-        {
+        if uses_tls && let Ok(client) = server.dialer.connect().await {
             warn_of_own_only(&server.dialer, &client).await;
         }
     }

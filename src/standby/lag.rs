@@ -49,12 +49,16 @@ impl Lag {
     /// Returns how many revisions a copy at `revision` lacks, and the time before which it has all
     /// writes.
     pub(super) fn at(&mut self, revision: i64) -> (i64, i64) {
-        while let Some(&(_, asked_ms)) = self.samples.front().filter(|sample| sample.0 <= revision)
+        while let Some(&(sampled_revision, asked_ms)) = self.samples.front()
+            && sampled_revision <= revision
         {
             self.complete_ms = asked_ms;
             self.samples.pop_front();
         }
-        let missing = self.samples.back().map_or(0, |newest| newest.0 - revision);
+        let missing = self
+            .samples
+            .back()
+            .map_or(0, |(newest_revision, _)| newest_revision - revision);
         (missing, self.complete_ms)
     }
 }
@@ -146,8 +150,11 @@ pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallibl
         }
 
         let is_stalled = advanced_at.elapsed() > timers::STANDBY_STALLED_AFTER.get();
-        link.is_stalled
-            .send_if_modified(|known| std::mem::replace(known, is_stalled) != is_stalled);
+        link.is_stalled.send_if_modified(|published| {
+            let has_changed = *published != is_stalled;
+            *published = is_stalled;
+            has_changed
+        });
     }
 }
 

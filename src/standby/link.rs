@@ -274,7 +274,9 @@ impl Link {
         let position = self.call(access, true, |client| {
             requests::position(client, access).boxed()
         });
-        last.insert((asked_at, position.await)).1.clone()
+        let position = position.await;
+        *last = Some((asked_at, position.clone()));
+        position
     }
 }
 

@@ -214,7 +214,10 @@ impl<'a> Replacer<'a> {
         let mut record = seed::download(&mut source, store, name, temp_dir, compresses).await?;
         // The fences of aborted switches must still be removed.
         if !old.is_promoted() {
-            record.fence = old.fence + u64::from(old.is_switching());
+            record.fence = old.fence;
+            if old.is_switching() {
+                record.fence += 1;
+            }
         }
 
         let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);

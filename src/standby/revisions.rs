@@ -121,7 +121,8 @@ impl Replica for Keyspace<'_> {
     }
 
     async fn skip(&mut self, to: i64) -> Result<()> {
-        let from = std::mem::replace(&mut self.revision, to);
+        let from = self.revision;
+        self.revision = to;
         self.instance.update(vec![Update::Skip { from, to }]).await
     }
 

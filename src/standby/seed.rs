@@ -42,11 +42,7 @@ pub(crate) async fn seed(
                 Err(Error::Store(StoreError::Unreadable(_))) => true,
                 is_ready => is_ready?,
             };
-            if !is_ready
-                && store
-                    .member()
-                    .is_none_or(|raft| raft.leadership().borrow().leads())
-            {
+            if !is_ready && may_make_copy(store) {
                 return copy(options, store, name, temp_dir).await.map(|()| true);
             }
             Ok(is_ready)
@@ -66,6 +62,13 @@ pub(crate) async fn seed(
         }
         backoff.pause().await;
     }
+}
+
+/// Returns whether this server may make the copy. In a Raft cluster, only the leader does.
+fn may_make_copy(store: &Store) -> bool {
+    store
+        .member()
+        .is_none_or(|raft| raft.leadership().borrow().leads())
 }
 
 /// Returns whether the keyspace is a standby or has been opened before.
@@ -149,7 +152,8 @@ async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> boo
         let read = store
             .view_and_get(&layout.state(), Consistency::Linearizable)
             .await;
-        read.ok()?.1
+        let (_, state_record) = read.ok()?;
+        state_record
     };
     if !is_refusal || !store.is_shared() {
         return false;

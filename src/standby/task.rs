@@ -62,7 +62,11 @@ impl Task {
             let copying_stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
             let wait_until_frozen = async |url: String| {
                 let mut frozen = standby.link.frozen.subscribe();
-                while frozen.changed().await.is_ok() && *frozen.borrow() != url {}
+                while frozen.changed().await.is_ok() {
+                    if *frozen.borrow() == url {
+                        break;
+                    }
+                }
             };
 
             let mut last_client = None;

@@ -107,7 +107,9 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
             may_end_here = false;
         }
         // Every record has a version, and only its lease follows.
-        may_end_here |= name == b"version";
+        if name == b"version" {
+            may_end_here = true;
+        }
         json.extend(if is_first_field { b"{\"" } else { b",\"" });
         json.extend([name, &b"\""[..], value].concat());
         if json.len() > RECORD_BYTES_MAX {
