@@ -61,7 +61,8 @@ pub(super) fn check(options: &Options, api_version: i32) -> Vec<ClientLibrary> {
             .map(|entry| entry.path())
             .partition(|file| file.to_string_lossy().ends_with(DLL_SUFFIX));
         // A directory may stay empty between upgrades.
-        if library_files.is_empty() && (!other_files.is_empty() || directory.read_dir().is_err()) {
+        let has_other_files = !other_files.is_empty();
+        if library_files.is_empty() && (has_other_files || directory.read_dir().is_err()) {
             libraries.push(describe(&directory, None, Some(Unusable::EmptyDirectory)));
         }
         files.extend(library_files);

@@ -146,7 +146,9 @@ async fn watch_key(
                     }
                     sender.send_modify(|counts| {
                         counts.any += 1;
-                        counts.elsewhere += u64::from(!is_own);
+                        if !is_own {
+                            counts.elsewhere += 1;
+                        }
                     });
                 }
 

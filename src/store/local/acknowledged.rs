@@ -72,10 +72,15 @@ impl Acknowledged {
             .seek(SeekFrom::Start(LOG_END_AT))
             .and_then(|_| file.read_exact(&mut record));
 
+        if read.is_err() {
+            return false;
+        }
+
         let mut fields = record.as_slice();
-        read.is_ok()
-            && (fields.get_u64(), fields.get_u64()) != expected
-            && fields.get_u32() == crc32c(&record[..16])
+        let file_number = fields.get_u64();
+        let offset = fields.get_u64();
+        let checksum = fields.get_u32();
+        (file_number, offset) != expected && checksum == crc32c(&record[..16])
     }
 
     pub(in crate::store) fn set_log_end(&self, (file, offset): (u64, u64)) -> io::Result<()> {

@@ -62,7 +62,10 @@ impl Corruption {
 
     /// Fails if a file may return wrong data.
     pub(in crate::store::local) fn check_usable(&self) -> Result<(), StoreError> {
-        self.refusal.get().cloned().map_or(Ok(()), Err)
+        match self.refusal.get() {
+            Some(error) => Err(error.clone()),
+            None => Ok(()),
+        }
     }
 
     /// Returns the error for the first file that is known to be corrupt.

@@ -70,7 +70,10 @@ impl Scrubber {
         let mut last_read = Instant::now();
         while !self.is_stopped() {
             self.corruption.forget_deleted();
-            self.has_searched &= self.corruption.is_unexplained();
+            // Once a suspicion has ended, the next one gets a search of its own.
+            if !self.corruption.is_unexplained() {
+                self.has_searched = false;
+            }
 
             if self.must_search() {
                 self.search();
