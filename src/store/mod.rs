@@ -197,6 +197,7 @@ impl Store {
             // With a single copy of the data, every view is linearizable.
             Store::Memory(store) => Ok(View::Memory(store.view()?)),
             Store::Local(store) => Ok(View::Local(store.view()?)),
+            // The view may show another member's state, if this member's disk lags.
             Store::Raft(store) => Ok(View::Local(store.any_view(consistency).await?)),
             Store::Fdb(store) => Ok(View::Fdb(store.view(consistency).await?)),
             #[cfg(test)]
@@ -257,7 +258,10 @@ impl Store {
         }
     }
 
-    /// Prepares for an instance that is opened without [`instance_prefix`](Self::instance_prefix).
+    /// Prepares the store for the reads and writes of the instance with `prefix`. Only FoundationDB
+    /// needs this, to register the prefix and to open the instance in its disk cache.
+    /// [`instance_prefix`](Self::instance_prefix) does the same, so this matters only for an
+    /// instance that is opened without it.
     pub(crate) fn begin_use(&self, prefix: &Bytes) {
         if let Store::Fdb(store) = self {
             store.begin_use(prefix);
@@ -551,7 +555,8 @@ impl Store {
         directory::instances(&available.view(Consistency::Serializable).await?).await
     }
 
-    /// Returns whether this is one of several Raft members. Its views read the disk on other threads.
+    /// Returns whether this is a Raft member whose cluster has other members. The views of such a
+    /// member read the disk on separate threads, so that a hung read does not block its caller.
     pub(crate) fn has_other_members(&self) -> bool {
         self.member().is_some_and(raft::Raft::has_other_members)
     }

@@ -57,7 +57,8 @@ pub(super) fn tracked<'a>(keys: impl Iterator<Item = &'a Bytes>) -> Vec<Bytes> {
     keys.filter(|key| is_tracked(key)).cloned().collect()
 }
 
-/// Only the metadata records of instances are tracked, because a batch has few of them.
+/// Returns whether a key is in the metadata subspace `m`, which follows the four bytes of an
+/// instance's prefix. Only those keys are tracked one by one, because a batch has few of them.
 fn is_tracked(key: &[u8]) -> bool {
     matches!(key, [1, _, _, _, b'm', ..])
 }

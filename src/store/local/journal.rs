@@ -43,7 +43,8 @@ struct Batch<'a> {
 struct IntactPart {
     /// The offset after the last of them.
     end: usize,
-    /// The commit before the first batch of the file, which names it even if it is damaged.
+    /// The commit that precedes the file's first batch. It is derived from the number in that
+    /// batch, so it can be known even if the rest of the batch is damaged.
     commit_before: Option<u64>,
     /// The last commit before `end`.
     last_commit: Option<u64>,
@@ -233,19 +234,19 @@ impl Batch<'_> {
 
 /// Returns the batch at the offset `at`, without verifying its checksum.
 fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
-    let mut rest = journal.get(at..)?.strip_prefix(&[HEADER])?;
-    let count = rest.try_get_u32_le().ok()?;
-    let seqno = rest.try_get_u64_le().ok()?;
+    let mut unread = journal.get(at..)?.strip_prefix(&[HEADER])?;
+    let count = unread.try_get_u32_le().ok()?;
+    let seqno = unread.try_get_u64_le().ok()?;
 
-    let items = rest;
+    let items = unread;
     for _ in 0..count {
-        take_item(&mut rest)?;
+        take_item(&mut unread)?;
     }
-    let items = &items[..items.len() - rest.len()];
+    let items = &items[..items.len() - unread.len()];
 
-    rest = rest.strip_prefix(&[END])?;
-    let checksum = rest.try_get_u64_le().ok()?;
-    let end = journal.len() - rest.strip_prefix(MAGIC)?.len();
+    unread = unread.strip_prefix(&[END])?;
+    let checksum = unread.try_get_u64_le().ok()?;
+    let end = journal.len() - unread.strip_prefix(MAGIC)?.len();
     Some(Batch {
         count,
         seqno,
@@ -255,19 +256,22 @@ fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
     })
 }
 
-/// Removes the first item from `rest`, and returns its key and value.
-fn take_item<'a>(rest: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
-    let mut item = rest.strip_prefix(&[ITEM])?.get(10..)?;
+/// Removes the first item from `unread`, and returns its key and value.
+fn take_item<'a>(unread: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
+    // Skip the value type, the compression and the keyspace, and later the value length. Only the
+    // stored length says where the item ends.
+    let mut item = unread.strip_prefix(&[ITEM])?.get(10..)?;
     let key_bytes = item.try_get_u16_le().ok()?;
     item = item.get(4..)?;
     let value_bytes = item.try_get_u32_le().ok()?;
     let (key, item) = item.split_at_checked(key_bytes.into())?;
     let (value, after) = item.split_at_checked(value_bytes as usize)?;
-    *rest = after;
+    *unread = after;
     Some((key, value))
 }
 
-/// Returns the commit number of the batch at the offset `at`. Its key sorts first.
+/// Returns the commit number of the batch at the offset `at`. That number is the value of the
+/// batch's first item, because its key sorts before all others.
 fn commit_at(journal: &[u8], at: usize) -> Option<u64> {
     let (key, value) = take_item(&mut journal.get(at + HEADER_BYTES..)?)?;
     let number = u64::from_be_bytes(value.try_into().ok()?);

@@ -1,7 +1,8 @@
 //! Inspects the table lists of a member's directory without changing it, and chooses between them.
 //!
-//! A crash leaves at most the next list of a tree. A copy of one state over another leaves the
-//! lists of both, because their names differ.
+//! A table list is a numbered file that names the tables of one version of a tree. The tree's file
+//! `current` says which list is in use. A crash leaves at most one later list, the next one. If one
+//! state is copied over another, the lists of both remain, because their names differ.
 
 use super::data_dir::DATA;
 use super::engine::POINT_KEY;

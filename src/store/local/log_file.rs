@@ -41,6 +41,7 @@ impl<'a> LogFile<'a> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();
 
+        // Find the end of the data by skipping chunks of zeros backward from the end of the file.
         let zeros = vec![0; CHUNK_BYTES];
         let mut chunk = vec![0; CHUNK_BYTES];
         let mut end = length;
@@ -52,7 +53,7 @@ impl<'a> LogFile<'a> {
             end = start;
         }
 
-        // The last batch may itself end in zeros.
+        // Keep one more chunk, because the last batch may itself end in zeros.
         let end = length.min(end + CHUNK_BYTES as u64);
         let mut bytes = Vec::with_capacity(end as usize);
         file.take(end).read_to_end(&mut bytes)?;
@@ -76,14 +77,15 @@ impl<'a> LogFile<'a> {
         mut at: usize,
         frame: impl Fn(usize) -> Option<Frame>,
     ) -> bool {
-        let mut is_synced = false;
+        let mut previous_is_synced = false;
         while at < self.bytes.len() {
             match frame(at) {
-                Some(_) if is_synced => return true,
+                Some(_) if previous_is_synced => return true,
                 Some(frame) => {
                     at = frame.end;
-                    is_synced = frame.is_synced;
+                    previous_is_synced = frame.is_synced;
                 }
+                // No batch starts here, so search for the next one byte by byte.
                 None => at += 1,
             }
         }

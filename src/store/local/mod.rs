@@ -166,14 +166,17 @@ impl Shared {
         self.longest_read() < READ_LATE_AFTER && self.corruption().is_none()
     }
 
-    /// Waits for the reads in progress. A waiting writer blocks all new readers, so this does not
-    /// queue behind a read that hangs.
+    /// Takes the engine's write lock, once the reads in progress have ended.
+    ///
+    /// A thread that waits for the write lock blocks all new readers. If it waited behind a read
+    /// that hangs, every other read would hang too. So this waits only for a limited time at once,
+    /// and not at all while a read is late.
     fn lock_engine(&self) -> RwLockWriteGuard<'_, Result<Arc<Engine>, Arc<str>>> {
         loop {
             if self.longest_read() >= READ_LATE_AFTER {
                 std::thread::sleep(READ_LATE_AFTER);
-            } else if let Some(held) = self.engine.try_write_for(10 * READ_LATE_AFTER) {
-                return held;
+            } else if let Some(guard) = self.engine.try_write_for(10 * READ_LATE_AFTER) {
+                return guard;
             }
         }
     }
@@ -271,22 +274,25 @@ impl Shared {
             .map_err(StoreError::Fatal)?
             .commit_staged(staged)?;
 
-        let mut held = self.lock_engine();
-        let replaced =
-            std::mem::replace(&mut *held, Err("a Raft snapshot is being installed".into()));
+        let mut guard = self.lock_engine();
+        let replaced = std::mem::replace(
+            &mut *guard,
+            Err("a Raft snapshot is being installed".into()),
+        );
         let mut engine = replaced.map_err(StoreError::Fatal)?;
+        // Long-running work may still hold a clone from `engine()`. Wait until it is dropped.
         let engine = loop {
             match Arc::try_unwrap(engine) {
                 Ok(engine) => break engine,
-                Err(shared) => engine = shared,
+                Err(still_shared) => engine = still_shared,
             }
             std::thread::sleep(REPLACE_POLL);
         };
 
         let engine = Arc::new(engine.replace()?);
-        *held = Ok(engine.clone());
+        *guard = Ok(engine.clone());
         self.generation.fetch_add(1, Ordering::Relaxed);
-        drop(held);
+        drop(guard);
 
         self.changes.notify();
         if let Err(error) = engine.remove_replaced() {
@@ -309,7 +315,8 @@ impl Shared {
         let engine = std::mem::replace(&mut *self.lock_engine(), Err(message));
         self.changes.notify();
         if let Ok(engine) = &engine {
-            // A running major compaction also holds a reference to the engine.
+            // A running major compaction or measurement also holds a reference to the engine.
+            // Taking their locks waits for both to end.
             engine.cancel_compactions();
             drop(self.reclaiming.lock());
             self.reclaimer.wait_for_measurement();
@@ -334,9 +341,9 @@ impl Local {
         }
 
         let (engine, term) = Engine::open(dir, blocks)?;
-        let (work, waiting) = mpsc::channel(QUEUE_BATCHES);
+        let (work, queue) = mpsc::channel(QUEUE_BATCHES);
         let shared = Shared::new(path, engine, term);
-        writer::start(path, shared.clone(), waiting)?;
+        writer::start(path, shared.clone(), queue)?;
         let store = Self { shared, work };
         store.start_reclaimer(path)?;
         Ok(store)
@@ -408,6 +415,7 @@ impl Local {
     }
 
     fn without_writer(path: &Path, engine: Engine) -> Self {
+        // The receiver is dropped at once, so all submitted work fails.
         let (work, _) = mpsc::channel(1);
         let shared = Shared::new(path, engine, 0);
         Self { shared, work }
@@ -510,13 +518,14 @@ impl Local {
             return;
         }
 
-        let caller = reclaimer.caller.clone().lock_owned().await;
+        let caller_lock = reclaimer.caller.clone().lock_owned().await;
+        // The caller that held the lock before may have just taken the measurement.
         if is_outdated() == Ok(true) {
             let shared = self.shared.clone();
             // A panic has been logged, and leaves the size as it was.
             let _ = crate::runtime::task::spawn_blocking(move || {
                 shared.measure(urgency);
-                drop(caller);
+                drop(caller_lock);
             })
             .await;
         }
@@ -537,18 +546,19 @@ impl Local {
     /// stops the store.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
         let requested = Instant::now();
-        let mut last = self.shared.reclaimed.clone().lock_owned().await;
-        if last.is_some_and(|begun| begun > requested) {
+        let mut last_start = self.shared.reclaimed.clone().lock_owned().await;
+        // A compaction that started after this request has already done the work.
+        if last_start.is_some_and(|started| started > requested) {
             return Ok(());
         }
 
-        let begun = Instant::now();
+        let started = Instant::now();
         let shared = self.shared.clone();
-        let reclaiming = crate::runtime::task::spawn_blocking(move || {
+        let task = crate::runtime::task::spawn_blocking(move || {
             // The lock is held until the compaction ends, even if the caller is cancelled.
-            shared.reclaim().inspect(|()| *last = Some(begun))
+            shared.reclaim().inspect(|()| *last_start = Some(started))
         });
-        let reclaimed = reclaiming
+        let reclaimed = task
             .await
             .unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string().into())));
 

@@ -22,9 +22,10 @@ thread_local! {
 
 /// The reads of one store that are in progress, of which each thread has at most one.
 #[derive(Default)]
-pub(super) struct Reads(Mutex<Vec<Timed>>);
+pub(super) struct Reads(Mutex<Vec<TimedRead>>);
 
-struct Timed {
+struct TimedRead {
+    /// The path of the thread's status file in `/proc`, which also identifies the read.
     status: Arc<Path>,
     progressed_at: Instant,
     checked_at: Instant,
@@ -32,7 +33,7 @@ struct Timed {
     sleeps: Option<u64>,
 }
 
-impl Timed {
+impl TimedRead {
     /// Records whether the thread has made progress, given the contents of its status file. If
     /// those are empty, the thread counts as asleep.
     fn check(&mut self, status: &str, now: Instant) {
@@ -42,8 +43,12 @@ impl Timed {
         let sleeps = sleeps.unwrap_or(0);
 
         match self.sleeps.replace(sleeps) {
+            // The thread has slept since the last check without waking once.
             Some(before) if before == sleeps && !is_runnable => {}
+            // This is the first check, so it is unknown how long the thread has slept. Assume one
+            // interval.
             None if !is_runnable => self.progressed_at = now - CHECK_INTERVAL,
+            // The thread is runnable, or has woken since the last check.
             _ => self.progressed_at = now,
         }
         self.checked_at = now;
@@ -54,7 +59,7 @@ impl Reads {
     pub(super) fn begin(&self) -> Read<'_> {
         let status = STATUS.with(Arc::clone);
         let now = Instant::now();
-        self.0.lock().push(Timed {
+        self.0.lock().push(TimedRead {
             status: status.clone(),
             progressed_at: now,
             checked_at: now,
@@ -67,16 +72,19 @@ impl Reads {
     pub(super) fn longest(&self) -> Duration {
         let mut reads = self.0.lock();
         let now = Instant::now();
+        // Only the read with the oldest progress matters. If its last check is outdated, check it
+        // again, after which another read may be the oldest.
         while let Some(oldest) = reads.iter().min_by_key(|read| read.progressed_at) {
             if now - oldest.checked_at < CHECK_INTERVAL {
                 return now - oldest.progressed_at;
             }
 
             let path = oldest.status.clone();
-            // The caller may have a low priority, so it must not make other threads wait.
+            // The caller may have a low priority, so it releases the lock while it reads the file.
+            // Otherwise it could hold up the threads that begin or end a read.
             let status = MutexGuard::unlocked(&mut reads, || fs::read_to_string(&path));
             let is_due =
-                |read: &&mut Timed| Arc::ptr_eq(&read.status, &path) && read.checked_at < now;
+                |read: &&mut TimedRead| Arc::ptr_eq(&read.status, &path) && read.checked_at < now;
             if let Some(read) = reads.iter_mut().find(is_due) {
                 read.check(&status.unwrap_or_default(), now);
             }

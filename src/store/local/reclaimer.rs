@@ -87,10 +87,10 @@ pub(super) struct Reclaimer {
 impl Reclaimer {
     /// Starts the thread.
     pub(super) fn start(shared: &Arc<Shared>) -> io::Result<()> {
-        let (wake, woken) = mpsc::sync_channel(1);
+        let (wake, wakeups) = mpsc::sync_channel(1);
         let weak = Arc::downgrade(shared);
         let thread = std::thread::Builder::new().name("kvtool-reclaim".into());
-        thread.spawn(move || run(&weak, &woken))?;
+        thread.spawn(move || run(&weak, &wakeups))?;
         let _ = shared.reclaimer.wake.set(wake);
         Ok(())
     }
@@ -136,8 +136,8 @@ impl Shared {
             last,
         } = &engine.ledger;
 
-        let begun = Instant::now();
-        if urgency == Urgency::Routine && next_measurement.is_some_and(|at| begun < at) {
+        let started = Instant::now();
+        if urgency == Urgency::Routine && next_measurement.is_some_and(|at| started < at) {
             return;
         }
 
@@ -155,6 +155,7 @@ impl Shared {
                 *last.lock() = Some((measurements, written_before));
                 reclaimer.is_shrink_due.store(true, Relaxed);
             }
+            // The tree is shutting down.
             Ok(None) => {}
             Err(error) => {
                 engine.tree.trees().suspicion.note(&error);
@@ -166,12 +167,12 @@ impl Shared {
         }
 
         let pause_max = timers::MEASUREMENT_PAUSE_MAX.get();
-        let pause = pause_max.min(begun.elapsed() * MEASUREMENT_SHARE);
+        let pause = pause_max.min(started.elapsed() * MEASUREMENT_SHARE);
         *next_measurement = Some(Instant::now() + pause);
     }
 
     /// Removes the dead data that the last measurement has found. Returns whether there was enough
-    /// of it.
+    /// of it to try, even if the attempt then failed.
     fn shrink(&self) -> bool {
         let _reclaiming = self.reclaiming.lock();
         let Ok(engine) = self.engine() else {
@@ -215,9 +216,10 @@ impl Shared {
 
 /// Runs until the store is dropped. The thread holds the engine only under a lock that
 /// [`Shared::shut_down`] waits for.
-fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
+fn run(shared: &Weak<Shared>, wakeups: &mpsc::Receiver<()>) {
     let mut shrunk_at = None::<Instant>;
-    while woken.recv_timeout(timers::RECLAIM_INTERVAL.get()) != Err(RecvTimeoutError::Disconnected)
+    while wakeups.recv_timeout(timers::RECLAIM_INTERVAL.get())
+        != Err(RecvTimeoutError::Disconnected)
         && let Some(shared) = shared.upgrade()
     {
         let is_full = shared.is_nearly_full();
@@ -227,11 +229,11 @@ fn run(shared: &Weak<Shared>, woken: &mpsc::Receiver<()>) {
         let may_shrink =
             is_full || shrunk_at.is_none_or(|at| at.elapsed() >= timers::SHRINK_INTERVAL.get());
         if may_shrink && shared.reclaimer.is_shrink_due.swap(false, Relaxed) {
-            let begun = Instant::now();
+            let started = Instant::now();
             // The Raft log is shortened first, because that needs no free disk space.
             shared.reclaimer.checks_log.store(true, Relaxed);
             let had_work = shared.shrink();
-            shrunk_at = had_work.then_some(begun);
+            shrunk_at = had_work.then_some(started);
         }
     }
 }

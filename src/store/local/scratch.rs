@@ -52,6 +52,7 @@ impl Scratch {
         match lock.as_ref().map(File::try_lock_shared) {
             Some(Err(TryLockError::WouldBlock)) => return Err(errors::in_use(original)),
             Some(Err(TryLockError::Error(error))) => return Err(failed(error)),
+            // The lock was taken, or the directory has no lock file.
             _ => {}
         }
 
@@ -111,6 +112,8 @@ fn fill_with(original: &Path, copy: &Path, names: &[&str]) -> Result<u64, StoreE
     fill().map_err(|error| copy_failed(original, &error))
 }
 
+/// Copies the file or directory `from` to `to`, but only links to immutable files. Returns the size
+/// of the linked files.
 fn mirror(from: &Path, to: &Path, is_immutable: bool) -> io::Result<u64> {
     let metadata = fs::metadata(from)?;
     let mut bytes = 0;

@@ -14,7 +14,9 @@ use std::path::{Path, PathBuf};
 /// A partially received state. If it is dropped, its files are removed later.
 pub(in crate::store) struct Staged {
     tree: Tree,
+    /// The data directory.
     dir: PathBuf,
+    /// The directory inside `dir` that holds `tree`.
     stage: PathBuf,
     last_key: Bytes,
 }

@@ -146,9 +146,10 @@ impl LocalView {
     pub(in crate::store) fn after(&self, key: &[u8], limit: PageLimit) -> Result<Page, StoreError> {
         let start = Bound::Excluded(bound(key));
         // A scan without an end opens both trees, and skips the tombstones before the next key of
-        // each. After a compaction, every page would skip the whole history again.
-        let mut ends = appended(key).into_iter().flat_map(<[_; 2]>::from);
-        if let Some(end) = ends.find(|end| key < &end[..]) {
+        // each. After a compaction, every page would skip the whole history again. So first try a
+        // scan that stops at the next boundary of the appended keys, which usually fills the page.
+        let mut boundaries = appended(key).into_iter().flat_map(<[_; 2]>::from);
+        if let Some(end) = boundaries.find(|end| key < &end[..]) {
             let page = self.page((start, Bound::Excluded(&end)), limit, Direction::Forward)?;
             if page.more {
                 return Ok(page);

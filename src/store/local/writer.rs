@@ -31,18 +31,18 @@ pub(super) enum Work {
 pub(super) fn start(
     path: &Path,
     shared: Arc<Shared>,
-    waiting: mpsc::Receiver<Work>,
+    queue: mpsc::Receiver<Work>,
 ) -> Result<(), StoreError> {
     let thread = std::thread::Builder::new().name("kvtool-store".into());
-    match thread.spawn(move || run(&shared, waiting)) {
+    match thread.spawn(move || run(&shared, queue)) {
         Ok(_) => Ok(()),
         Err(error) => Err(errors::io(path, "starting its writer thread", &error)),
     }
 }
 
-fn run(shared: &Shared, mut waiting: mpsc::Receiver<Work>) {
-    while let Some(first) = waiting.blocking_recv() {
-        let group = CommitGroup::collect(first, &mut waiting);
+fn run(shared: &Shared, mut queue: mpsc::Receiver<Work>) {
+    while let Some(first) = queue.blocking_recv() {
+        let group = CommitGroup::collect(first, &mut queue);
         let committed = shared.engine().and_then(|engine| {
             engine.check_usable().map_err(|error| error.to_string())?;
             let results = commit(&engine, group.batches);
@@ -79,7 +79,7 @@ struct CommitGroup {
 }
 
 impl CommitGroup {
-    fn collect(first: Work, waiting: &mut mpsc::Receiver<Work>) -> Self {
+    fn collect(first: Work, queue: &mut mpsc::Receiver<Work>) -> Self {
         let mut group = CommitGroup::default();
         let mut bytes = 0;
         let mut next = Some(first);
@@ -100,7 +100,7 @@ impl CommitGroup {
             if is_full {
                 break;
             }
-            next = waiting.try_recv().ok();
+            next = queue.try_recv().ok();
         }
         group
     }
@@ -114,15 +114,15 @@ pub(super) fn commit(
 ) -> fjall::Result<(Vec<ApplyResult>, Vec<Bytes>)> {
     engine.rotate_if_full()?;
 
-    let mut state = Overlay::new(engine, LIMITS.batch_bytes);
+    let mut overlay = Overlay::new(engine, LIMITS.batch_bytes);
     let mut results = Vec::with_capacity(batches.len());
     for batch in batches {
-        results.push(state.add(batch)?);
+        results.push(overlay.add(batch)?);
     }
 
-    let keys = tracked(state.changes.keys());
-    if !state.changes.is_empty() {
-        engine.commit(state.changes)?;
+    let keys = tracked(overlay.changes.keys());
+    if !overlay.changes.is_empty() {
+        engine.commit(overlay.changes)?;
     }
     Ok((results, keys))
 }

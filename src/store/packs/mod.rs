@@ -31,8 +31,8 @@ pub(super) struct Appended {
 
 impl Appended {
     pub(super) fn new(prefix: &[u8]) -> Self {
-        let head = [prefix, &[APPENDED_SUBSPACE]].concat().into();
-        Self { prefix: head }
+        let prefix = [prefix, &[APPENDED_SUBSPACE]].concat().into();
+        Self { prefix }
     }
 
     /// Returns the exclusive end of the appended keys.
@@ -48,7 +48,7 @@ impl Appended {
     }
 
     /// Returns whether appended keys can exist both before and after `key`.
-    pub(super) fn surround(&self, key: &[u8]) -> bool {
+    pub(super) fn surrounds(&self, key: &[u8]) -> bool {
         key.len() > self.prefix.len() && key.starts_with(&self.prefix)
     }
 
@@ -102,15 +102,15 @@ impl Appended {
         entries(pack).map(|entry| entry.map(owned)).collect()
     }
 
-    /// Returns the value of `key`, given the first record at or after it.
+    /// Returns the value of `key`, given the key and body of the first record at or after it.
     pub(super) fn value(
         &self,
         key: &[u8],
-        record: &[u8],
+        record_key: &[u8],
         body: &[u8],
     ) -> Result<Option<Bytes>, StoreError> {
-        if !self.is_pack(record) {
-            return Ok((record == key).then(|| Bytes::copy_from_slice(body)));
+        if !self.is_pack(record_key) {
+            return Ok((record_key == key).then(|| Bytes::copy_from_slice(body)));
         }
 
         for entry in entries(body) {
@@ -136,6 +136,7 @@ fn entries(mut pack: &[u8]) -> impl Iterator<Item = Result<(&[u8], &[u8]), Store
         if pack.is_empty() {
             return None;
         }
+        // A malformed entry empties `pack`, so its error is the last item.
         let (entry, rest) = split(pack).unzip();
         pack = rest.unwrap_or_default();
         let corrupt = || StoreError::Unreadable("a packed history record is corrupt".into());
@@ -153,23 +154,23 @@ pub(super) fn prune(
 ) -> Result<Vec<Op>, StoreError> {
     let mut to_delete = BTreeSet::from_iter(keys);
     let mut ops = Vec::new();
-    for (record, body) in packs {
+    for (record_key, body) in packs {
         let entries = appended.unpack(&body)?;
         // Rewriting a pack beyond the range could bring it back after another writer deleted it.
         if entries.first().is_some_and(|(key, _)| key.as_ref() >= end) {
             continue;
         }
 
-        ops.push(Op::Clear(record));
-        let mut rest = Pack::default();
+        ops.push(Op::Clear(record_key));
+        let mut beyond_end = Pack::default();
         for (key, value) in entries {
             if key.as_ref() >= end {
-                rest.add(appended, &key, &value);
+                beyond_end.add(appended, &key, &value);
             } else if !to_delete.remove(&key) {
                 ops.push(Op::Set(key, value));
             }
         }
-        ops.extend(rest.finish());
+        ops.extend(beyond_end.finish());
     }
 
     ops.extend(to_delete.into_iter().map(Op::Clear));
@@ -179,7 +180,9 @@ pub(super) fn prune(
 /// A pack under construction.
 #[derive(Default)]
 struct Pack {
+    /// The number of keys in `body`.
     keys: usize,
+    /// The last key that was added, with its value.
     last: Option<(Bytes, Bytes)>,
     body: BytesMut,
 }

@@ -42,10 +42,13 @@ pub(in crate::store) trait ReadRecords {
             .chunk_by(|one, next| appended.are_near(&keys[*one], &keys[*next]))
             .flat_map(|near| near.chunks(GROUP_KEYS_MAX))
             .map(|indexes| self.get_group(appended, keys, indexes));
-        let found = try_join_all(groups).await?;
+        let values_by_group = try_join_all(groups).await?;
 
         let mut values = vec![None; keys.len()];
-        for (index, value) in indexes.into_iter().zip(found.into_iter().flatten()) {
+        for (index, value) in indexes
+            .into_iter()
+            .zip(values_by_group.into_iter().flatten())
+        {
             values[index] = value;
         }
         Ok(values)
@@ -59,6 +62,7 @@ pub(in crate::store) trait ReadRecords {
         indexes: &[usize],
     ) -> Result<Vec<Option<Bytes>>, StoreError> {
         let mut values = Vec::with_capacity(indexes.len());
+        // Each round reads from the first key without a result to the last key of the group.
         while let (Some(first), Some(last)) = (indexes.get(values.len()), indexes.last()) {
             let mut span = Span::new(&keys[*first], &keys[*last]);
             span.includes_next = true;
@@ -71,6 +75,7 @@ pub(in crate::store) trait ReadRecords {
                     values.push(appended.value(key, record_key, body)?);
                 }
             }
+            // No records remain, so the keys without a result do not exist.
             if records.pairs().next().is_none() || !records.has_more() {
                 values.resize(indexes.len(), None);
             }
@@ -110,7 +115,7 @@ pub(in crate::store) trait ReadRecords {
         // Keys before `end` may be in a pack whose own key is at or after `end`.
         span.includes_next = appended
             .as_ref()
-            .is_some_and(|appended| appended.surround(end));
+            .is_some_and(|appended| appended.surrounds(end));
 
         let mut items = Vec::new();
         let mut bytes = 0;
@@ -123,19 +128,19 @@ pub(in crate::store) trait ReadRecords {
 
             for record in records.pairs() {
                 let (key, value) = record;
-                let first = items.len();
+                let first_new = items.len();
                 match appended.as_ref().filter(|appended| appended.is_pack(key)) {
                     Some(appended) => {
                         let unpacked = appended.unpack(value)?.into_iter();
                         items.extend(unpacked.filter(|(key, _)| start <= key && key < end));
                         if direction == Direction::Backward {
-                            items[first..].reverse();
+                            items[first_new..].reverse();
                         }
                     }
                     None if key < end => items.push(copied(record)),
                     None => {}
                 }
-                bytes += items[first..].iter().map(size).sum::<usize>();
+                bytes += items[first_new..].iter().map(size).sum::<usize>();
             }
 
             // Stop once the range ends, or once there is an item beyond the page, which shows that
@@ -169,8 +174,8 @@ pub(in crate::store) trait ReadRecords {
         loop {
             let forward = Direction::Forward;
             let records = self.read(&span, usize::MAX, usize::MAX, forward).await?;
-            let found = records.pairs().filter(|(key, _)| appended.is_pack(key));
-            packs.extend(found.map(copied));
+            let new_packs = records.pairs().filter(|(key, _)| appended.is_pack(key));
+            packs.extend(new_packs.map(copied));
             match records.pairs().next_back() {
                 Some((last, _)) if records.has_more() => span.advance(last, forward),
                 _ => return prune(appended, packs, end, keys),

@@ -40,6 +40,7 @@ impl Checked {
         }
     }
 
+    /// The outer error means that a file could not be checked, and the inner one that it is corrupt.
     fn check(directory: &Path, data: &Path) -> io::Result<Result<Self, Fault>> {
         let data = std::path::absolute(data)?;
         let layout = Layout::of(&data)?;
@@ -79,17 +80,21 @@ impl Checked {
             unread: Vec::new(),
         };
 
-        let known = known_files(&checked.data);
+        let known_corrupt = known_files(&checked.data);
         // The engine panics if it cannot read its settings.
         let is_setting = |path: &Path| layout.settings.iter().any(|tree| path.starts_with(tree));
         // Tables come first, because they refer to the blob files.
         files.sort_by_key(|(file, bytes)| (!file.is_table, *bytes));
 
-        let mut total = 0;
+        // Verifying a large directory would delay the start, so only the first `WAITED_BYTES_MAX`
+        // are read now. The other files go to `unread`, unless they hold settings or were corrupt
+        // during the last run.
+        let mut total_bytes = 0;
         for (file, bytes) in files {
-            total += bytes;
-            let can_wait =
-                total > WAITED_BYTES_MAX && !is_setting(&file.path) && !known.contains(&file.path);
+            total_bytes += bytes;
+            let can_wait = total_bytes > WAITED_BYTES_MAX
+                && !is_setting(&file.path)
+                && !known_corrupt.contains(&file.path);
             if can_wait {
                 checked.unread.push(file);
             } else if let Some(fault) = file.verify(&mut |_| Ok(()))? {
@@ -125,8 +130,8 @@ impl Checked {
         }
 
         let verify = |file: &DataFile| file.verify(&mut |_| Ok(())).ok().flatten();
-        let known = self.faults.first().cloned();
-        match known.or_else(|| self.unread.iter().find_map(verify)) {
+        let first_fault = self.faults.first().cloned();
+        match first_fault.or_else(|| self.unread.iter().find_map(verify)) {
             Some(fault) => errors::corrupted(&self.directory, fault),
             None => converted,
         }

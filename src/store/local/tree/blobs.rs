@@ -35,8 +35,9 @@ pub(super) fn sync(data: &Path) -> io::Result<()> {
     sync_directory(&data.join(BLOBS_FOLDER))
 }
 
-/// Returns the compaction filter of a tree that has blob files. The engine finishes a filter after
-/// a compaction has created its files and before it updates the table list.
+/// Returns the compaction filter of a tree that has blob files. The filter serves as a hook for
+/// syncing their directory: the engine calls its `finish` after a compaction has created its files,
+/// and before it updates the table list.
 pub(super) fn filter(data: &Path, shutdown: &ShutdownSignal) -> Option<Arc<dyn Factory>> {
     Some(Arc::new(SyncingFilter {
         data: data.to_owned(),
@@ -70,7 +71,7 @@ impl CompactionFilter for SyncingFilter {
     }
 
     fn finish(self: Box<Self>) {
-        // The engine takes no error here.
+        // This method cannot return an error, so a failure can only be logged.
         if let Err(error) = sync(&self.data) {
             let path = self.data.display();
             tracing::error!(%error, %path, "cannot sync the directory of large values: check the disk");

@@ -67,6 +67,7 @@ pub(super) fn mark_if_corrupt(tree: &AnyTree, error: &LsmError) -> bool {
 
     let config = tree.tree_config();
     let separation = config.kv_separation_opts.as_ref();
+    // With a cutoff of zero, the compaction cannot have been rewriting a blob file.
     if separation.is_some_and(|separation| separation.age_cutoff > 0.0) {
         // If this fails, the corruption is found again after the next start.
         let _ = File::create(config.path.join(MARKER));

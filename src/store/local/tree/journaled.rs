@@ -73,6 +73,7 @@ pub(in super::super) struct Tree {
 /// The state of memtable rotation.
 #[derive(Default)]
 struct Rotation {
+    /// The number of memtables rotated since the tree was opened.
     memtables: u64,
     next_merge: MajorCompactionSchedule,
     /// The thread of the last major compaction.
@@ -144,7 +145,7 @@ impl Tree {
         })?;
 
         let trees = Trees {
-            rest: keyspace.tree.clone(),
+            main: keyspace.tree.clone(),
             appended: None,
             suspicion: Suspicion::default(),
         };
@@ -186,7 +187,7 @@ impl Tree {
     }
 
     pub(super) fn write(&self, changes: ChangeSet, is_durable: bool) -> fjall::Result<()> {
-        let mut earlier = self.writing.lock();
+        let mut earlier_snapshots = self.writing.lock();
         let durability = is_durable.then_some(PersistMode::SyncData);
         let mut batch = OwnedWriteBatch::with_capacity(self.database.clone(), changes.len())
             .durability(durability);
@@ -201,25 +202,25 @@ impl Tree {
         }
 
         batch.commit()?;
-        self.publish(&mut earlier);
+        self.publish(&mut earlier_snapshots);
         Ok(())
     }
 
     /// Takes the snapshot for new views, while no write is in progress.
-    fn publish(&self, earlier: &mut Vec<Weak<Snapshot>>) {
+    fn publish(&self, earlier_snapshots: &mut Vec<Weak<Snapshot>>) {
         let next = snapshot(&self.database, &self.trees);
         let replaced = std::mem::replace(&mut *self.latest.write(), next);
-        earlier.push(Arc::downgrade(&replaced));
+        earlier_snapshots.push(Arc::downgrade(&replaced));
         drop(replaced);
-        earlier.retain(|snapshot| snapshot.strong_count() > 0);
+        earlier_snapshots.retain(|snapshot| snapshot.strong_count() > 0);
     }
 
     /// Returns the sequence number of the oldest open view. The engine updates its own record of
     /// that only at a rotation, which an idle tree never has.
     pub(super) fn oldest_view(&self) -> SeqNo {
-        let mut earlier = self.writing.lock();
-        self.publish(&mut earlier);
-        let oldest = earlier.iter().find_map(Weak::upgrade);
+        let mut earlier_snapshots = self.writing.lock();
+        self.publish(&mut earlier_snapshots);
+        let oldest = earlier_snapshots.iter().find_map(Weak::upgrade);
         oldest.unwrap_or_else(|| self.snapshot()).contents.seqno
     }
 
@@ -311,7 +312,7 @@ impl Tree {
         Ok(())
     }
 
-    /// Sleeps briefly, then checks whether the engine has failed.
+    /// Sleeps briefly, then checks whether the engine has failed, in which case `persist` fails.
     fn wait(&self) -> fjall::Result<()> {
         std::thread::sleep(STALL_POLL);
         self.database.persist(PersistMode::Buffer)

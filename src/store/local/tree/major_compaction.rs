@@ -37,9 +37,9 @@ impl MajorCompactionSchedule {
     /// Returns whether a major compaction should start at this memtable count. If so, defers the
     /// next one until enough has been written to amortize the cost.
     pub(super) fn start_if_due(&mut self, tree: &AnyTree, memtables: u64) -> bool {
-        let tables = tables_bytes(tree);
-        let total = tree.disk_space();
-        let is_mostly_blobs = total > 2 * tables;
+        let table_bytes = tables_bytes(tree);
+        let total_bytes = tree.disk_space();
+        let is_mostly_blobs = total_bytes > 2 * table_bytes;
         let divisor = if is_mostly_blobs {
             BLOB_TOMBSTONE_DIVISOR
         } else {
@@ -48,11 +48,11 @@ impl MajorCompactionSchedule {
 
         let has_many_tombstones =
             || tree.tombstone_count() * divisor > tree.approximate_len() as u64;
-        let has_many_dead_blobs = || tree.stale_blob_bytes() * STALE_DIVISOR > total;
+        let has_many_dead_blobs = || tree.stale_blob_bytes() * STALE_DIVISOR > total_bytes;
         let is_due = memtables >= self.0 && (has_many_tombstones() || has_many_dead_blobs());
 
         if is_due {
-            let pause_bytes = total.min(TABLE_REWRITE_DIVISOR * tables);
+            let pause_bytes = total_bytes.min(TABLE_REWRITE_DIVISOR * table_bytes);
             self.0 = memtables + u64::from(L0_COMPACTION_TABLES) + pause_bytes / MEMTABLE_BYTES;
         }
         is_due
@@ -83,13 +83,13 @@ pub(super) fn major_compaction_bytes(tree: &AnyTree) -> u64 {
 /// Returns the bytes that a major compaction of `tree` would copy to new blob files.
 pub(super) fn rewritten_blob_bytes(tree: &AnyTree) -> u64 {
     let separation = tree.tree_config().kv_separation_opts.as_ref();
-    let share = separation.map_or(0.0, |separation| separation.age_cutoff);
+    let rewritten_fraction = separation.map_or(0.0, |separation| separation.age_cutoff);
     let stale = tree.stale_blob_bytes();
     let live = tree.disk_space().saturating_sub(tables_bytes(tree) + stale);
 
     // A blob file is rewritten once a quarter of it is stale, so it has up to three live bytes per
     // stale byte.
-    (share * live.min(3 * stale) as f32) as u64
+    (rewritten_fraction * live.min(3 * stale) as f32) as u64
 }
 
 /// Returns the total size of the tables, excluding blob files.

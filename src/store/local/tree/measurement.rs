@@ -71,6 +71,7 @@ impl<'a> Source<'a> {
 
     fn of_run(tables: &'a [Table]) -> Self {
         let entries = tables.iter().enumerate().flat_map(|(position, table)| {
+            // A table that cannot be scanned yields its error as its only item.
             let scanned = table.scan();
             let (entries, failure) = match scanned {
                 Ok(entries) => (Some(entries), None),
@@ -86,7 +87,8 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Returns the live share of the size of each table file, added up.
+    /// Estimates the live bytes in the table files. The files are compressed, so the size of each
+    /// is scaled by the fraction of its uncompressed bytes that is live.
     fn live_table_bytes(&self) -> u64 {
         let share = |(table, &Sizes { all, live }): (&Table, &Sizes)| {
             (table.metadata.file_size as f64 * live as f64 / all.max(1) as f64) as u64
@@ -115,41 +117,42 @@ impl Measurement {
         // source with the lowest key. Among equal keys, it yields the newest version first.
         let mut heads = Vec::with_capacity(sources.len());
         let mut order = BinaryHeap::new();
-        for (number, source) in sources.iter_mut().enumerate() {
+        for (source_index, source) in sources.iter_mut().enumerate() {
             let head = source.entries.next().transpose()?;
             let key = head.as_ref().map(|(_, entry)| entry.key.user_key.clone());
-            order.extend(key.map(|key| Reverse((key, number))));
+            order.extend(key.map(|key| Reverse((key, source_index))));
             heads.push(head);
         }
 
         let mut measurement = Self::default();
-        let mut previous = None::<Slice>;
-        while let Some(Reverse((key, number))) = order.pop() {
+        let mut previous_key = None::<Slice>;
+        while let Some(Reverse((key, source_index))) = order.pop() {
             if shutdown.has_begun() {
                 return Ok(None);
             }
 
-            let source = &mut sources[number];
+            let source = &mut sources[source_index];
             let next = source.entries.next().transpose()?;
             let next_key = next.as_ref().map(|(_, entry)| entry.key.user_key.clone());
-            order.extend(next_key.map(|key| Reverse((key, number))));
+            order.extend(next_key.map(|key| Reverse((key, source_index))));
 
-            if let Some((position, entry)) = std::mem::replace(&mut heads[number], next) {
+            if let Some((position, entry)) = std::mem::replace(&mut heads[source_index], next) {
                 let sizes = &mut source.sizes[position];
                 let bytes = entry_bytes(&key, &entry.value);
                 sizes.all += bytes;
-                let is_newest = previous.as_ref() != Some(&key);
+                let is_newest = previous_key.as_ref() != Some(&key);
                 if is_newest && !entry.is_tombstone() {
                     sizes.live += bytes;
                     measurement.blob_bytes += blob_bytes(&entry);
                 }
             }
-            previous = Some(key);
+            previous_key = Some(key);
         }
 
         let mut file_bytes = version.blob_files.on_disk_size();
         for source in &sources {
             match source.tables {
+                // A source without tables is a memtable.
                 [] => measurement.memtable_bytes += source.sizes[0].live,
                 _ => measurement.table_bytes += source.live_table_bytes(),
             }

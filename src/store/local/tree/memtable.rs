@@ -7,7 +7,7 @@
 use super::blobs;
 use super::major_compaction::{spare_bytes, tables_bytes};
 use super::measurement::Entries;
-use super::split::{Range, Side};
+use super::split::{Placement, Range};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
 use bytes::Bytes;
@@ -35,14 +35,18 @@ pub(super) struct Memtable {
     bytes: AtomicU64,
 }
 
-/// The entries of a memtable.
+/// The entries of a memtable. Each key is in exactly one of the three collections.
+///
+/// Appended keys are those of an instance's history, which are written in ascending order. Pushing
+/// them onto a vector is cheaper than inserting them into a map.
 #[derive(Default)]
 struct Keys {
     /// Appended keys that arrived in ascending order, which is nearly all of them.
-    run: Vec<(Bytes, Versions)>,
+    in_order: Vec<(Bytes, Versions)>,
     /// Appended keys that arrived out of order, which are deletions of earlier ones.
-    late: BTreeMap<Bytes, Versions>,
-    rest: BTreeMap<Bytes, Versions>,
+    out_of_order: BTreeMap<Bytes, Versions>,
+    /// All keys that are not appended keys. They belong in the main tree.
+    main: BTreeMap<Bytes, Versions>,
 }
 
 /// The value of a key as of one write. `None` is a tombstone.
@@ -95,23 +99,23 @@ type Ordered<'a> = Box<dyn DoubleEndedIterator<Item = (&'a Bytes, &'a Versions)>
 
 impl Keys {
     fn write(&mut self, key: Bytes, version: Version, newest_view: Option<SeqNo>) {
-        let keys = match Side::of_key(&key) {
-            Side::Appended if self.run.last().is_none_or(|(last, _)| *last < key) => {
-                self.run.push((key, Versions::new(version)));
+        let map = match Placement::of_key(&key) {
+            Placement::Appended if self.in_order.last().is_none_or(|(last, _)| *last < key) => {
+                self.in_order.push((key, Versions::new(version)));
                 return;
             }
-            Side::Appended => match self.search_run(&key) {
+            Placement::Appended => match self.search_in_order(&key) {
                 Ok(index) => {
-                    let (_, versions) = &mut self.run[index];
+                    let (_, versions) = &mut self.in_order[index];
                     versions.add(version, newest_view);
                     return;
                 }
-                Err(_) => &mut self.late,
+                Err(_) => &mut self.out_of_order,
             },
-            _ => &mut self.rest,
+            _ => &mut self.main,
         };
 
-        match keys.entry(key) {
+        match map.entry(key) {
             Entry::Vacant(entry) => {
                 entry.insert(Versions::new(version));
             }
@@ -120,18 +124,18 @@ impl Keys {
     }
 
     fn get(&self, key: &[u8]) -> Option<&Versions> {
-        if Side::of_key(key) != Side::Appended {
-            return self.rest.get(key);
+        if Placement::of_key(key) != Placement::Appended {
+            return self.main.get(key);
         }
-        match self.search_run(key) {
-            Ok(index) => Some(&self.run[index].1),
-            Err(_) => self.late.get(key),
+        match self.search_in_order(key) {
+            Ok(index) => Some(&self.in_order[index].1),
+            Err(_) => self.out_of_order.get(key),
         }
     }
 
-    /// Returns the index of an appended key in `run`, or its insertion point.
-    fn search_run(&self, key: &[u8]) -> Result<usize, usize> {
-        self.run
+    /// Returns the index of an appended key in `in_order`, or its insertion point.
+    fn search_in_order(&self, key: &[u8]) -> Result<usize, usize> {
+        self.in_order
             .binary_search_by(|(other, _)| other.as_ref().cmp(key))
     }
 
@@ -148,26 +152,26 @@ impl Keys {
             Bound::Unbounded => true,
         };
 
-        let run = &self.run[self.run.partition_point(is_before)..];
-        let run = &run[..run.partition_point(|item| is_within(&item))];
+        let in_order = &self.in_order[self.in_order.partition_point(is_before)..];
+        let in_order = &in_order[..in_order.partition_point(|item| is_within(&item))];
         [
-            Box::new(run.iter().map(|(key, versions)| (key, versions))),
-            Box::new(self.late.range::<[u8], _>((start, end))),
-            Box::new(self.rest.range::<[u8], _>((start, end))),
+            Box::new(in_order.iter().map(|(key, versions)| (key, versions))),
+            Box::new(self.out_of_order.range::<[u8], _>((start, end))),
+            Box::new(self.main.range::<[u8], _>((start, end))),
         ]
     }
 
-    /// Returns all entries of one side, in key order.
-    fn of(&self, side: Side) -> Ordered<'_> {
-        let rest = self.rest.iter();
-        if side == Side::Rest {
-            return Box::new(rest);
+    /// Returns all entries with this placement, in key order.
+    fn sorted_entries(&self, placement: Placement) -> Ordered<'_> {
+        let main = self.main.iter();
+        if placement == Placement::Main {
+            return Box::new(main);
         }
 
-        let run = self.run.iter().map(|(key, versions)| (key, versions));
-        let mut items: Vec<_> = run.chain(&self.late).collect();
-        if side == Side::Either {
-            items.extend(rest);
+        let in_order = self.in_order.iter().map(|(key, versions)| (key, versions));
+        let mut items: Vec<_> = in_order.chain(&self.out_of_order).collect();
+        if placement == Placement::Either {
+            items.extend(main);
         }
         items.sort_by_key(|(key, _)| *key);
         Box::new(items.into_iter())
@@ -204,70 +208,76 @@ impl Memtable {
         let mut start = start.map(Bytes::copy_from_slice);
         let mut end = end.map(Bytes::copy_from_slice);
 
-        let take = move || {
+        // Each call copies one chunk, and then narrows the range to the keys beyond that chunk.
+        let next_chunk = move || {
             let range = (
                 start.as_ref().map(AsRef::as_ref),
                 end.as_ref().map(AsRef::as_ref),
             );
-            let taken = memtable.take(range, direction, seqno);
-            let (last, _) = taken.last()?;
+            let chunk = memtable.first_chunk(range, direction, seqno);
+            let (last, _) = chunk.last()?;
             let last = Bound::Excluded(last.clone());
             match direction {
                 Direction::Forward => start = last,
                 Direction::Backward => end = last,
             }
-            Some(taken)
+            Some(chunk)
         };
-        std::iter::from_fn(take).flatten()
+        std::iter::from_fn(next_chunk).flatten()
     }
 
-    /// Returns the newest versions of the keys of `side`, without blocking writes for long.
-    pub(super) fn entries(self: &Arc<Self>, side: Side) -> Entries<'static> {
+    /// Returns the newest versions of the keys with this placement, without blocking writes for
+    /// long.
+    pub(super) fn entries(self: &Arc<Self>, placement: Placement) -> Entries<'static> {
         let all = (Bound::Unbounded, Bound::Unbounded);
         let items = self.range(all, Direction::Forward, SeqNo::MAX);
-        let items = items.filter(move |(key, _)| side == Side::Either || side == Side::of_key(key));
+        let items = items.filter(move |(key, _)| {
+            placement == Placement::Either || placement == Placement::of_key(key)
+        });
         Box::new(items.map(|(key, value)| entry(key, value, 0)))
     }
 
     /// Returns the first chunk of items in a range.
-    fn take(
+    fn first_chunk(
         &self,
         range: Range<'_>,
         direction: Direction,
         seqno: SeqNo,
     ) -> Vec<(Bytes, Option<Bytes>)> {
         let keys = self.keys.read();
-        let mut taken = Vec::new();
+        // The first items of the range may be in any of the three collections. So take a whole
+        // chunk from each, and keep the first items of them all.
+        let mut chunk = Vec::new();
         for part in keys.range(range) {
             let mut items = part
                 .filter_map(|(key, versions)| Some((key.clone(), versions.before(seqno)?.clone())));
             match direction {
-                Direction::Forward => taken.extend(items.take(SCAN_CHUNK_ITEMS)),
+                Direction::Forward => chunk.extend(items.take(SCAN_CHUNK_ITEMS)),
                 Direction::Backward => {
                     let backward = std::iter::from_fn(|| items.next_back());
-                    taken.extend(backward.take(SCAN_CHUNK_ITEMS));
+                    chunk.extend(backward.take(SCAN_CHUNK_ITEMS));
                 }
             }
         }
 
-        taken.sort_by(|(one, _), (other, _)| match direction {
+        chunk.sort_by(|(one, _), (other, _)| match direction {
             Direction::Forward => one.cmp(other),
             Direction::Backward => other.cmp(one),
         });
-        taken.truncate(SCAN_CHUNK_ITEMS);
-        taken
+        chunk.truncate(SCAN_CHUNK_ITEMS);
+        chunk
     }
 
-    /// Flushes the newest versions of the keys of `side` to tables of `tree`. `oldest` is the
-    /// sequence number of the oldest open view.
+    /// Flushes the newest versions of the keys with this placement to tables of `tree`.
+    /// `oldest_view` is the sequence number of the oldest open view.
     pub(super) fn make_tables(
         &self,
         tree: &AnyTree,
-        side: Side,
-        oldest: SeqNo,
+        placement: Placement,
+        oldest_view: SeqNo,
     ) -> fjall::Result<()> {
         let keys = self.keys.read();
-        let items = keys.of(side).map(|(key, versions)| {
+        let items = keys.sorted_entries(placement).map(|(key, versions)| {
             let Version { seqno, value } = &versions.newest;
             Ok(entry(key.clone(), value.clone(), *seqno))
         });
@@ -275,6 +285,7 @@ impl Memtable {
         let path = &tree.tree_config().path;
         let entries_max = match spare_bytes(path, tables_bytes(tree)) {
             Ok(_) => usize::MAX,
+            // The disk has no space for a major compaction, or its free space is unknown.
             Err(_) => SMALL_TABLE_ENTRIES,
         };
 
@@ -292,7 +303,7 @@ impl Memtable {
             blobs::sync(path)?;
         }
         if !tables.is_empty() {
-            tree.register_tables(&tables, Some(&blob_files), None, &[], oldest)?;
+            tree.register_tables(&tables, Some(&blob_files), None, &[], oldest_view)?;
         }
         Ok(())
     }

@@ -32,9 +32,11 @@ impl Contents {
         }
     }
 
+    /// Looks a key up in the memtables only. Returns `None` if they do not have it, and
+    /// `Some(None)` if they have a tombstone for it.
     pub(super) fn get_unflushed(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        let written = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
-        self.memtables.iter().find_map(written)
+        let look_up = |memtable: &Arc<Memtable>| memtable.get(key, self.seqno);
+        self.memtables.iter().find_map(look_up)
     }
 
     /// Returns the keys and values in a range, in order.
@@ -101,29 +103,30 @@ struct Merged {
 impl Merged {
     /// Returns the source with the next item, and skips the items that it shadows in other sources.
     fn next_source(&mut self) -> Option<&mut Source> {
-        let mut next: Option<(usize, Bytes)> = None;
+        let mut best: Option<(usize, Bytes)> = None;
         for (index, source) in self.sources.iter_mut().enumerate() {
             let key = match &source.first {
                 None => continue,
                 // Return errors before any further items.
                 Some(Err(_)) => {
-                    next = Some((index, Bytes::new()));
+                    best = Some((index, Bytes::new()));
                     break;
                 }
                 Some(Ok((key, _))) => key.clone(),
             };
 
-            let order = next.as_ref().map(|(_, next)| match self.direction {
-                Direction::Forward => key.cmp(next),
-                Direction::Backward => next.cmp(&key),
+            let order = best.as_ref().map(|(_, best_key)| match self.direction {
+                Direction::Forward => key.cmp(best_key),
+                Direction::Backward => best_key.cmp(&key),
             });
             match order {
-                None | Some(Ordering::Less) => next = Some((index, key)),
+                None | Some(Ordering::Less) => best = Some((index, key)),
+                // An earlier source has a newer version of this key, so skip this one.
                 Some(Ordering::Equal) => drop(source.next()),
                 Some(Ordering::Greater) => {}
             }
         }
-        self.sources.get_mut(next?.0)
+        self.sources.get_mut(best?.0)
     }
 }
 
@@ -134,6 +137,7 @@ impl Iterator for Merged {
         loop {
             match self.next_source()?.next()? {
                 Ok((key, Some(value))) => return Some(Ok((key, value))),
+                // A tombstone hides its key.
                 Ok((_, None)) => {}
                 Err(error) => return Some(Err(error)),
             }

@@ -277,7 +277,8 @@ impl Tree {
         }
     }
 
-    /// Rotates the memtable if it is full.
+    /// Rotates the memtable if it is full. An unjournaled tree then returns the number of the
+    /// sealed memtable. In all other cases the result is `None`.
     pub(super) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
         match self {
             Self::Journaled(tree) => tree.rotate_if_full().map(|()| None),
@@ -306,10 +307,10 @@ impl Tree {
     }
 
     /// Runs one major compaction of one of the [`trees`](Self::trees).
-    fn major_compact_tree(&self, of: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
+    fn major_compact_tree(&self, target: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
         match self {
             Self::Journaled(tree) => tree.major_compact(),
-            Self::Unjournaled(tree) => tree.major_compact_tree(of, spare_bytes),
+            Self::Unjournaled(tree) => tree.major_compact_tree(target, spare_bytes),
         }
     }
 
@@ -400,7 +401,7 @@ pub(super) struct Snapshot {
 
 enum Hold {
     Journaled { _snapshot: fjall::Snapshot },
-    Unjournaled { _place: snapshots::ViewGuard },
+    Unjournaled { _guard: snapshots::ViewGuard },
 }
 
 impl Snapshot {

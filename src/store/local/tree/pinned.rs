@@ -17,8 +17,11 @@ type Overlaps = Box<dyn Fn(Range<'_>) -> bool + Send + Sync>;
 
 /// The tables that a tree had at one time. The engine's own memtables must be empty.
 pub(super) struct PinnedTables {
+    /// Returns the newest entry of a key below a sequence number, unless that is a tombstone.
     pub(super) get: Get,
+    /// Returns the entries in a range that are visible at a sequence number.
     pub(super) range: Scan,
+    /// Returns whether any table may have a key in a range.
     pub(super) overlaps: Overlaps,
 }
 
@@ -26,10 +29,12 @@ impl PinnedTables {
     pub(super) fn of(tree: &AnyTree) -> Self {
         let tables = tree.current_version();
         let version = tree.get_version_history_lock().latest_version();
-        let all = tables.clone();
+        let tables_for_overlaps = tables.clone();
         Self {
             overlaps: Box::new(move |range| {
-                let mut runs = all.iter_levels().flat_map(|level| level.iter());
+                let mut runs = tables_for_overlaps
+                    .iter_levels()
+                    .flat_map(|level| level.iter());
                 runs.any(|run| run.range_overlap_indexes::<&[u8], _>(&range).is_some())
             }),
             get: Box::new(move |key, seqno| {

@@ -50,7 +50,7 @@ impl Tree {
         flush: &Flush<'_>,
     ) -> fjall::Result<bool> {
         let trees = self.trees().each().zip(measurements);
-        let mut due = Vec::from_iter(trees.filter(|(tree, measurement)| {
+        let mut due_trees = Vec::from_iter(trees.filter(|(tree, measurement)| {
             // Compactions may have removed some of the dead data since the measurement.
             let stored = measurement.table_bytes + measurement.blob_bytes;
             let dead = measurement
@@ -60,15 +60,15 @@ impl Tree {
         }));
 
         // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
-        let is_any_due = !due.is_empty();
+        let is_any_due = !due_trees.is_empty();
         if is_any_due || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
             flush()?;
         }
 
         // The tree that needs the least space goes first, and frees space for the other.
-        due.sort_by_key(|(_, measurement)| measurement.table_bytes);
+        due_trees.sort_by_key(|(_, measurement)| measurement.table_bytes);
         let mut result = Ok(());
-        for (tree, measurement) in due {
+        for (tree, measurement) in due_trees {
             // A failure must not keep the other tree from shrinking. The first error is returned.
             let shrunk = self.shrink_tree(tree, measurement, flush);
             result = result.and(shrunk);
@@ -142,7 +142,8 @@ impl Tree {
     fn push_down(&self, tree: &AnyTree) -> fjall::Result<bool> {
         let path = &tree.tree_config().path;
         let last = usize::from(tree.tree_config().level_count) - 1;
-        let is_done = |from| (from..last).all(|level| table_count(tree, level) == 0);
+        let is_empty_from =
+            |first_level| (first_level..last).all(|level| table_count(tree, level) == 0);
         // Level 0 is emptied only once, because writes may keep filling it.
         let first_new_id = tree.get_next_table_id();
         let has_old_l0 = || {
@@ -151,19 +152,21 @@ impl Tree {
         };
 
         let mut pauses = 0;
-        while has_old_l0() || !is_done(1) {
+        while has_old_l0() || !is_empty_from(1) {
             let spare = spare_bytes_at_least(path, 0)?;
             let mut target = (spare / STEP_DIVISOR).min(target_table_bytes(tree));
             if table_count(tree, last - 1) == 0 {
                 target = target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
             }
 
-            let before = tree.current_version().id();
+            let version_before = tree.current_version().id();
             // With this threshold, every level but the last counts as overfull.
             let strategy = Leveled::default().with_l0_threshold(0);
             self.compact(tree, strategy.with_table_target_size(target))?;
 
-            if tree.current_version().id() != before {
+            // If the version is unchanged, the step did nothing. Another compaction may be holding
+            // the tables, so wait for a while before giving up.
+            if tree.current_version().id() != version_before {
                 pauses = 0;
             } else if pauses < BUSY_PAUSES_MAX && !self.shutdown().has_begun() {
                 pauses += 1;

@@ -10,9 +10,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 /// The open views of a tree, and the memtables that a new view sees.
-pub(super) struct Views(Mutex<Open>);
+pub(super) struct Views(Mutex<State>);
 
-struct Open {
+struct State {
     /// The sequence number of the first write that is not yet visible.
     visible: SeqNo,
     /// The number of open views at each sequence number.
@@ -22,7 +22,7 @@ struct Open {
     pinned: Weak<Pinned>,
 }
 
-impl Open {
+impl State {
     fn contents(&self, trees: &Trees, seqno: SeqNo) -> Contents {
         Contents {
             memtables: self.memtables.clone(),
@@ -35,7 +35,7 @@ impl Open {
 
 impl Views {
     pub(super) fn new(visible: SeqNo) -> Self {
-        Self(Mutex::new(Open {
+        Self(Mutex::new(State {
             visible,
             count: BTreeMap::new(),
             memtables: vec![Arc::default()],
@@ -43,12 +43,13 @@ impl Views {
         }))
     }
 
+    /// Opens a view of all completed writes. It counts as open until the guard is dropped.
     pub(super) fn open(self: &Arc<Self>, trees: &Trees) -> (ViewGuard, Contents) {
-        let mut open = self.0.lock();
-        let seqno = open.visible;
-        *open.count.entry(seqno).or_default() += 1;
+        let mut state = self.0.lock();
+        let seqno = state.visible;
+        *state.count.entry(seqno).or_default() += 1;
         let views = self.clone();
-        (ViewGuard { seqno, views }, open.contents(trees, seqno))
+        (ViewGuard { seqno, views }, state.contents(trees, seqno))
     }
 
     pub(super) fn newest(&self, trees: &Trees) -> Contents {
@@ -57,18 +58,19 @@ impl Views {
 
     /// Calls `notify`, writes the changes and makes them visible to new views.
     pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, notify: impl FnOnce()) {
-        let mut open = self.0.lock();
+        let mut state = self.0.lock();
         // The lock is held throughout, so a new view sees all of the changes or none.
         notify();
-        let newest_view = open.count.keys().next_back().copied();
-        open.memtables[0].write(changes, seqno, newest_view);
-        open.visible = open.visible.max(seqno + 1);
+        let newest_view = state.count.keys().next_back().copied();
+        state.memtables[0].write(changes, seqno, newest_view);
+        state.visible = state.visible.max(seqno + 1);
     }
 
+    /// Makes new views read the tables in `pinned`, and see everything below `seqno`.
     pub(super) fn publish(&self, seqno: SeqNo, pinned: &Arc<Pinned>) {
-        let mut open = self.0.lock();
-        open.pinned = Arc::downgrade(pinned);
-        open.visible = open.visible.max(seqno);
+        let mut state = self.0.lock();
+        state.pinned = Arc::downgrade(pinned);
+        state.visible = state.visible.max(seqno);
     }
 
     pub(super) fn memtables(&self) -> Vec<Arc<Memtable>> {
@@ -81,27 +83,28 @@ impl Views {
 
     /// Seals the active memtable and starts a new one, unless it is empty.
     pub(super) fn seal(&self) -> Option<Arc<Memtable>> {
-        let mut open = self.0.lock();
-        let sealed = open.memtables[0].clone();
+        let mut state = self.0.lock();
+        let sealed = state.memtables[0].clone();
         if sealed.bytes() == 0 {
             return None;
         }
-        open.memtables.insert(0, Arc::default());
+        state.memtables.insert(0, Arc::default());
         Some(sealed)
     }
 
     /// Drops a flushed memtable. Its tables must already be visible to new views.
     pub(super) fn remove(&self, flushed: &Arc<Memtable>) {
-        let mut open = self.0.lock();
-        open.memtables
+        let mut state = self.0.lock();
+        state
+            .memtables
             .retain(|memtable| !Arc::ptr_eq(memtable, flushed));
     }
 
     /// Returns the sequence number of the oldest open view.
     pub(super) fn oldest(&self) -> SeqNo {
-        let open = self.0.lock();
-        let oldest = open.count.keys().next();
-        oldest.copied().unwrap_or(open.visible)
+        let state = self.0.lock();
+        let oldest = state.count.keys().next();
+        oldest.copied().unwrap_or(state.visible)
     }
 }
 
@@ -113,11 +116,11 @@ pub(super) struct ViewGuard {
 
 impl Drop for ViewGuard {
     fn drop(&mut self) {
-        let mut open = self.views.0.lock();
-        if let Some(count) = open.count.get_mut(&self.seqno) {
+        let mut state = self.views.0.lock();
+        if let Some(count) = state.count.get_mut(&self.seqno) {
             *count -= 1;
             if *count == 0 {
-                open.count.remove(&self.seqno);
+                state.count.remove(&self.seqno);
             }
         }
     }

@@ -1,7 +1,8 @@
 //! Routes keys to the main tree or to an optional second tree for appended keys.
 //!
-//! Tables of ascending keys never overlap, so in their own tree they are written only once. Mixed
-//! with other keys, they would be rewritten by every compaction.
+//! Appended keys hold an instance's history: they are written once, in ascending order, and deleted
+//! later. Tables of ascending keys never overlap, so in their own tree they are written only once.
+//! Mixed with other keys, they would be rewritten by every compaction.
 
 use super::blobs;
 use super::corruption::Suspicion;
@@ -29,16 +30,16 @@ pub(super) enum Read {
 
 /// The pinned tables of the main tree, and of the tree of appended keys.
 pub(super) struct Pinned {
-    rest: PinnedTables,
+    main: PinnedTables,
     appended: Option<PinnedTables>,
 }
 
 impl Pinned {
     /// Returns the tables of the tree that holds `key`.
-    fn of(&self, key: &[u8]) -> &PinnedTables {
+    fn for_key(&self, key: &[u8]) -> &PinnedTables {
         match &self.appended {
-            Some(appended) if Side::of_key(key) == Side::Appended => appended,
-            _ => &self.rest,
+            Some(appended) if Placement::of_key(key) == Placement::Appended => appended,
+            _ => &self.main,
         }
     }
 }
@@ -60,8 +61,8 @@ fn value_of(tree: &AnyTree, item: &InternalValue, seqno: SeqNo) -> fjall::Result
     }
 }
 
-/// Returns whether a key is in the subspace of large values, for which pinned tables would only add
-/// a lookup.
+/// Returns whether a key is in the subspace of large values: `b`, after the four bytes of an
+/// instance's prefix. Only the engine can read those values, so pinned tables would add a lookup.
 fn is_blob(key: &[u8]) -> bool {
     matches!(key, [1, _, _, _, b'b', ..])
 }
@@ -69,7 +70,8 @@ fn is_blob(key: &[u8]) -> bool {
 /// Returns whether a range has only appended keys, all of which are too new to be in a table.
 pub(super) fn is_unflushed(pinned: &Pinned, range: Range<'_>) -> bool {
     let has_none = |tables: &PinnedTables| !(tables.overlaps)(range);
-    Side::of(range) == Side::Appended && pinned.appended.as_ref().is_some_and(has_none)
+    Placement::of_range(range) == Placement::Appended
+        && pinned.appended.as_ref().is_some_and(has_none)
 }
 
 fn directed(
@@ -84,33 +86,38 @@ fn directed(
 
 /// The tree or trees that a key or range belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Side {
-    Rest,
+pub(super) enum Placement {
+    /// The main tree, which holds every key that is not an appended key.
+    Main,
+    /// The tree of appended keys.
     Appended,
+    /// Keys of both kinds: a range that may span both trees, or the contents of an only tree.
     Either,
 }
 
-impl Side {
+impl Placement {
     pub(super) fn of_key(key: &[u8]) -> Self {
         let contains_key =
             |(start, end): ([u8; _], [u8; _])| (start.as_slice()..end.as_slice()).contains(&key);
         if appended(key).is_some_and(contains_key) {
             Self::Appended
         } else {
-            Self::Rest
+            Self::Main
         }
     }
 
-    fn of((start, end): Range<'_>) -> Self {
+    fn of_range((start, end): Range<'_>) -> Self {
         let (Bound::Included(start) | Bound::Excluded(start), Bound::Excluded(end)) = (start, end)
         else {
             return Self::Either;
         };
         match appended(start) {
+            // The range lies within the instance's appended keys.
             Some((first, after)) if start >= &first[..] && end <= &after[..] => Self::Appended,
-            Some((first, _)) if end <= &first[..] => Self::Rest,
-            // The range ends before the next instance's keys.
-            Some((_, after)) if start >= &after[..] && end.get(..4) == start.get(..4) => Self::Rest,
+            // The range ends before them.
+            Some((first, _)) if end <= &first[..] => Self::Main,
+            // The range starts after them, and ends within the same instance's prefix.
+            Some((_, after)) if start >= &after[..] && end.get(..4) == start.get(..4) => Self::Main,
             _ => Self::Either,
         }
     }
@@ -120,7 +127,7 @@ impl Side {
 #[derive(Clone)]
 pub(in super::super) struct Trees {
     /// The main tree, which holds all keys that are not in `appended`.
-    pub(super) rest: AnyTree,
+    pub(super) main: AnyTree,
     /// The tree of [`appended`] keys.
     pub(super) appended: Option<AnyTree>,
     pub(in super::super) suspicion: Suspicion,
@@ -128,26 +135,26 @@ pub(in super::super) struct Trees {
 
 impl Trees {
     /// Returns the tree that holds `key`.
-    pub(super) fn of(&self, key: &[u8]) -> &AnyTree {
+    pub(super) fn for_key(&self, key: &[u8]) -> &AnyTree {
         match &self.appended {
-            Some(appended) if Side::of_key(key) == Side::Appended => appended,
-            _ => &self.rest,
+            Some(appended) if Placement::of_key(key) == Placement::Appended => appended,
+            _ => &self.main,
         }
     }
 
-    /// Iterates over the trees with the side that each holds, appended keys first.
-    pub(super) fn each_with_side(&self) -> impl Iterator<Item = (&AnyTree, Side)> {
-        let appended = self.appended.iter().map(|tree| (tree, Side::Appended));
-        let rest = match self.appended {
-            Some(_) => Side::Rest,
-            None => Side::Either,
+    /// Iterates over the trees with the placement of the keys in each, appended keys first.
+    pub(super) fn each_with_placement(&self) -> impl Iterator<Item = (&AnyTree, Placement)> {
+        let appended = self.appended.iter().map(|tree| (tree, Placement::Appended));
+        let main = match self.appended {
+            Some(_) => Placement::Main,
+            None => Placement::Either,
         };
-        appended.chain([(&self.rest, rest)])
+        appended.chain([(&self.main, main)])
     }
 
     /// Iterates over the trees.
     pub(in super::super) fn each(&self) -> impl Iterator<Item = &AnyTree> {
-        self.appended.iter().chain([&self.rest])
+        self.appended.iter().chain([&self.main])
     }
 
     /// Returns the sum of `number` over the trees.
@@ -157,8 +164,8 @@ impl Trees {
 
     /// Returns the number of level 0 runs in the tree that has the most.
     pub(super) fn l0_runs(&self) -> usize {
-        let unmerged = self.each().map(AbstractTree::l0_run_count);
-        unmerged.max().unwrap_or_default()
+        let run_counts = self.each().map(AbstractTree::l0_run_count);
+        run_counts.max().unwrap_or_default()
     }
 
     /// Releases the tables and blob files that no view at or after `oldest` needs.
@@ -175,7 +182,7 @@ impl Trees {
 
     pub(super) fn pin(&self) -> Pinned {
         Pinned {
-            rest: PinnedTables::of(&self.rest),
+            main: PinnedTables::of(&self.main),
             appended: self.appended.as_ref().map(PinnedTables::of),
         }
     }
@@ -187,9 +194,9 @@ impl Trees {
         key: &[u8],
         seqno: SeqNo,
     ) -> fjall::Result<Option<Bytes>> {
-        let tree = self.of(key);
+        let tree = self.for_key(key);
         let tables = match pinned {
-            Some(pinned) if !is_blob(key) => pinned.of(key),
+            Some(pinned) if !is_blob(key) => pinned.for_key(key),
             _ => return get(tree, key, seqno),
         };
 
@@ -215,6 +222,7 @@ impl Trees {
 
         let items = |tree: &AnyTree, tables: Option<&PinnedTables>| {
             let tree = tree.clone();
+            // Pinned tables can be read without the engine's lock.
             if let Some(tables) = tables {
                 let items = (tables.range)(range, seqno).map(move |item| {
                     let item = item?;
@@ -238,12 +246,12 @@ impl Trees {
             directed(items, direction)
         };
 
-        let rest = || items(&self.rest, pinned.map(|pinned| &pinned.rest));
+        let main = || items(&self.main, pinned.map(|pinned| &pinned.main));
         let appended = |tree| items(tree, pinned.and_then(|pinned| pinned.appended.as_ref()));
-        match (&self.appended, Side::of(range)) {
-            (None, _) | (_, Side::Rest) => vec![rest()],
-            (Some(tree), Side::Appended) => vec![appended(tree)],
-            (Some(tree), Side::Either) => vec![appended(tree), rest()],
+        match (&self.appended, Placement::of_range(range)) {
+            (None, _) | (_, Placement::Main) => vec![main()],
+            (Some(tree), Placement::Appended) => vec![appended(tree)],
+            (Some(tree), Placement::Either) => vec![appended(tree), main()],
         }
     }
 }

@@ -141,9 +141,11 @@ struct Work {
     sealed_bytes: u64,
     /// Number of memtables flushed so far.
     flushed: u64,
-    /// The level 0 runs, and a number that increases whenever the set of tables changes. These are
-    /// copies, because the writer must not wait for the engine's lock.
+    /// The number of level 0 runs. This and `version` are copies of the engine's state, because the
+    /// writer must not wait for the engine's lock.
     l0_runs: usize,
+    /// The sum of the numbers of the trees' table lists, which increases whenever a table is added
+    /// or removed.
     version: u64,
     /// Number of major compactions running or waiting.
     reclaiming: usize,
@@ -214,7 +216,7 @@ fn blob_options(
 
 /// Opens or creates one LSM tree. If keys arrive in order, its tables move to the last level
 /// without being rewritten.
-fn open(
+fn open_lsm_tree(
     data: &Path,
     is_ordered: bool,
     blob_threshold_bytes: u32,
@@ -227,8 +229,10 @@ fn open(
     let rare_false_positives = BloomConstructionPolicy::FalsePositiveRate(0.0001);
     // The engine pins a new table's filter and index in memory unless they are partitioned.
     // Unpartitioned ones are faster, so use them for tables that will soon be compacted.
-    let is_early = is_ordered || is_memory_low();
-    let partitioning = PartitioningPolicy::new([is_early, is_early, is_early, true]);
+    let in_upper_levels = is_ordered || is_memory_low();
+    // The policy has one entry for each level, and the last entry also covers the deeper ones.
+    let partitioning =
+        PartitioningPolicy::new([in_upper_levels, in_upper_levels, in_upper_levels, true]);
 
     let folder = data.join(BLOBS_FOLDER);
     // Without the folder, the engine assumes that there never were blobs. With an empty one, it
@@ -240,7 +244,7 @@ fn open(
 
     let separation = blob_options(data, &folder, blob_threshold_bytes)?;
 
-    let open = |separation: Option<KvSeparationOptions>| {
+    let open_with = |separation: Option<KvSeparationOptions>| {
         let filter = match separation {
             Some(_) => blobs::filter(data, shutdown),
             None => shutdown.factory(),
@@ -267,13 +271,13 @@ fn open(
             .open()
     };
 
-    match open(Some(separation)) {
+    match open_with(Some(separation)) {
         // The engine also returns this error for a tree created without key-value separation.
         Err(lsm_tree::Error::Unrecoverable) => {
             if has_no_folder {
                 fs::remove_dir(&folder)?;
             }
-            match open(None) {
+            match open_with(None) {
                 // Either a tree without separation has lost a table, or a tree with it has lost its
                 // blobs.
                 Err(lsm_tree::Error::Unrecoverable) if has_no_folder => {
@@ -326,20 +330,20 @@ impl Tree {
             }
         }
 
-        let open = |data, is_ordered, blob_bytes| {
-            open(
+        let open_tree = |data, is_ordered, blob_bytes| {
+            open_lsm_tree(
                 data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
             )
         };
         let (appended, watermark) = if is_split {
-            let tree = open(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES)?;
+            let tree = open_tree(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES)?;
             (Some(tree), Some(Watermark::open(&watermark)?))
         } else {
             (None, None)
         };
-        let rest = open(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
+        let main = open_tree(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
         let trees = Trees {
-            rest,
+            main,
             appended,
             suspicion: Suspicion::default(),
         };
@@ -415,7 +419,7 @@ impl Tree {
         let (guard, contents) = self.shared.views.open(&self.shared.trees);
         Snapshot {
             contents,
-            _hold: Hold::Unjournaled { _place: guard },
+            _hold: Hold::Unjournaled { _guard: guard },
         }
     }
 
@@ -541,14 +545,14 @@ impl Tree {
 
     /// Measures the live data of each tree. Returns `None` if the tree begins to shut down.
     pub(super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
-        let measurement = |(tree, side)| {
+        let measurement = |(tree, placement)| {
             let memtables = self.shared.views.memtables();
-            let entries = memtables.iter().map(|memtable| memtable.entries(side));
+            let entries = memtables.iter().map(|memtable| memtable.entries(placement));
             Measurement::take(tree, entries.collect(), &self.shared.shutdown)
         };
         self.shared
             .trees
-            .each_with_side()
+            .each_with_placement()
             .map(measurement)
             .collect()
     }
@@ -588,11 +592,11 @@ impl Tree {
                     shared.major_compact_tree(tree, spare)
                 });
                 compactions += 1;
-                let left = tree.stale_blob_bytes();
-                if left >= stale || left * STALE_BLOB_DIVISOR <= tree.disk_space() {
+                let still_stale = tree.stale_blob_bytes();
+                if still_stale >= stale || still_stale * STALE_BLOB_DIVISOR <= tree.disk_space() {
                     break;
                 }
-                stale = left;
+                stale = still_stale;
             }
         }
         Ok(())
@@ -606,15 +610,17 @@ impl Drop for Tree {
 }
 
 impl Shared {
-    fn run(&self, work: fn(&Self) -> fjall::Result<()>) {
-        let ran = catch_unwind(AssertUnwindSafe(|| work(self)));
-        if let Ok(Ok(())) = ran {
+    /// Runs the loop of a background thread, and records its failure or panic in `work`.
+    fn run(&self, thread_loop: fn(&Self) -> fjall::Result<()>) {
+        let outcome = catch_unwind(AssertUnwindSafe(|| thread_loop(self)));
+        if let Ok(Ok(())) = outcome {
             return;
         }
 
         let mut work = self.work.lock();
         work.has_failed = true;
-        work.failure = ran.ok().and_then(Result::err);
+        // A panic leaves no error to report.
+        work.failure = outcome.ok().and_then(Result::err);
         self.notify();
     }
 
@@ -676,9 +682,9 @@ impl Shared {
         if let (Some(watermark), Some(point)) = (&self.watermark, &sealed.point) {
             watermark.note(point)?;
         }
-        for (tree, side) in self.trees.each_with_side() {
+        for (tree, placement) in self.trees.each_with_placement() {
             let oldest = self.views.oldest();
-            sealed.memtable.make_tables(tree, side, oldest)?;
+            sealed.memtable.make_tables(tree, placement, oldest)?;
         }
         Ok(())
     }
@@ -688,22 +694,24 @@ impl Shared {
         let mut schedules = <[MajorCompactionSchedule; 2]>::default();
         let mut work = self.work.lock();
         while !self.shutdown.has_begun() {
-            let before = work.version;
+            let version_before = work.version;
             let flushed = work.flushed;
             let is_reclaiming = work.reclaiming > 0;
-            let merged = MutexGuard::unlocked(&mut work, || {
+            let may_continue = MutexGuard::unlocked(&mut work, || {
                 self.compact_trees(&mut schedules, flushed, is_reclaiming)
             });
 
             if self.shutdown.has_begun() {
                 break;
             }
-            work.is_corrupt = !merged?;
+            work.is_corrupt = !may_continue?;
             if work.is_corrupt {
                 self.notify();
                 break;
             }
 
+            // Once the major compactions have ended, withdraw the extra allowance gradually, as the
+            // level 0 tables that piled up are compacted.
             if work.reclaiming == 0 {
                 let excess = work.l0_runs.saturating_sub(L0_STALL_TABLES);
                 work.l0_extra = work.l0_extra.min(2 * excess);
@@ -711,7 +719,7 @@ impl Shared {
 
             // Wake writers that are stalled on the table count.
             self.notify();
-            while work.version == before && !self.shutdown.has_begun() {
+            while work.version == version_before && !self.shutdown.has_begun() {
                 self.changed.wait(&mut work);
             }
         }
@@ -771,8 +779,8 @@ impl Shared {
         {
             let mut work = self.work.lock();
             work.reclaiming += 1;
-            let room = spare_bytes / MEMTABLE_BYTES;
-            work.l0_extra = L0_EXTRA_TABLES.min(room as usize);
+            let tables_that_fit = spare_bytes / MEMTABLE_BYTES;
+            work.l0_extra = L0_EXTRA_TABLES.min(tables_that_fit as usize);
         }
         self.notify();
 

@@ -27,18 +27,19 @@ impl Watermark {
     /// Durably stores a record, unless the stored one has a later index. That happens after a
     /// crash, when entries that the first tree already has are replayed.
     pub(super) fn note(&self, record: &Bytes) -> io::Result<()> {
+        // The index is big-endian, so its bytes compare as the number does.
         let index = |record: &Bytes| record.slice(..record.len().min(INDEX_BYTES));
         if self
             .get()?
-            .is_some_and(|noted| index(&noted) > index(record))
+            .is_some_and(|stored| index(&stored) > index(record))
         {
             return Ok(());
         }
 
         let length = u32::try_from(record.len()).map_err(io::Error::other)?;
-        let head = [length.to_be_bytes(), crc32c(record).to_be_bytes()];
+        let header = [length.to_be_bytes(), crc32c(record).to_be_bytes()];
         (&self.0).seek(SeekFrom::Start(0))?;
-        (&self.0).write_all(&[&head.concat(), record.as_ref()].concat())?;
+        (&self.0).write_all(&[&header.concat(), record.as_ref()].concat())?;
         self.0.sync_data()
     }
 
@@ -51,9 +52,9 @@ impl Watermark {
 
         let record = || {
             let (length, rest) = bytes.split_first_chunk()?;
-            let (check, rest) = rest.split_first_chunk()?;
+            let (checksum, rest) = rest.split_first_chunk()?;
             let record = rest.get(..u32::from_be_bytes(*length) as usize)?;
-            let is_intact = crc32c(record) == u32::from_be_bytes(*check);
+            let is_intact = crc32c(record) == u32::from_be_bytes(*checksum);
             is_intact.then(|| Bytes::copy_from_slice(record))
         };
         Ok(record())

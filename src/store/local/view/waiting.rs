@@ -21,7 +21,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub(in crate::store) enum Waiting {
     /// On its own thread, which costs the least.
     Blocks,
-    /// For as long as the read takes.
+    /// The read runs on another thread, and the caller awaits it for as long as it takes.
     Suspends,
     /// Like `Suspends`, but the view expires if the disk hangs and a new view would not need it.
     Expires,
@@ -32,6 +32,7 @@ impl LocalView {
         Self { waiting, ..self }
     }
 
+    /// Keeps this view from expiring when a disk read hangs.
     pub(in crate::store) fn outlast_hung_reads(&mut self) {
         if let Some(remote) = self.remote() {
             remote.outlast_hung_reads();
@@ -63,6 +64,7 @@ impl LocalView {
             return self.get_many(keys);
         }
 
+        // Take values from the memtables up to the first key that needs the tables.
         let mut values: Vec<_> = self.read(|_, snapshot| {
             Ok(keys
                 .iter()
@@ -70,9 +72,12 @@ impl LocalView {
                 .collect())
         })?;
 
-        let rest = keys[values.len()..].to_vec();
-        if !rest.is_empty() {
-            values.extend(self.on_thread(move |view| view.get_many(&rest)).await?);
+        let unread_keys = keys[values.len()..].to_vec();
+        if !unread_keys.is_empty() {
+            values.extend(
+                self.on_thread(move |view| view.get_many(&unread_keys))
+                    .await?,
+            );
         }
         Ok(values)
     }
@@ -102,8 +107,8 @@ impl LocalView {
     pub(in crate::store) async fn read_own(&self, keys: &[Bytes]) -> Option<Vec<Option<Bytes>>> {
         match self.source {
             Source::Remote(_, wait_max) if !wait_max.is_zero() && self.shared.reads_well() => {
-                let own = Self::of(&self.shared).ok()?.waiting(Waiting::Suspends);
-                timeout(wait_max, own.read_many(keys)).await.ok()?.ok()
+                let own_view = Self::of(&self.shared).ok()?.waiting(Waiting::Suspends);
+                timeout(wait_max, own_view.read_many(keys)).await.ok()?.ok()
             }
             _ => None,
         }
@@ -126,6 +131,7 @@ impl LocalView {
                             "the thread that reads the disk has stopped".into(),
                         ));
                     }
+                    // The read is still in progress after another interval.
                     Err(_) if self.should_expire() => return Err(StoreError::ViewExpired),
                     Err(_) => {}
                 }

@@ -64,8 +64,8 @@ pub(crate) fn record_generation(path: &Path, generation: Generation) -> Result<(
 }
 
 fn check_no_member(engine: &Engine) -> Result<(), StoreError> {
-    let fault = |error| engine.store_error("checking for existing Raft state", &error);
-    match engine.record(POINT_KEY).map_err(fault)? {
+    let read_error = |error| engine.store_error("checking for existing Raft state", &error);
+    match engine.record(POINT_KEY).map_err(read_error)? {
         Some(_) => Err(StoreError::Fatal(HAS_MEMBER.into())),
         None => Ok(()),
     }

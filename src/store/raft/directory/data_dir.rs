@@ -16,6 +16,7 @@ use std::path::Path;
 /// The Raft state stored in a member's data directory.
 pub(in crate::store::raft) struct DataDir {
     pub(in crate::store::raft) log: GroupLog,
+    /// The position in the log up to which the state has been applied.
     pub(in crate::store::raft) hard_state: HardState,
     pub(in crate::store::raft) point: Point,
     pub(in crate::store::raft) members: Members,
@@ -100,10 +101,10 @@ impl DataDir {
     pub(in crate::store::raft) fn load(
         engine: &Engine,
         wal: &Wal,
-        point: &[u8],
+        point_record: &[u8],
     ) -> Result<Self, Failure> {
         let corrupt = || unreadable("the applied index record is corrupt");
-        let point = wal::decode_point(point).ok_or_else(corrupt)?;
+        let point = wal::decode_point(point_record).ok_or_else(corrupt)?;
 
         let record = engine.record(MEMBERS_KEY);
         let record = record
@@ -160,9 +161,10 @@ pub(in crate::store::raft) fn open_placeholder(
             .group(GROUP)?
             .ok_or_else(log_lost)?;
 
-        let has_source = point.members.voters.iter().any(|id| *id != log.owner);
-        let fits = matches!(point.fit(&log), Ok(Fit::Whole)) && !log.is_forced_since(&point);
-        if !has_source || !fits {
+        let has_other_voter = point.members.voters.iter().any(|id| *id != log.owner);
+        let log_continues_state =
+            matches!(point.fit(&log), Ok(Fit::Whole)) && !log.is_forced_since(&point);
+        if !has_other_voter || !log_continues_state {
             return Err(cause.clone());
         }
 
@@ -198,8 +200,9 @@ pub(in crate::store::raft) fn load_history(
         return Ok(None);
     }
 
-    let fault = |error| Failure::of_state(engine.store_error("reading the generation", &error));
-    let record = engine.record(HISTORY_KEY).map_err(fault)?;
+    let read_error =
+        |error| Failure::of_state(engine.store_error("reading the generation", &error));
+    let record = engine.record(HISTORY_KEY).map_err(read_error)?;
     let malformed = || unreadable("the generation's record is corrupt or needs a newer kvtool");
     let history = History::load(record, cluster_id, point).ok_or_else(malformed)?;
     Ok(Some(history))

@@ -92,13 +92,14 @@ pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedClu
     // Opening a store writes files, which its server could not read if they belonged to root.
     let copy = scratch::Scratch::new(path)?;
     scratch::fill(path, &copy.path())?;
-    let rename = |text: &str| {
+    // Errors should name the operator's directory, and not the temporary copy.
+    let with_original_path = |text: &str| {
         let text = text.replace(&*copy.path().to_string_lossy(), &path.to_string_lossy());
         text.into()
     };
     force(&copy.path(), options).map_err(|error| match error {
-        StoreError::Fatal(text) => StoreError::Fatal(rename(&text)),
-        StoreError::Unreadable(text) => StoreError::Unreadable(rename(&text)),
+        StoreError::Fatal(text) => StoreError::Fatal(with_original_path(&text)),
+        StoreError::Unreadable(text) => StoreError::Unreadable(with_original_path(&text)),
         error => error,
     })
 }
@@ -118,12 +119,13 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     let entries = stopped.unapplied()?;
 
     // After a crash, the state may predate member additions that are in the log.
-    let mut known = members.clone();
+    let mut known_members = members.clone();
     for member in changed_members(&entries)? {
-        known.members.insert(member.id, member);
+        known_members.members.insert(member.id, member);
     }
-    let Some((own, mut history)) = known.members.get(&id).zip(history.clone()) else {
-        if known.was_removed(id) {
+    let Some((this_member, mut history)) = known_members.members.get(&id).zip(history.clone())
+    else {
+        if known_members.was_removed(id) {
             return Err(StoreError::Fatal(removed(id)));
         }
         return Err(unreadable(
@@ -131,7 +133,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         ));
     };
 
-    if known.members.len() == 1 && !options.even_if_alone {
+    if known_members.members.len() == 1 && !options.even_if_alone {
         // An earlier run may have been interrupted before its last step.
         if !options.dry_run {
             clear_markers(path)?;
@@ -139,9 +141,9 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         return Ok(None);
     }
 
-    let own = Member {
+    let this_member = Member {
         is_learner: false,
-        ..own.clone()
+        ..this_member.clone()
     };
     let uncertain = last_index - hard_state.commit.clamp(point.index, last_index);
 
@@ -157,7 +159,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     if let Some(raise) = options.raise_revision {
         raise_revisions(&stopped, &mut outcome, raise)?;
     }
-    let alone = record_new_cluster(&mut outcome, id, &own, &known, &history);
+    let new_members = record_new_cluster(&mut outcome, id, &this_member, &known_members, &history);
 
     if !options.dry_run {
         stopped.wal.force(GROUP, last_index)?;
@@ -165,15 +167,15 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         let written = stopped.engine.commit(outcome.changes);
         written.map_err(|error| stopped.engine.store_error("forcing a new cluster", &error))?;
         // The next start learns from this file that it must first ask the former members.
-        position::save(path, &outcome.point, &alone);
+        position::save(path, &outcome.point, &new_members);
         clear_markers(path)?;
     }
 
-    let Members { mut members, .. } = known;
+    let Members { mut members, .. } = known_members;
     members.remove(&id);
     Ok(Some(ForcedCluster {
-        cluster_id: alone.cluster_id,
-        member: own,
+        cluster_id: new_members.cluster_id,
+        member: this_member,
         removed: members.into_values().collect(),
         last_term: outcome.point.term,
         last_index,
@@ -186,25 +188,25 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
 fn record_new_cluster(
     outcome: &mut Outcome,
     id: u64,
-    own: &Member,
-    known: &Members,
+    this_member: &Member,
+    known_members: &Members,
     history: &History,
 ) -> Members {
     outcome.point.members = ConfState {
         voters: vec![id],
         ..ConfState::default()
     };
-    let mut alone = known.clone();
-    alone.change(&outcome.point.members, own.clone());
+    let mut new_members = known_members.clone();
+    new_members.change(&outcome.point.members, this_member.clone());
 
     let records = [
         (POINT_KEY, wal::encode_point(&outcome.point).into()),
-        (MEMBERS_KEY, alone.encode()),
+        (MEMBERS_KEY, new_members.encode()),
         (HISTORY_KEY, history.record()),
     ];
     let records = records.map(|(key, record)| (Bytes::from_static(key), Some(record)));
     outcome.changes.extend(records);
-    alone
+    new_members
 }
 
 /// Adds the records that raise the revision of every instance to `outcome`.

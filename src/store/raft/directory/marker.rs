@@ -15,7 +15,7 @@ use std::path::Path;
 pub(crate) const FORKED: &str = "FORKED";
 /// The member has lost entries that it had acknowledged.
 pub(crate) const ROLLED_BACK: &str = "ROLLED_BACK";
-/// The member has started before, but its directory is as new.
+/// The member has started before, but its directory looks as if it never had.
 pub(in crate::store::raft) const ALREADY_STARTED: &str = "ALREADY_STARTED";
 
 /// The start of the error message of a member whose history has forked.
