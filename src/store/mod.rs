@@ -564,9 +564,10 @@ impl Store {
     /// Returns a read-only handle to the state of a Raft member that knows no leader. Its views need no
     /// quorum, so they may lack the latest writes.
     pub(crate) fn leaderless_copy(&self) -> Option<Self> {
-        let raft = self
-            .member()
-            .filter(|raft| !raft.leadership().borrow().is_known())?;
+        let raft = self.member()?;
+        if raft.leadership().borrow().is_known() {
+            return None;
+        }
         Some(Store::Local(raft.state().clone()))
     }
 

@@ -210,8 +210,9 @@ fn files(data: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
         let file = file?;
         let name = file.file_name();
         let name = name.to_str().and_then(|name| name.strip_suffix(".jnl"));
-        let number = name.and_then(|name| name.parse::<u64>().ok());
-        files.extend(number.map(|number| (number, file.path())));
+        if let Some(number) = name.and_then(|name| name.parse::<u64>().ok()) {
+            files.push((number, file.path()));
+        }
     }
     files.sort_unstable();
     Ok(files)

@@ -24,7 +24,8 @@ pub(in crate::store) struct Staged {
 impl Staged {
     /// Starts an empty state in `stage`, an empty directory inside the data directory `dir`.
     pub(super) fn begin(dir: &Path, stage: PathBuf) -> Result<Self, StoreError> {
-        let tree = Tree::open(&stage, BlockCache::default(), true);
+        let keys_arrive_in_order = true;
+        let tree = Tree::open(&stage, BlockCache::default(), keys_arrive_in_order);
         Ok(Self {
             tree: tree.map_err(|error| errors::engine(dir, "staging a Raft snapshot", &error))?,
             dir: dir.to_owned(),

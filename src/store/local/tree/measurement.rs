@@ -119,8 +119,9 @@ impl Measurement {
         let mut order = BinaryHeap::new();
         for (source_index, source) in sources.iter_mut().enumerate() {
             let head = source.entries.next().transpose()?;
-            let key = head.as_ref().map(|(_, entry)| entry.key.user_key.clone());
-            order.extend(key.map(|key| Reverse((key, source_index))));
+            if let Some((_, entry)) = &head {
+                order.push(Reverse((entry.key.user_key.clone(), source_index)));
+            }
             heads.push(head);
         }
 
@@ -133,8 +134,9 @@ impl Measurement {
 
             let source = &mut sources[source_index];
             let next = source.entries.next().transpose()?;
-            let next_key = next.as_ref().map(|(_, entry)| entry.key.user_key.clone());
-            order.extend(next_key.map(|key| Reverse((key, source_index))));
+            if let Some((_, entry)) = &next {
+                order.push(Reverse((entry.key.user_key.clone(), source_index)));
+            }
 
             if let Some((position, entry)) = std::mem::replace(&mut heads[source_index], next) {
                 let sizes = &mut source.sizes[position];

@@ -295,8 +295,9 @@ impl Memtable {
         while items.peek().is_some()
             && let Some(written) = tree.flush_to_tables(items.by_ref().take(entries_max))?
         {
-            tables.extend(written.0);
-            blob_files.extend(written.1.into_iter().flatten());
+            let (new_tables, new_blob_files) = written;
+            tables.extend(new_tables);
+            blob_files.extend(new_blob_files.into_iter().flatten());
         }
 
         if !blob_files.is_empty() {

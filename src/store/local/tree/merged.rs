@@ -126,7 +126,8 @@ impl Merged {
                 Some(Ordering::Greater) => {}
             }
         }
-        self.sources.get_mut(best?.0)
+        let (index, _) = best?;
+        self.sources.get_mut(index)
     }
 }
 

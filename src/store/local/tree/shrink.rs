@@ -115,9 +115,8 @@ impl Tree {
         for _ in 0..BLOB_ROUNDS_MAX {
             self.drop_dead_blob_files(tree)?;
             let stale = tree.stale_blob_bytes();
-            if stale >= stale_before
-                || !is_excessive(stale, tree.disk_space().saturating_sub(stale))
-            {
+            let has_shrunk = stale < stale_before;
+            if !has_shrunk || !is_excessive(stale, tree.disk_space().saturating_sub(stale)) {
                 break;
             }
             stale_before = stale;

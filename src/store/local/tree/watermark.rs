@@ -29,9 +29,8 @@ impl Watermark {
     pub(super) fn note(&self, record: &Bytes) -> io::Result<()> {
         // The index is big-endian, so its bytes compare as the number does.
         let index = |record: &Bytes| record.slice(..record.len().min(INDEX_BYTES));
-        if self
-            .get()?
-            .is_some_and(|stored| index(&stored) > index(record))
+        if let Some(stored) = self.get()?
+            && index(&stored) > index(record)
         {
             return Ok(());
         }
