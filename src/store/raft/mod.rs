@@ -165,10 +165,10 @@ impl Raft {
 
     /// Returns whether the disk has made no progress for so long that no one can count on this member.
     pub(crate) fn is_disk_hung(&self) -> bool {
-        let step = self.remote().busy_since.lock().map(|since| since.elapsed());
+        let driver_step = self.remote().busy_since.lock().map(|since| since.elapsed());
         let write = self.driver.status.writer.busy_for();
         let read = self.local.shared().longest_read();
-        step.unwrap_or_default().max(write).max(read) >= timers::DISK_HUNG_AFTER.get()
+        driver_step.unwrap_or_default().max(write).max(read) >= timers::DISK_HUNG_AFTER.get()
     }
 
     /// Returns whether this member has had no working leader for longer than an election takes.
@@ -235,14 +235,14 @@ impl Raft {
         // The only member of a cluster has applied every acknowledged write, so it can skip
         // ReadIndex.
         if consistency == Consistency::Linearizable && self.progress().alone_since.is_none() {
-            let (reply, safe) = oneshot::channel();
+            let (reply, response) = oneshot::channel();
             match tokio::time::timeout(
                 self.quorum_timeout(),
-                self.call_driver(DriverRequest::Read(reply), safe),
+                self.call_driver(DriverRequest::Read(reply), response),
             )
             .await
             {
-                Ok(safe) => safe.map_err(StoreError::Fatal)?,
+                Ok(confirmed) => confirmed.map_err(StoreError::Fatal)?,
                 Err(_) => {
                     let reason = "the linearizable read timed out waiting for a quorum";
                     return Err(StoreError::Unavailable(reason.into()));
@@ -358,13 +358,14 @@ impl Raft {
         self.announce_applied_deletion();
         let status = &self.driver.status;
         let local = self.local.clone();
-        let measuring = async {
-            let running = status.measuring.clone().lock_owned().await;
-            let task = crate::runtime::task::spawn_blocking(move || (local.usage(), running));
+        let measurement = async {
+            // The task holds the lock until it ends, so a hung disk ties up only one thread.
+            let guard = status.measuring.clone().lock_owned().await;
+            let task = crate::runtime::task::spawn_blocking(move || (local.usage(), guard));
             task.await.ok().map(|(usage, _)| usage)
         };
 
-        if let Ok(Some(usage)) = tokio::time::timeout(USAGE_TIMEOUT, measuring).await {
+        if let Ok(Some(usage)) = tokio::time::timeout(USAGE_TIMEOUT, measurement).await {
             *status.usage.lock() = usage?;
         }
         Ok(*status.usage.lock())

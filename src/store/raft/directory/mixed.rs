@@ -71,9 +71,9 @@ impl Directory {
     /// Fails if a file cannot be read.
     pub(crate) fn inspect(path: &Path) -> io::Result<Self> {
         let log = wal::survey(&path.join(LOG))?;
-        let is_own = |voters: &[u64]| log.extent.is_none_or(|log| voters == [log.owner]);
+        let owns_log = |voters: &[u64]| log.extent.is_none_or(|log| voters == [log.owner]);
         let is_sole_voter = position::load(path).is_some_and(|(point, _)| {
-            point.members.voters.len() == 1 && is_own(&point.members.voters)
+            point.members.voters.len() == 1 && owns_log(&point.members.voters)
         });
 
         Ok(Self {
@@ -100,8 +100,9 @@ impl Directory {
             }
         }
 
+        // The remaining signs compare the tables with the log, which proves nothing in two cases.
         // A member with peers may apply entries that its own log has not synced, and may receive a
-        // snapshot. An operator who cuts off a corrupt log deletes ACKNOWLEDGED.
+        // snapshot. And an operator who cuts off a corrupt log deletes ACKNOWLEDGED.
         if !self.is_sole_voter || !self.log.is_acknowledged {
             return None;
         }
@@ -204,12 +205,12 @@ impl Directory {
     /// and the later log files.
     pub(crate) fn keep_older(&self, newer: Option<Candidate>) -> Result<PathBuf, StoreError> {
         let newer = newer.map(Candidate::close);
-        let kept = aside::keep_copy(&self.path, newer.as_ref().map(Scratch::path).as_deref())?;
+        let aside_dir = aside::keep_copy(&self.path, newer.as_ref().map(Scratch::path).as_deref())?;
 
         self.mark()?;
-        self.move_later_log(&kept).map_err(failed)?;
+        self.move_later_log(&aside_dir).map_err(failed)?;
         self.forget_other_state().map_err(failed)?;
-        Ok(kept)
+        Ok(aside_dir)
     }
 
     /// Leaves only the state `newer`, marked as rolled back, because it may lack its last writes.
@@ -222,8 +223,8 @@ impl Directory {
         self.mark()?;
 
         if !has_later_log {
-            let kept = aside::keep_copy(&self.path, None)?;
-            self.move_later_log(&kept).map_err(failed)?;
+            let aside_dir = aside::keep_copy(&self.path, None)?;
+            self.move_later_log(&aside_dir).map_err(failed)?;
         }
         self.forget_other_state().map_err(failed)
     }
@@ -234,15 +235,16 @@ impl Directory {
         marker::try_write(&self.path, marker::ROLLED_BACK, reason).map_err(failed)
     }
 
-    fn move_later_log(&self, kept: &Path) -> io::Result<()> {
+    fn move_later_log(&self, aside_dir: &Path) -> io::Result<()> {
         // The newest file goes first, so that a crash leaves no gap in the numbers.
         for file in self.log.later_files.iter().rev() {
-            fs::rename(file, kept.join(file.file_name().unwrap_or_default()))?;
+            fs::rename(file, aside_dir.join(file.file_name().unwrap_or_default()))?;
         }
-        sync_directory(kept)?;
+        sync_directory(aside_dir)?;
         sync_directory(&self.path.join(LOG))
     }
 
+    /// Removes what may still describe the state that was not chosen.
     fn forget_other_state(&self) -> io::Result<()> {
         remove_acknowledged(&self.path)?;
         sync_directory(&self.path)?;
@@ -258,10 +260,10 @@ impl Candidate {
     fn open(scratch: Scratch, has_later_log: bool) -> Result<Self, StoreError> {
         let local = Local::open_for_replay(&scratch.path())?;
         let view = local.view()?;
-        let point = view.get(POINT_KEY)?;
-        let point = point.and_then(|record| wal::decode_point(&record));
-        let members = view.get(MEMBERS_KEY)?;
-        let members = members.and_then(|record| Members::decode(record).ok());
+        let point_record = view.get(POINT_KEY)?;
+        let point = point_record.and_then(|record| wal::decode_point(&record));
+        let members_record = view.get(MEMBERS_KEY)?;
+        let members = members_record.and_then(|record| Members::decode(record).ok());
         let (Some(point), Some(members)) = (point, members) else {
             return Err(unreadable("the member's state is missing"));
         };

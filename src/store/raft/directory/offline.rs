@@ -28,8 +28,8 @@ pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), St
 /// Returns whether the member in a `copy` from [`open_copy`] is itself the only voter.
 pub(crate) fn is_sole_voter(copy: &Path) -> bool {
     let group = Wal::open(&copy.join(LOG)).and_then(|wal| wal.group(GROUP));
-    let both = group.ok().flatten().zip(position::load(copy));
-    both.is_some_and(|((log, _), (point, _))| point.members.voters == [log.owner])
+    let log_and_position = group.ok().flatten().zip(position::load(copy));
+    log_and_position.is_some_and(|((log, _), (point, _))| point.members.voters == [log.owner])
 }
 
 /// The result of [`replay`].
@@ -42,8 +42,8 @@ pub(in crate::store::raft) struct Replayed {
 /// Applies the committed entries in memory.
 pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError> {
     let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-    let fault = |error| engine.store_error("replaying the Raft log", &error);
-    let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
+    let replay_error = |error| engine.store_error("replaying the Raft log", &error);
+    let Some(record) = engine.record(POINT_KEY).map_err(replay_error)? else {
         return Err(unreadable("the member's state is missing"));
     };
 
@@ -57,14 +57,14 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
     let commit = hard_state.commit.max(engine.acknowledged_entry());
 
     // The stored commit index may lag, but a sole voter commits every entry that it has written.
-    let mut is_alone = point.members.voters == [log.owner];
+    let mut is_only_voter = point.members.voters == [log.owner];
     while point.index < log.last_index() {
         let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);
         let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
 
         let is_committed = |entry: &Entry| {
-            is_alone &= !adds_voter(entry, log.owner);
-            is_alone || entry.index <= commit
+            is_only_voter &= !adds_voter(entry, log.owner);
+            is_only_voter || entry.index <= commit
         };
         let entries = entries.into_iter().take_while(is_committed);
         let entries: Vec<_> = entries.map(to_committed).collect();
@@ -73,10 +73,10 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
         }
 
         let outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
-            ApplyFailure::State(error) => fault(error),
+            ApplyFailure::State(error) => replay_error(error),
             ApplyFailure::Entry(error) => unreadable(&error.to_string()),
         })?;
-        engine.apply(outcome.changes, || ()).map_err(fault)?;
+        engine.apply(outcome.changes, || ()).map_err(replay_error)?;
         point = outcome.point;
     }
 
@@ -86,11 +86,11 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
     })
 }
 
-/// Returns whether an entry may give the member `own` another voter. A member also records its own
-/// name and URLs with a membership change.
-fn adds_voter(entry: &Entry, own: u64) -> bool {
+/// Returns whether an entry may add a voter other than the member `own_id`. A change that names
+/// that member does not count, because a member records its own name and URLs with such a change.
+fn adds_voter(entry: &Entry, own_id: u64) -> bool {
     let is_other_voter = |change: &ConfChangeSingle| {
-        change.get_change_type() == ConfChangeType::AddNode && change.node_id != own
+        change.get_change_type() == ConfChangeType::AddNode && change.node_id != own_id
     };
     entry.get_entry_type() != EntryType::EntryNormal
         && !ConfChangeV2::parse_from_bytes(&entry.data)

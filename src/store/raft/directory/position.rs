@@ -47,8 +47,8 @@ pub(in crate::store::raft) fn load(directory: &Path) -> Option<(Point, Members)>
 }
 
 fn decode(bytes: &[u8]) -> Option<(Point, Members)> {
-    let (record, check) = bytes.split_last_chunk()?;
-    if crc32c(record) != u32::from_be_bytes(*check) {
+    let (record, checksum) = bytes.split_last_chunk()?;
+    if crc32c(record) != u32::from_be_bytes(*checksum) {
         return None;
     }
 

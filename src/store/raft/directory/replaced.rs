@@ -47,9 +47,10 @@ fn finish_moving_out(path: &Path) -> Result<(), StoreError> {
     aside::keep(path, &moved)
 }
 
+/// Returns whether `history` is known to include every entry of the earlier store in `store`.
 fn is_contained(store: &Path, history: &History) -> bool {
     fs::read(store.join(HISTORY)).is_ok_and(|record| {
-        let contains = |theirs| history.compare(&theirs) == Relation::Contains;
+        let contains = |stored_history| history.compare(&stored_history) == Relation::Contains;
         record.is_empty() || History::from_record(&record).is_some_and(contains)
     })
 }

@@ -29,9 +29,11 @@ pub(crate) struct Facts {
     pub(crate) history: Option<History>,
     /// The term and the index of the log's last entry.
     pub(crate) last: (u64, u64),
-    /// Whether a file keeps the member from starting, because it may have entries that the cluster
-    /// lacks, or because it lacks entries that it had acknowledged.
+    /// Whether a file keeps the member from starting because it may have entries that the cluster
+    /// lacks.
     pub(crate) is_forked: bool,
+    /// Whether a file keeps the member from starting because it lacks entries that it had
+    /// acknowledged.
     pub(crate) is_outdated: bool,
 }
 
@@ -50,8 +52,8 @@ impl Stopped {
         let engine = local.shared().engine().map_err(StoreError::Fatal)?;
         let wal = Wal::open(&path.join(LOG))?;
 
-        let fault = |error| engine.store_error("reading the applied index", &error);
-        let Some(record) = engine.record(POINT_KEY).map_err(fault)? else {
+        let read_error = |error| engine.store_error("reading the applied index", &error);
+        let Some(record) = engine.record(POINT_KEY).map_err(read_error)? else {
             return Err(unreadable("the member's state is missing"));
         };
 
@@ -85,7 +87,8 @@ impl Stopped {
             history,
         } = &stopped.data_dir;
 
-        // After a crash, the state is behind the last membership change that was applied.
+        // After a crash, the state may be behind the last membership change that was applied. The
+        // file `POSITION` then has the newer membership.
         let (applied, members) = position::load(path)
             .filter(|(saved, _)| saved.index > point.index)
             .unwrap_or_else(|| (point.clone(), members.clone()));
@@ -120,6 +123,8 @@ impl Stopped {
     /// Returns the instances as they are at the end of the log.
     pub(crate) fn states(&self) -> Result<States, StoreError> {
         let outcome = self.evaluate(self.unapplied()?.into_iter().map(to_committed).collect())?;
+        // Collect the keys of the instance directory. An instance may exist only in entries that
+        // are not applied yet, so the keys that those change are included.
         let (start, end) = (Bytes::from(ENTRY), [ENTRY, &[0xff]].concat().into());
         let changed = outcome.changes.keys().cloned().map(Ok);
         let keys: Result<Vec<_>, _> = self.engine.keys(&start, &end).chain(changed).collect();
@@ -138,6 +143,7 @@ impl Stopped {
         entries.map_err(|error| unreadable(&error.to_string()))
     }
 
+    /// Computes the changes that `entries` would make to the state, without writing them.
     pub(in crate::store::raft) fn evaluate(
         &self,
         entries: Vec<Committed>,

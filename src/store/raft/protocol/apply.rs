@@ -37,7 +37,7 @@ pub(in crate::store::raft) fn evaluate<B: Base>(
     point: &Point,
     committed: Vec<Committed>,
 ) -> Result<Outcome, ApplyFailure<B::Error>> {
-    let mut state = Overlay::new(base, LIMITS.batch_bytes);
+    let mut overlay = Overlay::new(base, LIMITS.batch_bytes);
     let mut point = point.clone();
     let mut responses = Vec::new();
     let mut guards = Vec::new();
@@ -52,7 +52,7 @@ pub(in crate::store::raft) fn evaluate<B: Base>(
             Payload::Data(data) => {
                 let batch = entry::decode(data, LIMITS.batch_bytes).map_err(ApplyFailure::Entry)?;
                 let has_guard = batch.guard.is_some();
-                let result = state.add(batch).map_err(ApplyFailure::State)?;
+                let result = overlay.add(batch).map_err(ApplyFailure::State)?;
                 if has_guard {
                     let has_held = result != Err(ApplyError::Conflict);
                     guards.push((entry.index, has_held));
@@ -61,7 +61,7 @@ pub(in crate::store::raft) fn evaluate<B: Base>(
             }
             Payload::Members(Some(roles), context) => {
                 let key = Bytes::from_static(MEMBERS_KEY);
-                let record = state
+                let record = overlay
                     .get(&key)
                     .map_err(ApplyFailure::State)?
                     .unwrap_or_default();
@@ -69,10 +69,11 @@ pub(in crate::store::raft) fn evaluate<B: Base>(
                 let mut members = Members::decode(record).map_err(malformed)?;
                 members.change(&roles, Member::decode(context).map_err(malformed)?);
 
-                state.changes.insert(key, Some(members.encode()));
+                overlay.changes.insert(key, Some(members.encode()));
                 point.members = roles;
                 Ok(())
             }
+            // The membership change was invalid, and every member ignores it.
             Payload::Members(None, _) => Err(ApplyError::Conflict),
         };
 
@@ -82,7 +83,7 @@ pub(in crate::store::raft) fn evaluate<B: Base>(
     }
 
     Ok(Outcome {
-        changes: state.changes,
+        changes: overlay.changes,
         point,
         responses,
         guards,

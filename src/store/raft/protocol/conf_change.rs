@@ -121,7 +121,7 @@ impl From<NotProposed> for NotChanged {
 impl Refused {
     /// Returns the reason with this wire code. An unknown code comes from a newer member and maps
     /// to `Busy`.
-    pub(in crate::store::raft) fn from_code(number: u64) -> Self {
+    pub(in crate::store::raft) fn from_code(code: u64) -> Self {
         use Refused::*;
         let all = [
             NoSuchMember,
@@ -134,7 +134,7 @@ impl Refused {
             NotInSync,
         ];
         all.into_iter()
-            .find(|refused| *refused as u64 == number)
+            .find(|refused| *refused as u64 == code)
             .unwrap_or(Busy)
     }
 }
@@ -233,10 +233,11 @@ impl Members {
     ) -> Result<(), Refused> {
         // Always allow a second voter: it may be needed to recover a cluster that lost all other
         // members.
-        let (started, voters) = self.started(None);
-        let is_second = started == 1 && voters == 1;
-        let is_started = added.is_learner || is_second || started >= quorum(voters + 1);
-        if policy.is_strict && !is_started {
+        let (started_voters, voters) = self.started(None);
+        let is_second_voter = started_voters == 1 && voters == 1;
+        let has_enough_started =
+            added.is_learner || is_second_voter || started_voters >= quorum(voters + 1);
+        if policy.is_strict && !has_enough_started {
             return Err(Refused::NotEnoughStarted);
         }
 
@@ -265,8 +266,8 @@ impl Members {
             return Ok(());
         }
 
-        let (started, voters) = self.started(Some(id));
-        if voters == 0 || (policy.is_strict && started < quorum(voters)) {
+        let (started_voters, voters) = self.started(Some(id));
+        if voters == 0 || (policy.is_strict && started_voters < quorum(voters)) {
             return Err(Refused::NotEnoughStarted);
         }
         if !policy.is_strict {
@@ -297,9 +298,9 @@ impl Members {
             return Err(Refused::NotInSync);
         }
 
-        let (started, voters) = self.started(None);
-        let started = started + usize::from(!learner.name.is_empty());
-        if policy.is_strict && started < quorum(voters + 1) {
+        let (started_voters, voters) = self.started(None);
+        let started_voters = started_voters + usize::from(!learner.name.is_empty());
+        if policy.is_strict && started_voters < quorum(voters + 1) {
             return Err(Refused::NotEnoughStarted);
         }
 
@@ -319,7 +320,7 @@ impl Members {
     }
 
     /// Returns the number of voters that have ever started and the total number of voters,
-    /// excluding `without`.
+    /// excluding `without`. A member has a name only once it has started.
     fn started(&self, without: Option<u64>) -> (usize, usize) {
         let voters = self.voters().filter(|voter| Some(voter.id) != without);
         voters.fold((0, 0), |(started, all), voter| {
@@ -328,6 +329,7 @@ impl Members {
     }
 }
 
+/// Returns the type of change that gives a member its current role, as a voter or a learner.
 fn role(member: &Member) -> ConfChangeType {
     if member.is_learner {
         ConfChangeType::AddLearnerNode

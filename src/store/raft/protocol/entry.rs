@@ -60,23 +60,25 @@ pub fn encode(batch: &Batch) -> Bytes {
     }
 
     encode_varint(batch.ops.len() as u64, &mut out);
-    let mut ends = HashMap::with_capacity(batch.ops.len());
-    for (number, op) in batch.ops.iter().enumerate() {
+    let mut op_by_suffix = HashMap::with_capacity(batch.ops.len());
+    for (op_index, op) in batch.ops.iter().enumerate() {
         match op {
-            Op::Set(key, value) => match find_shared_suffix(&mut ends, &batch.ops, number, value) {
-                Some((earlier, length)) => {
-                    out.put_u8(SET_SHARED);
-                    put_bytes(&mut out, key);
-                    put_bytes(&mut out, &value[..value.len() - length]);
-                    encode_varint(earlier as u64, &mut out);
-                    encode_varint(length as u64, &mut out);
+            Op::Set(key, value) => {
+                match find_shared_suffix(&mut op_by_suffix, &batch.ops, op_index, value) {
+                    Some((earlier, length)) => {
+                        out.put_u8(SET_SHARED);
+                        put_bytes(&mut out, key);
+                        put_bytes(&mut out, &value[..value.len() - length]);
+                        encode_varint(earlier as u64, &mut out);
+                        encode_varint(length as u64, &mut out);
+                    }
+                    None => {
+                        out.put_u8(SET);
+                        put_bytes(&mut out, key);
+                        put_bytes(&mut out, value);
+                    }
                 }
-                None => {
-                    out.put_u8(SET);
-                    put_bytes(&mut out, key);
-                    put_bytes(&mut out, value);
-                }
-            },
+            }
             Op::Clear(key) => {
                 out.put_u8(CLEAR);
                 put_bytes(&mut out, key);
@@ -92,15 +94,18 @@ pub fn encode(batch: &Batch) -> Bytes {
 }
 
 /// Returns an earlier op whose value shares a suffix with `value`, and the length of that suffix.
+///
+/// `op_by_suffix` maps the last [`SHARED_BYTES_MIN`] bytes of each value so far to the first op
+/// that had them. The op `op_index`, which sets `value`, is added if its suffix is new.
 fn find_shared_suffix<'a>(
-    ends: &mut HashMap<&'a [u8], usize>,
+    op_by_suffix: &mut HashMap<&'a [u8], usize>,
     ops: &'a [Op],
-    number: usize,
+    op_index: usize,
     value: &'a Bytes,
 ) -> Option<(usize, usize)> {
-    let end = &value[value.len().checked_sub(SHARED_BYTES_MIN)?..];
-    let earlier = *ends.entry(end).or_insert(number);
-    if earlier >= number {
+    let suffix = &value[value.len().checked_sub(SHARED_BYTES_MIN)?..];
+    let earlier = *op_by_suffix.entry(suffix).or_insert(op_index);
+    if earlier >= op_index {
         return None;
     }
 
@@ -112,15 +117,16 @@ fn find_shared_suffix<'a>(
 
 /// Returns the length of the common suffix of two values. It usually covers most of one value.
 fn common_suffix_len(one: &[u8], other: &[u8]) -> usize {
+    // Compare whole blocks first, which is faster, and then the remaining bytes one by one.
     let is_same = |(one, other): &(&[u8], &[u8])| one == other;
     let blocks = one.rchunks_exact(COMPARED_BYTES);
     let blocks = blocks.zip(other.rchunks_exact(COMPARED_BYTES));
-    let same = COMPARED_BYTES * blocks.take_while(is_same).count();
+    let same_bytes = COMPARED_BYTES * blocks.take_while(is_same).count();
 
-    let one = &one[..one.len() - same];
-    let other = &other[..other.len() - same];
+    let one = &one[..one.len() - same_bytes];
+    let other = &other[..other.len() - same_bytes];
     let pairs = one.iter().rev().zip(other.iter().rev());
-    same + pairs.take_while(|(one, other)| one == other).count()
+    same_bytes + pairs.take_while(|(one, other)| one == other).count()
 }
 
 /// Decodes the batch in a log entry.
@@ -179,7 +185,7 @@ pub fn decode(mut entry: Bytes, bytes_max: usize) -> Result<Batch, Malformed> {
 /// Decodes the next op. A value with a shared suffix is reassembled in `joined`.
 fn take_op(
     entry: &mut Bytes,
-    before: &[Op],
+    earlier_ops: &[Op],
     joined: &mut BytesMut,
     bytes_max: usize,
 ) -> Result<Op, Malformed> {
@@ -193,7 +199,7 @@ fn take_op(
             let earlier = take_number(entry)?;
             let length = take_number(entry)?;
 
-            let Some(Op::Set(_, value)) = before.get(earlier) else {
+            let Some(Op::Set(_, value)) = earlier_ops.get(earlier) else {
                 return Err(Malformed);
             };
             let start = value.len().checked_sub(length).ok_or(Malformed)?;

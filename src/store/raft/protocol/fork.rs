@@ -55,6 +55,7 @@ struct EntryId {
 
 impl EntryId {
     fn of(entry: &Entry) -> Self {
+        // The context holds the proposal ID, whose two 8-byte halves are combined into one number.
         let parts = entry.context.chunks_exact(8);
         let id = parts.fold(0, |id, mut part| id ^ part.get_u64());
         Self {
@@ -179,7 +180,8 @@ impl Detector {
                     EntryId::at(log, index).filter(|entry| entry.term == message.log_term)
                 }
                 _ if log.store.log.is_recent(index) => EntryId::at(log, index),
-                // Every heartbeat to a member that is down would read the disk.
+                // The entry is not in memory. Describing it would read the disk for every heartbeat
+                // to a member that is down.
                 _ => None,
             };
             if let Some(entry) = entry {
@@ -235,9 +237,9 @@ impl Detector {
         }
     }
 
-    /// Checks the leader's report that the guard of the entry `held` held.
-    fn check_guard(&mut self, held: u64, applied: u64) -> Result<(), Fork> {
-        for index in [self.awaited, held] {
+    /// Checks the leader's report that the guard of the entry `reported` held.
+    fn check_guard(&mut self, reported: u64, applied: u64) -> Result<(), Fork> {
+        for index in [self.awaited, reported] {
             if self.conflicts.binary_search(&index).is_ok() {
                 return Err(Fork::Guard { index });
             }
@@ -246,7 +248,7 @@ impl Detector {
         // Under load, every report is about an entry that this member has yet to apply. One report
         // is therefore kept until its entry has been applied, so that it can be checked.
         if self.awaited <= applied {
-            self.awaited = held;
+            self.awaited = reported;
         }
         Ok(())
     }

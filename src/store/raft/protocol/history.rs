@@ -94,7 +94,8 @@ impl Generation {
         }
     }
 
-    /// Returns a child with a new log. Only an heir may continue this generation's archive.
+    /// Returns a child with a new log. `is_heir` says whether the child may continue this
+    /// generation's backup archive.
     pub(crate) fn restored(&self, id: u64, now_ms: i64, is_heir: bool) -> Self {
         let mut ancestors = [&self.ancestors[..], &[self.id]].concat();
         ancestors.drain(..ancestors.len().saturating_sub(ANCESTORS_MAX));
@@ -136,6 +137,10 @@ struct Term {
 
 impl Term {
     /// Returns whether this may be the same term as `other`, which a shorter log has recorded.
+    ///
+    /// The terms must have the same number, first index and first batch, with two exceptions. If
+    /// either mark is [`UNKNOWN`], only the numbers can be compared. And the shorter log may have
+    /// ended before the first batch.
     fn begins_like(&self, other: &Self) -> bool {
         let has_same_start = [self.mark, other.mark].contains(&UNKNOWN)
             || (self.first == other.first && [NO_BATCH, self.mark].contains(&other.mark));
@@ -201,13 +206,15 @@ impl History {
     }
 
     /// Moves to the entry `index`, past any entries that an earlier release has applied.
-    pub(crate) fn resume(&mut self, index: u64, number: u64) {
-        match self.terms.last_mut().filter(|last| last.number == number) {
+    pub(crate) fn resume(&mut self, index: u64, term: u64) {
+        match self.terms.last_mut().filter(|last| last.number == term) {
+            // One of the skipped entries may have been the term's first batch.
             Some(last) if last.mark == NO_BATCH && self.committed < index => last.mark = UNKNOWN,
             Some(_) => {}
+            // Whole terms may have been skipped, so the list starts again.
             None => {
                 self.terms = vec![Term {
-                    number,
+                    number: term,
                     first: index,
                     mark: UNKNOWN,
                 }];
@@ -266,6 +273,7 @@ impl History {
             (other, self, Relation::Behind)
         };
 
+        // Pair the terms from the newest to the oldest, starting where the shorter log ends.
         let shared = (longer.terms.iter().rev()).skip_while(|term| term.first > shorter.committed);
         let mut pairs = shared.zip(shorter.terms.iter().rev()).peekable();
         if pairs.peek().is_none() {

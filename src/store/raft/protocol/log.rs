@@ -72,6 +72,7 @@ pub(in crate::store::raft) struct LogStorage<L> {
     pub(in crate::store::raft) disk_reads: AtomicUsize,
 }
 
+/// Converts a read error for raft-rs.
 fn failed(error: LogError) -> raft::Error {
     // raft-rs panics on any other error, even if it only wants to send an entry to a follower.
     if error.0.is::<Recorded>() {
@@ -99,6 +100,7 @@ impl<L: Log> Storage for LogStorage<L> {
             return Err(raft::Error::Store(StorageError::Compacted));
         }
 
+        // If raft-rs can retry later, limit how many reads go to the disk. See `DISK_READS_MAX`.
         if context.can_async()
             && !self.log.is_recent(low)
             && self.disk_reads.fetch_add(1, Ordering::Relaxed) >= DISK_READS_MAX

@@ -76,35 +76,38 @@ impl Members {
 
     /// Returns whether the predicate holds for a quorum of voters.
     pub(in crate::store::raft) fn have_quorum(&self, predicate: impl Fn(u64) -> bool) -> bool {
-        let mut all = 0;
+        let mut voters = 0;
         let mut agreeing = 0;
         for voter in self.voters() {
-            all += 1;
+            voters += 1;
             agreeing += usize::from(predicate(voter.id));
         }
-        agreeing >= quorum(all) || all == 0
+        // A member that has not received the cluster's state yet knows no voters.
+        agreeing >= quorum(voters) || voters == 0
     }
 
     /// Applies a membership change. `roles` is the new configuration, and `changed` is the member
     /// recorded in the entry.
     pub(in crate::store::raft) fn change(&mut self, roles: &ConfState, changed: Member) {
-        let all = [
+        let id_lists = [
             &roles.voters,
             &roles.voters_outgoing,
             &roles.learners,
             &roles.learners_next,
         ];
 
-        let mut before = std::mem::take(&mut self.members);
-        before.insert(changed.id, changed);
-        for id in all.into_iter().flatten() {
-            let mut member = before.remove(id).unwrap_or_default();
+        // Each member that the new configuration lists moves back into `self.members`. Those that
+        // remain in `unlisted` have been removed.
+        let mut unlisted = std::mem::take(&mut self.members);
+        unlisted.insert(changed.id, changed);
+        for id in id_lists.into_iter().flatten() {
+            let mut member = unlisted.remove(id).unwrap_or_default();
             member.id = *id;
             member.is_learner = roles.learners.contains(id);
             self.members.entry(*id).or_insert(member);
         }
 
-        for id in before.into_keys().filter(|id| *id != 0) {
+        for id in unlisted.into_keys().filter(|id| *id != 0) {
             if !self.members.contains_key(&id) && !self.was_removed(id) {
                 self.removed.push(id);
             }
@@ -141,6 +144,7 @@ pub fn cluster_id(members: impl IntoIterator<Item = u64>) -> u64 {
     hash(&bytes)
 }
 
+/// Returns the first 8 bytes of the SHA-1 digest as a big-endian number.
 fn hash(bytes: &[u8]) -> u64 {
     let digest = digest(&SHA1_FOR_LEGACY_USE_ONLY, bytes);
     let first = digest.as_ref().iter().take(8);

@@ -242,19 +242,19 @@ impl<L: Log> Node<L> {
     /// Fails if the message is invalid or shows that a member has lost log entries. The error is
     /// [`Refusal::Ahead`] on either side of a forked history.
     pub fn step(&mut self, message: Message) -> Result<(), Refusal> {
-        let own = LocalState {
+        let local = LocalState {
             id: self.raw.raft.id,
             term: self.raw.raft.term,
             last_index: self.raw.raft.raft_log.last_index(),
             is_leader: self.is_leader(),
         };
-        validate::check(&message, &own)?;
+        validate::check(&message, &local)?;
 
-        if message.term >= own.term && fork::is_from_leader(&message) {
+        if message.term >= local.term && fork::is_from_leader(&message) {
             // A rolled-back member can elect a second leader in one term. Following both would make
             // this member's history differ from one of theirs.
             let leader = self.status().leader;
-            if message.term == own.term && leader.is_some_and(|leader| leader != message.from) {
+            if message.term == local.term && leader.is_some_and(|leader| leader != message.from) {
                 return Ok(());
             }
             self.check_history(&message)?;
@@ -280,7 +280,7 @@ impl<L: Log> Node<L> {
         }
         // raft-rs would forward the request under the original sender's ID. Drop it instead, and
         // the sender retries.
-        if message.get_msg_type() == MessageType::MsgReadIndex && !own.is_leader {
+        if message.get_msg_type() == MessageType::MsgReadIndex && !local.is_leader {
             return Ok(());
         }
 
@@ -292,19 +292,19 @@ impl<L: Log> Node<L> {
         }
         let asks_for_repair = message.get_msg_type() == MessageType::MsgHeartbeatResponse
             && message.request_snapshot != 0;
-        if asks_for_repair && own.is_leader && message.term == own.term {
+        if asks_for_repair && local.is_leader && message.term == local.term {
             self.send_for_repair(message.from);
         }
 
         let is_empty_append =
             message.get_msg_type() == MessageType::MsgAppend && message.entries.is_empty();
-        let committed = self.committed_index();
-        let queued = self.raw.raft.msgs.len();
+        let committed_before = self.committed_index();
+        let queued_before = self.raw.raft.msgs.len();
         self.step_raft(message);
-        if is_empty_append && self.committed_index() > committed {
+        if is_empty_append && self.committed_index() > committed_before {
             // The leader has only announced a commit, and needs no response. If it has missed an
             // acknowledgement, it repeats the append after the next heartbeat, and then gets one.
-            self.raw.raft.msgs.truncate(queued);
+            self.raw.raft.msgs.truncate(queued_before);
         }
         self.override_timeout();
         Ok(())
@@ -388,8 +388,8 @@ impl<L: Log> Node<L> {
         // must be written no later than the entries that follow. A member that stores an entry
         // proposed after a membership change must remember that the change was committed, or the
         // old configuration could elect it.
-        let is_due = ready.hs().is_some() || self.is_commit_unwritten;
-        let hard_state = is_due.then(|| self.raw.raft.hard_state());
+        let must_write_hard_state = ready.hs().is_some() || self.is_commit_unwritten;
+        let hard_state = must_write_hard_state.then(|| self.raw.raft.hard_state());
         self.is_commit_unwritten = false;
 
         let mut late = ready.take_messages();
@@ -577,6 +577,8 @@ impl<L: Log> Node<L> {
         }
     }
 
+    /// Restores this node's own election timeout. It must follow every call into raft-rs that may
+    /// have drawn a random one.
     fn override_timeout(&mut self) {
         self.election_timer.override_timeout(&mut self.raw.raft);
         // A member with a slow disk lets the others campaign first. Only its first timeout is fixed,

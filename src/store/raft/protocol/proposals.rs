@@ -26,6 +26,7 @@ pub enum NotProposed {
 pub(in crate::store::raft) struct Proposals {
     /// Distinguishes this run's proposals from those of other runs and members.
     incarnation: u64,
+    /// The sequence number of the next proposal.
     next: u64,
     /// The term of all pending proposals.
     term: u64,
@@ -37,6 +38,7 @@ pub(in crate::store::raft) struct Proposals {
 
 struct PendingProposal {
     token: Token,
+    /// The tick at which it was proposed.
     since: u64,
 }
 
@@ -101,10 +103,12 @@ impl Proposals {
         std::mem::take(&mut self.lost)
     }
 
+    /// Marks all pending proposals as lost, unless they were made in `term`. `None` marks them in
+    /// any case.
     pub(in crate::store::raft) fn expire_unless_term(&mut self, term: Option<u64>) {
         if term != Some(self.term) {
-            let under_way = std::mem::take(&mut self.pending).into_values();
-            self.lost.extend(under_way.map(|proposal| proposal.token));
+            let pending = std::mem::take(&mut self.pending).into_values();
+            self.lost.extend(pending.map(|proposal| proposal.token));
         }
     }
 }

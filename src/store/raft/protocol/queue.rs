@@ -13,7 +13,7 @@ const BYTES_MIN: usize = 16 << 20;
 
 /// Creates a queue that holds at most `messages_max` messages.
 pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
-    let (messages, waiting) = mpsc::channel(messages_max);
+    let (messages, receiver) = mpsc::channel(messages_max);
     let bytes_max = (memory_limit_bytes() / 16).clamp(BYTES_MIN, BYTES_MAX);
     let capacity = Arc::new(Semaphore::new(bytes_max));
     let sender = MessageSender {
@@ -21,16 +21,16 @@ pub fn message_queue(messages_max: usize) -> (MessageSender, MessageReceiver) {
         capacity,
         bytes_max,
     };
-    (sender, MessageReceiver(waiting))
+    (sender, MessageReceiver(receiver))
 }
 
 /// A queued message and the permit for its bytes.
-type Waiting = (Message, OwnedSemaphorePermit);
+type QueuedMessage = (Message, OwnedSemaphorePermit);
 
 /// The sending half of a message queue. Clones send to the same queue.
 #[derive(Clone)]
 pub struct MessageSender {
-    messages: mpsc::Sender<Waiting>,
+    messages: mpsc::Sender<QueuedMessage>,
     capacity: Arc<Semaphore>,
     bytes_max: usize,
 }
@@ -45,7 +45,7 @@ impl MessageSender {
 }
 
 /// The receiving half of a message queue. Messages arrive in order.
-pub struct MessageReceiver(mpsc::Receiver<Waiting>);
+pub struct MessageReceiver(mpsc::Receiver<QueuedMessage>);
 
 impl MessageReceiver {
     /// Waits for the next message. Returns `None` once all senders are dropped.

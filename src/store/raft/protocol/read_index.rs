@@ -32,6 +32,7 @@ pub(in crate::store::raft) struct Reads {
 }
 
 struct Round {
+    /// The round's ID, which the leader returns with its response.
     name: Vec<u8>,
     started: Duration,
     /// This member's commit index when the round started.
@@ -82,10 +83,10 @@ impl Reads {
 
     /// Starts a round if one is due, and returns its ID. `committed` is this member's commit index.
     pub(in crate::store::raft) fn next_round(&mut self, committed: u64) -> Option<Vec<u8>> {
-        // Empty rounds after a round with reads are kept, because their responses also confirm
-        // those reads.
-        let is_over = |round: &Round| round.tokens.is_empty();
-        while self.rounds.front().is_some_and(is_over) {
+        // Drop the oldest rounds if no read waits for them. Empty rounds after a round with reads
+        // are kept, because their responses also confirm those reads.
+        let has_no_reads = |round: &Round| round.tokens.is_empty();
+        while self.rounds.front().is_some_and(has_no_reads) {
             self.rounds.pop_front();
         }
 

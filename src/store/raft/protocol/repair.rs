@@ -20,8 +20,11 @@ const REPLAY_BYTES: u64 = 4 << 20;
 /// Limits the attempts to repair the state.
 #[derive(Default)]
 pub(in crate::store::raft) struct Attempts {
+    /// The number of attempts that have ended.
     used: u32,
+    /// How long the current attempt has waited for a snapshot.
     waited: Duration,
+    /// How long the state has been intact since the last attempt.
     intact: Duration,
 }
 

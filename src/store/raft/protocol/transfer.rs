@@ -42,10 +42,12 @@ pub(in crate::store::raft) enum Health {
 pub(in crate::store::raft) struct Condition {
     pub(in crate::store::raft) health: Health,
     pub(in crate::store::raft) priority: i64,
-    /// The members that it is connected to, and the voters among them.
+    /// The number of members that it is connected to.
     pub(in crate::store::raft) reach: u8,
+    /// The number of voters among them.
     pub(in crate::store::raft) voters: u8,
-    /// The members that it has been connected to for so long that the leader could be too.
+    /// The number of members that it has been connected to for several seconds. The leader has had
+    /// time to connect to those too.
     pub(in crate::store::raft) steady_reach: u8,
     /// The round trip to the nearest quorum over idle links, or 0 if that is unknown.
     pub(in crate::store::raft) round_trip_ms: u32,
@@ -63,6 +65,8 @@ impl Condition {
         (u64::from(self.round_trip_ms) << 32) | u64::from(u32::from_le_bytes(counts))
     }
 
+    /// Reverses [`encode`](Self::encode). Returns `None` if the number holds no known health, as
+    /// with the 0 that a member of an earlier release sends.
     pub(in crate::store::raft) fn decode(number: u64, priority: i64) -> Option<Self> {
         use Health::*;
         let [health, reach, voters, steady_reach, ..] = number.to_le_bytes();
@@ -118,13 +122,20 @@ impl Reason {
 }
 
 /// Returns why `follower` would clearly be a better leader, if it would.
+///
+/// The cases are ordered by urgency, and the first that matches decides:
+///
+/// 1. A stalled or corrupt leader yields to any healthier follower.
+/// 2. A leader with a full disk does too, unless that follower reaches fewer voters.
+/// 3. For all other reasons, the follower must also be sound. They are a greater reach, a slow disk
+///    on the leader, a higher priority, and a much shorter round trip to a quorum.
 pub(in crate::store::raft) fn advantage(leader: Condition, follower: Condition) -> Option<Reason> {
     let is_healthier = follower.health < leader.health;
-    let near_ms = follower.round_trip_ms;
-    let far_ms = near_ms
+    let follower_ms = follower.round_trip_ms;
+    let too_far_ms = follower_ms
         .saturating_mul(NEARER_FACTOR)
         .saturating_add(NEARER_MS);
-    // A learner alone does not override the priorities.
+    // Reaching more voters overrides the priorities. Reaching only more learners does not.
     let may_gain_reach = follower.voters > leader.voters || follower.priority >= leader.priority;
     match leader.health {
         Health::Stalled if is_healthier => Some(Reason::Stalled),
@@ -137,8 +148,8 @@ pub(in crate::store::raft) fn advantage(leader: Condition, follower: Condition) 
         Health::Slow => Some(Reason::Slow),
         _ if follower.reach < leader.reach => None,
         Health::Sound if follower.priority > leader.priority => Some(Reason::Priority),
-        Health::Sound if follower.priority == leader.priority && near_ms > 0 => {
-            (leader.round_trip_ms >= far_ms).then_some(Reason::Distance)
+        Health::Sound if follower.priority == leader.priority && follower_ms > 0 => {
+            (leader.round_trip_ms >= too_far_ms).then_some(Reason::Distance)
         }
         _ => None,
     }
@@ -255,13 +266,13 @@ pub(in crate::store::raft) fn rank(condition: Condition) -> impl Ord {
 ///
 /// While someone asks for a transfer, only that request counts. Otherwise the follower needs an
 /// advantage that is not postponed, and that has lasted long enough.
-fn due_reason(leader: &Leader, follower: &Follower, all: &[Follower]) -> Option<Reason> {
+fn due_reason(leader: &Leader, follower: &Follower, followers: &[Follower]) -> Option<Reason> {
     if let Some((target, reason)) = leader.request {
         return meets_request(leader, follower, target, reason).then_some(reason);
     }
 
     let (reason, lasted) = follower.advantage?;
-    if is_postponed(reason, leader) || lasted < required_wait(reason, leader, follower, all) {
+    if is_postponed(reason, leader) || lasted < required_wait(reason, leader, follower, followers) {
         return None;
     }
     Some(reason)
@@ -311,8 +322,14 @@ fn is_postponed(reason: Reason, leader: &Leader) -> bool {
 
 /// Returns how long an advantage must last. Earlier transfers lengthen the wait, so that a cause
 /// which keeps returning does not move the leadership each time.
-fn required_wait(reason: Reason, leader: &Leader, follower: &Follower, all: &[Follower]) -> u64 {
+fn required_wait(
+    reason: Reason,
+    leader: &Leader,
+    follower: &Follower,
+    followers: &[Follower],
+) -> u64 {
     let timeout = leader.election_timeout;
+    // Returns `timeouts` election timeouts in ticks, doubled `times` times.
     let doubled = |timeouts: u64, times: u32| (timeouts * timeout) << times.min(DOUBLINGS_MAX);
     // A disk that is still bad after these few timeouts has more than a short pause.
     let tolerated_pause = timeout * u64::from(leader.recurrences.min(3));
@@ -324,7 +341,7 @@ fn required_wait(reason: Reason, leader: &Leader, follower: &Follower, all: &[Fo
         Reason::Reach => doubled(2, follower.attempts.min(3)),
         Reason::Priority => {
             // A member with a still higher priority goes first, which saves a second transfer.
-            let is_outranked = all.iter().any(|other| {
+            let is_outranked = followers.iter().any(|other| {
                 other.advantage.is_some() && other.condition.priority > follower.condition.priority
             });
             doubled(5, follower.attempts + u32::from(is_outranked))

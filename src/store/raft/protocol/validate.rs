@@ -52,13 +52,15 @@ pub(in crate::store::raft) fn check(message: &Message, own: &LocalState) -> Resu
 
     match message.get_msg_type() {
         MessageType::MsgAppend => {
+            // The entries must have consecutive indexes, and terms that neither fall nor exceed the
+            // leader's.
             let indexed = message.entries.iter().zip(message.index.wrapping_add(1)..);
-            let mut term = message.log_term;
+            let mut previous_term = message.log_term;
             for (entry, index) in indexed {
-                if entry.index != index || entry.term < term || entry.term > message.term {
+                if entry.index != index || entry.term < previous_term || entry.term > message.term {
                     return Err(Refusal::Senseless);
                 }
-                term = entry.term;
+                previous_term = entry.term;
             }
         }
         // A heartbeat's commit index never exceeds what this member acknowledged in the leader's
@@ -69,8 +71,8 @@ pub(in crate::store::raft) fn check(message: &Message, own: &LocalState) -> Resu
             }
         }
         MessageType::MsgAppendResponse => {
-            let is_own_term = message.term == own.term && own.is_leader;
-            if is_own_term && !message.reject && message.index > own.last_index {
+            let leads_this_term = message.term == own.term && own.is_leader;
+            if leads_this_term && !message.reject && message.index > own.last_index {
                 return Err(Refusal::Ahead);
             }
         }
@@ -91,8 +93,8 @@ pub(in crate::store::raft) fn check(message: &Message, own: &LocalState) -> Resu
         | MessageType::MsgHeartbeatResponse
         | MessageType::MsgTimeoutNow => {}
         MessageType::MsgPropose => {
-            let is_named = |entry: &Entry| entry.context.len() == PROPOSAL_ID_BYTES;
-            if message.entries.is_empty() || !message.entries.iter().all(is_named) {
+            let has_proposal_id = |entry: &Entry| entry.context.len() == PROPOSAL_ID_BYTES;
+            if message.entries.is_empty() || !message.entries.iter().all(has_proposal_id) {
                 return Err(Refusal::Senseless);
             }
         }

@@ -16,7 +16,7 @@ const READ_STALL: Duration = Duration::from_secs(2);
 pub(in crate::store::raft) const APPLY_STALL: Duration = Duration::from_secs(10);
 /// A member counts as slow if it applies no committed entry for this long.
 const APPLY_SLOW: Duration = Duration::from_secs(1);
-/// A member that is back is connected to all others within this time.
+/// A member that has restarted is connected to all others within this time.
 const STEADY_AFTER: Duration = Duration::from_secs(3);
 /// A disk is busy while it delivers more bytes a second than this. Even a throttled volume does, and
 /// the reads of ordinary requests come mostly from caches.
@@ -79,10 +79,10 @@ impl Observations {
     fn note_disk_reads(&mut self, observed: &Observed) {
         let total = observed.disk_read_bytes;
         let earlier_total = self.disk_read_bytes.replace(total).unwrap_or(total);
-        let read = total.saturating_sub(earlier_total);
+        let read_bytes = total.saturating_sub(earlier_total);
 
-        let allowed = BUSY_READ_RATE * observed.tick.as_millis() as u64 / 1000;
-        let excess = (self.excess_read_bytes + read).saturating_sub(allowed);
+        let allowed_bytes = BUSY_READ_RATE * observed.tick.as_millis() as u64 / 1000;
+        let excess = (self.excess_read_bytes + read_bytes).saturating_sub(allowed_bytes);
         self.excess_read_bytes = excess.min(BUSY_SECONDS_MAX * BUSY_READ_RATE);
     }
 
@@ -130,7 +130,10 @@ impl<L: Log> Node<L> {
         let observations = &mut self.observations;
         observations.tick = observed.tick;
         observations.stalled_for = self.disk.write_wait().max(state_wait);
-        observations.connected = connections.iter().map(|to| to.member).collect();
+        observations.connected = connections
+            .iter()
+            .map(|connection| connection.member)
+            .collect();
         observations.note_disk_reads(observed);
         observations.note_round_trips(connections);
         observations
@@ -138,15 +141,24 @@ impl<L: Log> Node<L> {
             .retain(|id, _| members.voters.contains(id) || members.learners.contains(id));
 
         let voters = &members.voters;
-        let to_voters = Vec::from_iter(connections.iter().filter(|to| voters.contains(&to.member)));
-        let latest = to_voters.iter().map(|to| to.round_trip);
+        let to_voters = Vec::from_iter(
+            connections
+                .iter()
+                .filter(|connection| voters.contains(&connection.member)),
+        );
+        let latest = to_voters.iter().map(|connection| connection.round_trip);
         observations.latest_round_trip_ms = quorum_round_trip_ms(latest, voters.len());
-        let shortest = to_voters
-            .iter()
-            .map(|to| observations.shortest_round_trips.get(&to.member).copied());
+        let shortest = to_voters.iter().map(|connection| {
+            observations
+                .shortest_round_trips
+                .get(&connection.member)
+                .copied()
+        });
         let round_trip_ms = quorum_round_trip_ms(shortest, voters.len());
 
-        let steady = connections.iter().filter(|to| to.age >= STEADY_AFTER);
+        let steady = connections
+            .iter()
+            .filter(|connection| connection.age >= STEADY_AFTER);
         let with_self = |others: usize| u8::try_from(others + 1).unwrap_or(u8::MAX);
         self.transfers.own = Some(Condition {
             health: self.health(observed),

@@ -17,14 +17,16 @@ const CUT_OFF_TIMEOUTS: u64 = 3;
 #[derive(Default)]
 pub(super) struct Contact {
     ticks: u64,
-    progressed: u64,
+    /// The tick of the last such evidence.
+    progressed_at: u64,
     /// The term and the highest readable index at the last tick. Neither rises without a quorum.
     position: (u64, u64),
+    /// The highest index that this member has read from a peer.
     read_from_peer: u64,
     /// The arrival of the first of a leader's messages since the last long gap.
     steady_since: u64,
     /// The arrival of the last message from a leader.
-    heard: u64,
+    heard_at: u64,
     /// The last term that has begun with a leadership transfer.
     transfer_term: u64,
     /// The last term that a pre-vote has asked for.
@@ -32,11 +34,13 @@ pub(super) struct Contact {
 }
 
 impl<L: Log> Node<L> {
+    /// Returns the term, and the highest index that this member can serve reads at.
     fn position(&self) -> (u64, u64) {
         let readable = self.committed_index().max(self.contact.read_from_peer);
         (self.raw.raft.term, readable)
     }
 
+    /// Returns whether the cluster is known to have committed more than this member has.
     fn lacks_entries(&self) -> bool {
         self.disk.cluster_commit() > self.committed_index()
     }
@@ -57,11 +61,12 @@ impl<L: Log> Node<L> {
     pub(super) fn tick_contact(&mut self) {
         self.contact.ticks += 1;
         if self.has_advanced() {
-            self.contact.progressed = self.contact.ticks;
+            self.contact.progressed_at = self.contact.ticks;
         }
         self.contact.position = self.position();
     }
 
+    /// Records what a peer's message shows about the contact, and about the cause of an election.
     pub(super) fn step_contact(&mut self, message: &Message) {
         use MessageType::*;
         let timeout = self.raw.raft.election_timeout() as u64;
@@ -71,28 +76,30 @@ impl<L: Log> Node<L> {
         let now = contact.ticks;
 
         match message.get_msg_type() {
+            // A message from an earlier term shows nothing.
             _ if message.term < self.raw.raft.term => {}
             MsgTimeoutNow => contact.transfer_term = message.term + 1,
             MsgRequestVote if message.context == raft::CAMPAIGN_TRANSFER => {
                 contact.transfer_term = message.term;
             }
             MsgRequestPreVote | MsgRequestPreVoteResponse => contact.pre_vote_term = message.term,
-            // A leader that hears too few members steps down.
-            _ if is_leader => contact.progressed = now,
+            // A leader that hears from too few members steps down, so one that still leads and
+            // receives messages is in contact.
+            _ if is_leader => contact.progressed_at = now,
             kind if fork::is_from_leader(message) => {
                 // Keepalives arrive steadily while a large entry or a snapshot is on its way, so
                 // steady messages count as progress. Only repeated gaps show a fault, so the first
                 // message after a gap counts too if the messages before the gap were steady.
-                let has_gap = now >= contact.heard + timeout;
-                let steady_until = if has_gap { contact.heard } else { now };
+                let has_gap = now >= contact.heard_at + timeout;
+                let steady_until = if has_gap { contact.heard_at } else { now };
                 let is_steady = steady_until >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
 
                 if has_gap {
                     contact.steady_since = now;
                 }
-                contact.heard = now;
+                contact.heard_at = now;
                 if is_steady || (kind == MsgHeartbeat && !lacks_entries) {
-                    contact.progressed = now;
+                    contact.progressed_at = now;
                 }
             }
             _ => {}
@@ -102,10 +109,10 @@ impl<L: Log> Node<L> {
     /// Returns whether this member has been without a working leader for longer than an election takes.
     pub(in crate::store::raft) fn is_cut_off(&self) -> bool {
         let contact = &self.contact;
-        let reached = usize::from(self.transfers.own().voters);
-        let reaches_quorum = reached >= quorum(self.point().members.voters.len());
+        let connected_voters = usize::from(self.transfers.own().voters);
+        let reaches_quorum = connected_voters >= quorum(self.point().members.voters.len());
         let timeouts = CUT_OFF_TIMEOUTS + u64::from(reaches_quorum);
-        let deadline = contact.progressed + timeouts * self.raw.raft.election_timeout() as u64;
+        let deadline = contact.progressed_at + timeouts * self.raw.raft.election_timeout() as u64;
         contact.ticks >= deadline && !self.has_advanced() && !self.is_leader()
     }
 

@@ -19,14 +19,18 @@ pub(crate) struct LeaderDown {
 }
 
 impl<L: Log> Node<L> {
+    /// Forgets a leader that refuses connections, and campaigns once it is this member's turn.
     pub(in crate::store::raft) fn leader_is_down(&mut self, report: LeaderDown) {
         let voters = &self.point().members.voters;
         let raft = &self.raw.raft;
+        // Ignore an outdated report. A leader ID of 0 means that no leader is known.
         if raft.term != report.term || ![report.leader, 0].contains(&raft.leader_id) {
             return;
         }
 
-        // The members begin one after another, so that they do not split their votes.
+        // The members campaign one after another, in the order of their IDs, so that they do not
+        // split their votes. Each waits for one report more than the one before it. A member with
+        // a slow disk goes after all others.
         let is_before = |id: &&u64| **id < raft.id && **id != report.leader;
         let rank = voters.iter().filter(is_before).count()
             + voters.len() * usize::from(self.disk.is_slow());

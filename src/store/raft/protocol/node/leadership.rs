@@ -32,8 +32,10 @@ const RETRY_TIMEOUTS: u64 = 5;
 /// The last heartbeat response of a follower.
 struct Report {
     condition: Condition,
-    heard: u64,
+    /// The tick at which the response arrived.
+    heard_at: u64,
     waits_for_disk: bool,
+    /// Whether the follower has all that was committed half an election timeout ago.
     keeps_up: bool,
     /// Its advantage over the leader, and the tick since which it has had that.
     advantage: Option<(Reason, u64)>,
@@ -57,7 +59,7 @@ impl Recent {
 struct Test {
     index: u64,
     /// The tick at which it was appended.
-    begun: u64,
+    started_at: u64,
     /// The ticks after which each member had synced it.
     passed_after: BTreeMap<u64, u64>,
 }
@@ -69,8 +71,10 @@ struct Leading {
     /// The commit index at each tick of the last half of an election timeout.
     commits: VecDeque<u64>,
     test: Option<Test>,
+    /// The successor that someone has asked for, and the reason.
     request: Option<(u64, Reason)>,
     requested_at: u64,
+    /// The tick before which no automatic transfer begins.
     paused_until: u64,
 }
 
@@ -80,6 +84,7 @@ impl Leading {
         for report in self.reports.values_mut() {
             let reason = transfer::advantage(own, report.condition);
             report.advantage = match (reason, report.advantage) {
+                // An advantage counts only while the follower keeps up with the log.
                 _ if !report.keeps_up => None,
                 (None, _) => None,
                 (Some(reason), Some((earlier, since))) if reason.continues(earlier) => {
@@ -106,6 +111,7 @@ pub(super) struct Transfers {
     election_ticks: u64,
     /// Whether a tick has passed since the last decision.
     is_due: bool,
+    /// This member's own condition, or `None` before its first observation.
     pub(super) own: Option<Condition>,
     leading: Leading,
     /// This member's automatic transfers to each other member.
@@ -130,7 +136,7 @@ impl Transfers {
     }
 
     /// Returns the condition of a follower that keeps up with the log.
-    pub(super) fn of(&self, id: u64) -> Option<Condition> {
+    pub(super) fn condition_of(&self, id: u64) -> Option<Condition> {
         let report = self.leading.reports.get(&id)?;
         report.keeps_up.then_some(report.condition)
     }
@@ -180,10 +186,10 @@ impl Transfers {
         let leading = &mut self.leading;
         leading
             .reports
-            .retain(|_, report| is_within(report.heard, 1));
+            .retain(|_, report| is_within(report.heard_at, 1));
         leading
             .test
-            .take_if(|test| !is_within(test.begun, TEST_TIMEOUTS));
+            .take_if(|test| !is_within(test.started_at, TEST_TIMEOUTS));
         if !is_within(leading.requested_at, TEST_TIMEOUTS) {
             leading.request = None;
         }
@@ -211,15 +217,18 @@ impl Transfers {
     /// it has what was committed half an election timeout ago.
     fn read_report(&mut self, message: &Message, matched: u64) {
         let condition = Condition::decode(message.reject_hint, message.priority)
-            .unwrap_or_else(|| self.assumed(message.index, message.priority));
+            .unwrap_or_else(|| self.assumed_condition(message.index, message.priority));
 
         let leading = &mut self.leading;
         let previous = leading.reports.get(&message.from);
         let report = Report {
             condition,
-            heard: self.ticks,
+            heard_at: self.ticks,
             waits_for_disk: unsynced::may_come_from_stalled_follower(message),
-            keeps_up: leading.commits.front().is_some_and(|old| matched >= *old),
+            keeps_up: leading
+                .commits
+                .front()
+                .is_some_and(|oldest_commit| matched >= *oldest_commit),
             advantage: previous.and_then(|report| report.advantage),
         };
         leading.reports.insert(message.from, report);
@@ -240,7 +249,7 @@ impl Transfers {
 
     /// Returns what is assumed of a member of an earlier release, or of one that has not reported.
     /// Such a member reports its reach if it is sound, and otherwise 0.
-    fn assumed(&self, reach: u64, priority: i64) -> Condition {
+    fn assumed_condition(&self, reach: u64, priority: i64) -> Condition {
         let own = self.own();
         let Ok(reach @ 1..) = u8::try_from(reach) else {
             return Condition {
@@ -269,7 +278,7 @@ impl<L: Log> Node<L> {
     /// Returns whether a follower of this leader is sound, has caught up and reaches the others.
     pub(in crate::store::raft) fn is_eligible(&self, id: u64) -> bool {
         let reach = self.transfers.own().reach;
-        let condition = self.transfers.of(id);
+        let condition = self.transfers.condition_of(id);
         condition.is_some_and(|peer| peer.health == Health::Sound && peer.reach >= reach)
     }
 
@@ -324,7 +333,7 @@ impl<L: Log> Node<L> {
         match transfer::decide(&leader, &self.followers()) {
             Decision::Stay => self.end_test(),
             Decision::Test => self.begin_test(),
-            Decision::Transfer(to, reason) => self.hand_over(to, reason),
+            Decision::Transfer(to, reason) => self.begin_transfer(to, reason),
         }
     }
 
@@ -335,7 +344,7 @@ impl<L: Log> Node<L> {
         }
         self.transfers.leading.test = Some(Test {
             index: self.raw.raft.raft_log.last_index(),
-            begun: self.transfers.ticks,
+            started_at: self.transfers.ticks,
             passed_after: BTreeMap::new(),
         });
     }
@@ -345,7 +354,7 @@ impl<L: Log> Node<L> {
         let Some(test) = &mut self.transfers.leading.test else {
             return;
         };
-        let age = self.transfers.ticks - test.begun;
+        let age = self.transfers.ticks - test.started_at;
         for (id, progress) in self.raw.raft.prs().iter() {
             if progress.matched >= test.index {
                 test.passed_after.entry(*id).or_insert(age);
@@ -359,7 +368,7 @@ impl<L: Log> Node<L> {
         let own_id = self.raw.raft.id;
         let now = self.transfers.ticks;
         self.transfers.leading.test.take_if(|test| {
-            test.passed_after.contains_key(&own_id) && now >= test.begun + TEST_PAUSE
+            test.passed_after.contains_key(&own_id) && now >= test.started_at + TEST_PAUSE
         });
     }
 
@@ -386,7 +395,7 @@ impl<L: Log> Node<L> {
             ignores_preferences: is_chosen || self.is_changing(),
             recurrences: transfers.recurrences.count,
             is_late: self.disk.lateness(test_index).is_some(),
-            test_age: test.map(|test| transfers.ticks - test.begun),
+            test_age: test.map(|test| transfers.ticks - test.started_at),
             passed_after: self.passed_after(self.raw.raft.id),
         }
     }
@@ -409,7 +418,8 @@ impl<L: Log> Node<L> {
             let advantage = report.and_then(|report| report.advantage);
             Follower {
                 id: *id,
-                condition: report.map_or(transfers.assumed(0, 0), |report| report.condition),
+                condition: report
+                    .map_or(transfers.assumed_condition(0, 0), |report| report.condition),
                 advantage: advantage.map(|(reason, since)| (reason, transfers.ticks - since)),
                 attempts: transfers.attempts.get(id).map_or(0, |recent| recent.count),
                 is_reached: report.is_some() || self.observations.connected.contains(id),
@@ -427,7 +437,7 @@ impl<L: Log> Node<L> {
     }
 
     /// Begins a transfer, and remembers it so that the next one waits longer.
-    fn hand_over(&mut self, to: u64, reason: Reason) {
+    fn begin_transfer(&mut self, to: u64, reason: Reason) {
         let member = format!("{to:x}");
         let transfers = &mut self.transfers;
         if transfers.own().health > Health::Unknown || reason == Reason::Slow {

@@ -106,15 +106,16 @@ impl<L: Log> Node<L> {
     pub(in crate::store::raft) fn peer_health(&self) -> PeerHealth {
         let raft = &self.raw.raft;
         let last_index = raft.raft_log.last_index();
+        // A log is close if it has at least 90% of the leader's entries.
         let is_close = |matched: u64| matched * 10 >= last_index * 9;
-        let all = || raft.prs().iter();
+        let progresses = || raft.prs().iter();
         let is_active = |id: &u64| *id == raft.id || self.peers.is_heard(*id, 1);
 
         PeerHealth {
-            active: all().map(|(id, _)| *id).filter(is_active).collect(),
+            active: progresses().map(|(id, _)| *id).filter(is_active).collect(),
             // The node knows nothing about connections. The driver fills this in.
             steady: BTreeSet::new(),
-            in_sync: all()
+            in_sync: progresses()
                 // A dead member's log stays close while there are few writes, so it must also be
                 // active.
                 .filter(|(id, progress)| is_active(id) && is_close(progress.matched))
@@ -123,10 +124,10 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Returns the best target for a leadership transfer: of the active voters that `may` accepts, the
-    /// healthiest with the greatest reach and priority, and then the one with the longest log.
-    /// Returns `None` if this member is not the leader.
-    pub fn transferee(&self, may: impl Fn(u64) -> bool) -> Option<u64> {
+    /// Returns the best target for a leadership transfer: of the active voters that `is_allowed`
+    /// accepts, the healthiest with the greatest reach and priority, and then the one with the
+    /// longest log. Returns `None` if this member is not the leader.
+    pub fn transferee(&self, is_allowed: impl Fn(u64) -> bool) -> Option<u64> {
         if !self.is_leader() {
             return None;
         }
@@ -135,13 +136,13 @@ impl<L: Log> Node<L> {
         let active = self.peer_health().active;
         let is_eligible = |id: u64| {
             let is_voter = self.point().members.voters.contains(&id);
-            id != raft.id && is_voter && active.contains(&id) && may(id)
+            id != raft.id && is_voter && active.contains(&id) && is_allowed(id)
         };
 
         let others = raft.prs().iter().filter(|(id, _)| is_eligible(**id));
         let transferee = others.max_by_key(|(id, progress)| {
             (
-                rank(self.transfers.of(**id).unwrap_or_default()),
+                rank(self.transfers.condition_of(**id).unwrap_or_default()),
                 progress.matched,
             )
         });

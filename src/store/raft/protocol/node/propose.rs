@@ -128,6 +128,7 @@ impl<L: Log> Node<L> {
     pub(super) fn handle_forwarded(&mut self, message: Message) {
         if message.reject {
             for entry in message.entries {
+                // `committed` only removes the pending proposal and returns its token.
                 if let Some(token) = self.proposals.committed(entry.context) {
                     let reason = message.reject_hint;
                     self.forwarding.refused.push((token, reason));
@@ -148,6 +149,7 @@ impl<L: Log> Node<L> {
             match entry.get_entry_type() {
                 EntryType::EntryConfChangeV2 => self.forwarding.changes.push((message.from, entry)),
                 _ => {
+                    // If this fails, the sender's proposal times out with an unknown outcome.
                     let _ = self.append(entry);
                 }
             }

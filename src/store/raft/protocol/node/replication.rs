@@ -103,7 +103,8 @@ impl<L: Log> Node<L> {
         };
 
         let raft = &mut self.raw.raft;
-        // If the surplus messages were lost, each heartbeat would free the place of only one of them.
+        // Forget the in-flight messages if there are more than the new window allows. If they were
+        // lost, raft-rs would free only one slot for each heartbeat response.
         if let Some(progress) = raft.mut_prs().get_mut(id)
             && progress.ins.count() > window
         {

@@ -3,6 +3,9 @@
 //! The measure is the cluster itself. A write is *late* if the other members have committed its
 //! entries, and this member takes several times as long as they did. No write is late while all disks
 //! are equally slow, or while the quorum needs this member.
+//!
+//! The *lag* adds up the time during which some write was late, and shrinks slowly while none is.
+//! Its size decides the [`DiskHealth`].
 
 use super::Node;
 use crate::store::raft::protocol::log::Log;
@@ -53,6 +56,7 @@ struct TimedWrite {
 }
 
 impl TimedWrite {
+    /// Returns the time from which this write is late, if a quorum took `commit_time` to commit it.
     fn late_at(&self, commit_time: Duration) -> Duration {
         let grace = (commit_time * GRACE_FACTOR).clamp(GRACE_MIN, GRACE_MAX);
         let transfer = Duration::from_nanos(self.bytes as u64 * GRACE_NANOS_PER_BYTE);
@@ -69,10 +73,13 @@ pub(super) struct DiskMonitor {
     commit_time: Option<Duration>,
     /// The unfinished writes whose entries are not committed.
     uncommitted: VecDeque<TimedWrite>,
-    /// The other unfinished writes, each with the time from which it is late.
+    /// The unfinished writes whose entries the other members have already committed, each with the
+    /// time from which it is late.
     overtaken: VecDeque<(TimedWrite, Duration)>,
+    /// When the last write finished.
     finished_at: Duration,
     lag: Duration,
+    /// The time until which the disk counts as slow.
     slow_until: Duration,
 }
 
@@ -121,8 +128,9 @@ impl DiskMonitor {
         self.committed = self.committed.max(committed);
     }
 
+    /// Moves the clock to `now`, and updates the lag. `committed` is this member's commit index.
     pub(super) fn advance(&mut self, now: Duration, committed: u64) {
-        let passed = now - self.now;
+        let elapsed = now - self.now;
         self.now = now;
         self.committed = self.committed.max(committed);
 
@@ -137,8 +145,8 @@ impl DiskMonitor {
         }
 
         self.lag = match self.lateness(0) {
-            Some(lateness) => SLOW.min(self.lag + lateness.min(passed).min(STEP_MAX)),
-            None => self.lag.saturating_sub(passed / RECOVERY_DIVISOR),
+            Some(lateness) => SLOW.min(self.lag + lateness.min(elapsed).min(STEP_MAX)),
+            None => self.lag.saturating_sub(elapsed / RECOVERY_DIVISOR),
         };
         // A disk that is already slow stays so at a smaller lag.
         let slow_lag = if self.is_slow() { LAGGING } else { SLOW };
@@ -172,6 +180,7 @@ impl DiskMonitor {
         self.now < self.slow_until
     }
 
+    /// Returns whether an idle slow disk should be tested with a sync, to see if it has recovered.
     pub(super) fn is_probe_due(&self) -> bool {
         let is_idle = self.uncommitted.is_empty() && self.overtaken.is_empty();
         self.is_slow() && is_idle && self.now >= self.finished_at + PROBE_INTERVAL

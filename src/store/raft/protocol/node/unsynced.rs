@@ -17,6 +17,8 @@ const ENTRY_BYTES: usize = 256;
 /// waits for its disk and has not lost the entries that it has yet to acknowledge.
 const WAITS_FOR_DISK: u64 = 1;
 
+/// Returns whether a follower whose disk has stalled could have sent this message. Such a message
+/// does not show that its sender is healthy.
 pub(super) fn may_come_from_stalled_follower(message: &Message) -> bool {
     match message.get_msg_type() {
         MessageType::MsgHeartbeatResponse => message.log_term == WAITS_FOR_DISK,
@@ -33,15 +35,19 @@ struct PendingWrite {
 
 #[derive(Default)]
 pub(super) struct Unsynced {
-    /// The numbers of the last write, of the last durable one, and of the last one that has changed
-    /// the term or the vote.
+    /// The number of the last write. Writes that need a sync are numbered from 1.
     submitted: u64,
+    /// The number of the last durable write.
     durable: u64,
+    /// The number of the last write that has changed the term or the vote.
     voted: u64,
+    /// The term and the vote as of the last write.
     term_and_vote: (u64, u64),
     /// The commit index in the last write that had one.
     commit: Option<u64>,
+    /// The writes that are not durable yet, oldest first.
     writes: VecDeque<PendingWrite>,
+    /// The memory of the entries in `writes`.
     bytes: usize,
     /// The messages that wait, each with the number of the write that it waits for.
     held: VecDeque<(u64, Message)>,
@@ -94,14 +100,14 @@ impl Unsynced {
     /// Returns whether a message promises nothing that a crash could still undo.
     fn may_send(&self, message: &Message) -> bool {
         use MessageType::*;
-        let needed = match message.get_msg_type() {
+        let required_write = match message.get_msg_type() {
             MsgPropose | MsgReadIndex => 0,
             // These state the sender's term, but not what its disk holds.
             MsgAppend | MsgHeartbeat | MsgHeartbeatResponse | MsgReadIndexResp | MsgSnapshot
             | MsgTimeoutNow => self.voted,
             _ => self.submitted,
         };
-        needed <= self.durable
+        required_write <= self.durable
     }
 
     /// Keeps a message until the last submitted write is durable. Consecutive acknowledgements that
@@ -140,7 +146,9 @@ impl<L: Log> Node<L> {
 
         if batch.write.must_sync {
             self.unsynced.push(&batch.write, (raft.term, raft.vote));
-            // A vote is compared with the first entry of the leader that is elected.
+            // The disk monitor compares each write with the commit of some entry. That is the
+            // write's last entry if it has any. A vote is compared with the next index, which is
+            // the first entry of the leader that is elected. A probe uses 0, which is committed.
             let index = raft.raft_log.last_index() + u64::from(batch.write.entries.is_empty());
             let index = if is_probe { 0 } else { index };
             let Unsynced {
@@ -214,8 +222,10 @@ impl<L: Log> Node<L> {
 
         self.raw.advance_append_async(ready);
 
-        // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. It ignores
-        // a record below its persisted index, so this only drops the record.
+        // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. The record
+        // must therefore be dropped now, although its entries may not be durable yet. raft-rs
+        // ignores the entries of a record below its persisted index, so that index is raised for
+        // the duration of the call. `persisted` reports the entries once they are durable.
         let persisted = std::mem::replace(&mut self.raw.raft.raft_log.persisted, u64::MAX);
         self.raw.on_persist_ready(number);
         self.raw.raft.raft_log.persisted = persisted;
@@ -236,20 +246,20 @@ impl<L: Log> Node<L> {
         );
 
         unsynced.durable = number;
-        let done = unsynced
+        let durable_count = unsynced
             .writes
             .partition_point(|write| write.number <= number);
-        let mut last = None;
-        for write in unsynced.writes.drain(..done) {
+        let mut last_entry = None;
+        for write in unsynced.writes.drain(..durable_count) {
             unsynced.bytes -= write.bytes;
-            last = write.last.or(last);
+            last_entry = write.last.or(last_entry);
         }
         debug_assert!(
             !unsynced.writes.is_empty() || unsynced.bytes == 0,
             "a durable write must not count as unsynced"
         );
 
-        if let Some((index, term)) = last {
+        if let Some((index, term)) = last_entry {
             self.raw.raft.on_persist_entries(index, term);
         }
         self.disk.finish_writes(number);
@@ -299,18 +309,18 @@ impl<L: Log> Node<L> {
     pub(super) fn step_raft(&mut self, message: Message) {
         let from = message.from;
         let raft = &mut self.raw.raft;
-        let waits = message.get_msg_type() == MessageType::MsgHeartbeatResponse
+        let waits_for_disk = message.get_msg_type() == MessageType::MsgHeartbeatResponse
             && (message.log_term, message.term) == (WAITS_FOR_DISK, raft.term);
-        let mut before = None;
-        if waits && let Some(progress) = raft.mut_prs().get_mut(from) {
-            before = Some((progress.state, progress.paused));
+        let mut saved_progress = None;
+        if waits_for_disk && let Some(progress) = raft.mut_prs().get_mut(from) {
+            saved_progress = Some((progress.state, progress.paused));
             // raft-rs sends no entries to a peer in this state.
             progress.state = ProgressState::Snapshot;
         }
 
         // raft-rs rejects responses from removed members, which is expected.
         let _ = self.raw.step(message);
-        if let Some((state, paused)) = before
+        if let Some((state, paused)) = saved_progress
             && let Some(progress) = self.raw.raft.mut_prs().get_mut(from)
         {
             progress.state = state;
