@@ -63,7 +63,9 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
         let entries = entries.map_err(|error| unreadable(&error.to_string()))?;
 
         let is_committed = |entry: &Entry| {
-            is_only_voter &= !adds_voter(entry, log.owner);
+            if adds_voter(entry, log.owner) {
+                is_only_voter = false;
+            }
             is_only_voter || entry.index <= commit
         };
         let entries = entries.into_iter().take_while(is_committed);
@@ -92,7 +94,13 @@ fn adds_voter(entry: &Entry, own_id: u64) -> bool {
     let is_other_voter = |change: &ConfChangeSingle| {
         change.get_change_type() == ConfChangeType::AddNode && change.node_id != own_id
     };
-    entry.get_entry_type() != EntryType::EntryNormal
-        && !ConfChangeV2::parse_from_bytes(&entry.data)
-            .is_ok_and(|change| !change.changes.iter().any(is_other_voter))
+    if entry.get_entry_type() == EntryType::EntryNormal {
+        return false;
+    }
+
+    match ConfChangeV2::parse_from_bytes(&entry.data) {
+        Ok(change) => change.changes.iter().any(is_other_voter),
+        // A change that cannot be decoded might add one.
+        Err(_) => true,
+    }
 }

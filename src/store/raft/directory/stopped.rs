@@ -125,7 +125,8 @@ impl Stopped {
         let outcome = self.evaluate(self.unapplied()?.into_iter().map(to_committed).collect())?;
         // Collect the keys of the instance directory. An instance may exist only in entries that
         // are not applied yet, so the keys that those change are included.
-        let (start, end) = (Bytes::from(ENTRY), [ENTRY, &[0xff]].concat().into());
+        let start = Bytes::from(ENTRY);
+        let end = [ENTRY, &[0xff]].concat().into();
         let changed = outcome.changes.keys().cloned().map(Ok);
         let keys: Result<Vec<_>, _> = self.engine.keys(&start, &end).chain(changed).collect();
         let keys = keys.map_err(|error| self.fault(&error))?;

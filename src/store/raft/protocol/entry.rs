@@ -51,7 +51,12 @@ pub fn encode(batch: &Batch) -> Bytes {
     match &batch.guard {
         None => out.put_u8(NO_GUARD),
         Some(Guard { key, expected }) => {
-            out.put_u8(expected.as_ref().map_or(GUARD_ABSENT, |_| GUARD_VALUE));
+            let tag = if expected.is_some() {
+                GUARD_VALUE
+            } else {
+                GUARD_ABSENT
+            };
+            out.put_u8(tag);
             put_bytes(&mut out, key);
             if let Some(value) = expected {
                 put_bytes(&mut out, value);

@@ -142,8 +142,9 @@ impl Term {
     /// either mark is [`UNKNOWN`], only the numbers can be compared. And the shorter log may have
     /// ended before the first batch.
     fn begins_like(&self, other: &Self) -> bool {
-        let has_same_start = [self.mark, other.mark].contains(&UNKNOWN)
-            || (self.first == other.first && [NO_BATCH, self.mark].contains(&other.mark));
+        let is_start_unknown = self.mark == UNKNOWN || other.mark == UNKNOWN;
+        let may_have_same_batch = other.mark == NO_BATCH || other.mark == self.mark;
+        let has_same_start = is_start_unknown || (self.first == other.first && may_have_same_batch);
         self.number == other.number && has_same_start
     }
 }

@@ -396,9 +396,10 @@ impl<L: Log> Node<L> {
         // A sole voter becomes leader immediately, in a term that a crash could still undo. Hold
         // its messages until the term and vote are durable.
         let term_and_vote = (self.raw.raft.term, self.raw.raft.vote);
-        if std::mem::replace(&mut self.written, term_and_vote) == term_and_vote {
+        if self.written == term_and_vote {
             send.append(&mut late);
         }
+        self.written = term_and_vote;
 
         self.describe(&mut send);
         Some(ReadyBatch {
@@ -432,7 +433,9 @@ impl<L: Log> Node<L> {
         let mut entries = ready.take_committed_entries();
 
         let mut light = self.raw.advance_append(ready);
-        self.is_commit_unwritten |= light.commit_index().is_some();
+        if light.commit_index().is_some() {
+            self.is_commit_unwritten = true;
+        }
         send.append(&mut light.take_messages());
         self.describe(&mut send);
         entries.append(&mut light.take_committed_entries());

@@ -78,7 +78,8 @@ impl Observations {
     /// average over a longer time would be too late. The excess is kept to bridge short gaps.
     fn note_disk_reads(&mut self, observed: &Observed) {
         let total = observed.disk_read_bytes;
-        let earlier_total = self.disk_read_bytes.replace(total).unwrap_or(total);
+        let earlier_total = self.disk_read_bytes.unwrap_or(total);
+        self.disk_read_bytes = Some(total);
         let read_bytes = total.saturating_sub(earlier_total);
 
         let allowed_bytes = BUSY_READ_RATE * observed.tick.as_millis() as u64 / 1000;

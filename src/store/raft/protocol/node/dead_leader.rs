@@ -32,8 +32,10 @@ impl<L: Log> Node<L> {
         // split their votes. Each waits for one report more than the one before it. A member with
         // a slow disk goes after all others.
         let is_before = |id: &&u64| **id < raft.id && **id != report.leader;
-        let rank = voters.iter().filter(is_before).count()
-            + voters.len() * usize::from(self.disk.is_slow());
+        let mut rank = voters.iter().filter(is_before).count();
+        if self.disk.is_slow() {
+            rank += voters.len();
+        }
 
         if raft.leader_id != 0 {
             self.raw.raft.become_follower(report.term, 0);

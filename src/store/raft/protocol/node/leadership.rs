@@ -168,7 +168,9 @@ impl Transfers {
         self.forget_outdated();
 
         let commits = &mut self.leading.commits;
-        commits.extend(committed);
+        if let Some(index) = committed {
+            commits.push_back(index);
+        }
         if commits.len() as u64 > self.election_ticks / 2 + 1 {
             commits.pop_front();
         }

@@ -64,7 +64,8 @@ impl Unsynced {
 
     fn push(&mut self, write: &Write, term_and_vote: (u64, u64)) {
         self.submitted += 1;
-        if std::mem::replace(&mut self.term_and_vote, term_and_vote) != term_and_vote {
+        if self.term_and_vote != term_and_vote {
+            self.term_and_vote = term_and_vote;
             self.voted = self.submitted;
         }
 
@@ -149,8 +150,14 @@ impl<L: Log> Node<L> {
             // The disk monitor compares each write with the commit of some entry. That is the
             // write's last entry if it has any. A vote is compared with the next index, which is
             // the first entry of the leader that is elected. A probe uses 0, which is committed.
-            let index = raft.raft_log.last_index() + u64::from(batch.write.entries.is_empty());
-            let index = if is_probe { 0 } else { index };
+            let last_index = raft.raft_log.last_index();
+            let index = if is_probe {
+                0
+            } else if batch.write.entries.is_empty() {
+                last_index + 1
+            } else {
+                last_index
+            };
             let Unsynced {
                 submitted, bytes, ..
             } = self.unsynced;
@@ -179,7 +186,9 @@ impl<L: Log> Node<L> {
         );
 
         let mut late = std::mem::take(&mut batch.late);
-        late.extend((batch.ready.iter_mut()).flat_map(|ready| ready.take_persisted_messages()));
+        if let Some(ready) = &mut batch.ready {
+            late.extend(ready.take_persisted_messages());
+        }
         self.describe(&mut late);
 
         let unsynced = &mut self.unsynced;
