@@ -71,6 +71,7 @@ pub(super) fn page(
     }
 }
 
+/// Returns one page of `items`, which are already in scan order.
 pub(super) fn collect(
     mut items: impl Iterator<Item = Result<(Bytes, Bytes), StoreError>>,
     limit: PageLimit,
@@ -179,14 +180,15 @@ impl View {
         &self,
         keys: &[Bytes],
     ) -> Result<Vec<Option<Bytes>>, StoreError> {
-        let own = match self {
+        let own_values = match self {
             View::Local(view) if view.remote().is_some() => Box::pin(view.read_own(keys)).await,
             _ => None,
         };
-        let Some(mut values) = own else {
+        let Some(mut values) = own_values else {
             return self.get_many(keys).await;
         };
 
+        // Read the keys that the own copy lacks from the other member.
         let pairs = keys.iter().cloned().zip(&mut values);
         let (missing, slots): (Vec<_>, Vec<_>) = pairs.filter(|(_, value)| value.is_none()).unzip();
         for (slot, value) in slots.into_iter().zip(self.get_many(&missing).await?) {

@@ -28,16 +28,16 @@ pub(crate) fn parse_compact(text: &str) -> Result<Duration, String> {
         return Err(expected("an empty string"));
     }
 
-    let mut rest = text;
+    let mut unparsed = text;
     let mut seconds = 0.0;
-    while !rest.is_empty() {
-        let number_len = span(rest, |c| c.is_ascii_digit() || c == '.');
-        let (number, tail) = rest.split_at(number_len);
-        let unit_len = span(tail, |c| !c.is_ascii_digit() && c != '.');
+    while !unparsed.is_empty() {
+        let number_len = prefix_len(unparsed, |c| c.is_ascii_digit() || c == '.');
+        let (number, tail) = unparsed.split_at(number_len);
+        let unit_len = prefix_len(tail, |c| !c.is_ascii_digit() && c != '.');
         let (unit, tail) = tail.split_at(unit_len);
         let number: f64 = number.parse().map_err(|_| expected(text))?;
         seconds += number * seconds_per(unit).ok_or_else(|| expected(text))?;
-        rest = tail;
+        unparsed = tail;
     }
     Duration::try_from_secs_f64(seconds).map_err(|_| format!("the duration {text} is too long"))
 }
@@ -50,8 +50,9 @@ pub(crate) fn parse_with_default_unit(text: &str, unit: &str) -> Result<Duration
     }
 }
 
-fn span(text: &str, holds: impl Fn(char) -> bool) -> usize {
-    text.find(|c| !holds(c)).unwrap_or(text.len())
+/// Returns the length in bytes of the longest prefix whose characters all match.
+fn prefix_len(text: &str, matches: impl Fn(char) -> bool) -> usize {
+    text.find(|c| !matches(c)).unwrap_or(text.len())
 }
 
 fn seconds_per(unit: &str) -> Option<f64> {

@@ -24,6 +24,7 @@ const DECODED_FACTOR: usize = 8;
 pub struct Changes {
     /// Each step, and whether more events of its last revision may follow.
     steps: LocalBoxStream<'static, (anyhow::Result<Step>, bool)>,
+    /// Whether more events of the last received revision may follow.
     is_fragment: bool,
     source_kind: Option<ServerKind>,
     /// The last revision that the caller has.
@@ -114,7 +115,7 @@ impl Changes {
             && let Some(taken) = self.take_revision(&mut batch).now_or_never()
         {
             match taken {
-                Ok(taken) => bytes += taken,
+                Ok(revision_bytes) => bytes += revision_bytes,
                 Err(error) => self.error = Some(error),
             }
         }
@@ -144,8 +145,8 @@ impl Changes {
         Ok(bytes)
     }
 
-    /// Makes room for another response. Of the changes that the copy already has, the later ones are
-    /// enough for a comparison.
+    /// Makes room for another response. Fails if a new revision is too large. Changes that the copy
+    /// already has are dropped instead, because the later ones are enough for a comparison.
     fn limit_memory(&mut self) -> Result<()> {
         if self.partial_bytes > self.partial_bytes_max
             && let Some(last) = self.received.back()
@@ -159,11 +160,14 @@ impl Changes {
         Ok(())
     }
 
-    /// Waits until the first received revision from `least` on is whole, and returns it.
-    async fn receive(&mut self, least: i64) -> Result<i64> {
+    /// Waits until the first received revision from `min_revision` on is whole, and returns it. A
+    /// revision is whole if a later one has begun, or if the last response was not a fragment.
+    async fn receive(&mut self, min_revision: i64) -> Result<i64> {
         loop {
-            let first = self.received.partition_point(|kv| kv.mod_revision < least);
-            if let Some((first, last)) = self.received.get(first).zip(self.received.back())
+            let position = self
+                .received
+                .partition_point(|kv| kv.mod_revision < min_revision);
+            if let Some((first, last)) = self.received.get(position).zip(self.received.back())
                 && (first.mod_revision != last.mod_revision || !self.is_fragment)
             {
                 return Ok(first.mod_revision);
@@ -177,8 +181,9 @@ impl Changes {
                         .into_iter()
                         .filter_map(|event| change(event, self.source_kind));
                     for kv in changes {
-                        let last = self.received.back().map(|last| last.mod_revision);
-                        if last != Some(kv.mod_revision) && kv.mod_revision > self.revision {
+                        let last_revision = self.received.back().map(|last| last.mod_revision);
+                        if last_revision != Some(kv.mod_revision) && kv.mod_revision > self.revision
+                        {
                             self.partial_bytes = 0;
                         }
                         self.partial_bytes += held_bytes(&kv);
@@ -206,6 +211,7 @@ fn size_bytes(kv: &KeyValue) -> usize {
     size_of_val(kv) + kv.key.len() + kv.value.len()
 }
 
+/// Converts a watch event to a change, in which a deletion has the version 0.
 fn change(event: Event, source_kind: Option<ServerKind>) -> Option<KeyValue> {
     let kind = event.r#type();
     let mut kv = event.kv?;

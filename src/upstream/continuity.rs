@@ -30,10 +30,12 @@ impl fmt::Display for Mismatch {
     }
 }
 
-/// Fails if the copy, at revision `has`, is ahead of a source at revision `wanted`.
-pub(crate) fn check_not_ahead(has: i64, wanted: i64) -> Result<()> {
-    if has > wanted {
-        let text = format!("the copy is at revision {has} but the server is at {wanted}");
+/// Fails if the copy is ahead of its source.
+pub(crate) fn check_not_ahead(copy_revision: i64, source_revision: i64) -> Result<()> {
+    if copy_revision > source_revision {
+        let text = format!(
+            "the copy is at revision {copy_revision} but the server is at {source_revision}"
+        );
         return Err(Mismatch::Restored.because(text));
     }
     Ok(())
@@ -64,7 +66,8 @@ impl Upstream<'_> {
             if_supported(self.client.maintenance.status(request).await)?.unwrap_or_default();
         let revision = self.revision().await?;
 
-        // A gRPC proxy can send each request to another member.
+        // A gRPC proxy can send each request to another member. The status counts only if it comes
+        // from the member that has served the read.
         if status
             .header
             .is_some_and(|header| header.member_id == member)

@@ -123,6 +123,8 @@ impl From<Status> for SourceError {
 /// The public functions of the client return [`anyhow::Error`], so their errors get a type here.
 impl From<anyhow::Error> for SourceError {
     fn from(error: anyhow::Error) -> Self {
+        // Collect the messages that wrap the first error of a known type. They are put back around
+        // it below, from the innermost to the outermost.
         let contexts = error.chain().take_while(|cause| {
             let is_client =
                 cause.is::<Status>() || cause.is::<ConnectError>() || cause.is::<UsageError>();

@@ -29,6 +29,7 @@ pub struct Feed {
     unchecked: Option<i64>,
     /// How long the source has been ahead without sending events.
     silence: Duration,
+    /// The silence after which the keys of a kine source are next compared with the copy.
     kine_silence: Duration,
 }
 
@@ -63,8 +64,8 @@ impl Feed {
         replica: &mut impl Replica,
         wanted: i64,
     ) -> Result<bool> {
-        let has = replica.revision();
-        if self.unchecked == Some(has) {
+        let copy_revision = replica.revision();
+        if self.unchecked == Some(copy_revision) {
             if self.check(source, replica).await? {
                 return Ok(true);
             }
@@ -74,7 +75,7 @@ impl Feed {
             return Ok(true);
         }
 
-        if has < wanted {
+        if copy_revision < wanted {
             self.silence += WAIT;
             self.handle_silence(source, replica, wanted).await?;
         }
@@ -93,18 +94,20 @@ impl Feed {
         wanted: i64,
     ) -> Result<()> {
         if self.silence > SILENCE_MAX {
-            let has = replica.revision();
-            let error =
-                anyhow!("the server is at revision {wanted} but has sent no events after {has}");
+            let copy_revision = replica.revision();
+            let error = anyhow!(
+                "the server is at revision {wanted} but has sent no events after {copy_revision}"
+            );
             return Err(error.into());
         }
 
         // kine's progress notifications are unreliable, so only its keys can show that no event is
         // missing.
         if source.is_known_as(ServerKind::Kine) && self.silence >= self.kine_silence {
-            let begun = Instant::now();
+            let started = Instant::now();
             match verify::first_difference(source, replica, wanted).await? {
-                Some(_) => self.kine_silence = 2 * (self.silence + begun.elapsed()),
+                // Events are missing, so wait twice as long before comparing again.
+                Some(_) => self.kine_silence = 2 * (self.silence + started.elapsed()),
                 None => {
                     replica.skip(wanted).await?;
                     self.end_silence();
@@ -121,18 +124,19 @@ async fn check(
     replica: &impl Replica,
     changes: Vec<KeyValue>,
 ) -> Result<()> {
-    let mut last = BTreeMap::from_iter(changes.into_iter().map(|kv| (kv.key.clone(), kv)));
+    let mut last_changes = BTreeMap::from_iter(changes.into_iter().map(|kv| (kv.key.clone(), kv)));
     if source.is_known_as(ServerKind::Kine) {
-        last.remove(COMPACTION_KEY);
+        last_changes.remove(COMPACTION_KEY);
     }
 
-    let ours = replica
-        .versions(&Vec::from_iter(last.keys().cloned()))
+    let copies = replica
+        .versions(&Vec::from_iter(last_changes.keys().cloned()))
         .await?;
-    for (theirs, ours) in last.into_values().zip(ours) {
-        let is_same = match ours {
-            Some(ours) => verify::is_same(source, theirs, &ours),
-            None => theirs.version == 0,
+    for (change, copy) in last_changes.into_values().zip(copies) {
+        let is_same = match copy {
+            Some(copy) => verify::is_same(source, change, &copy),
+            // The copy lacks the key, so its last change must be a deletion.
+            None => change.version == 0,
         };
         if !is_same {
             return Err(Error::Diverged.into());

@@ -14,35 +14,36 @@ pub async fn append(replica: &mut impl Replica, changes: Vec<KeyValue>) -> Resul
     let live = replica.versions(&keys).await?.into_iter().flatten();
     let mut versions: HashMap<Bytes, i64> = live.map(|kv| (kv.key, kv.version)).collect();
 
-    // Changes without a gap between them, and the revision of the last.
-    let mut run = Vec::new();
-    let mut last = replica.revision();
-    let mut newest = last;
+    // `contiguous` collects changes without a gap between their revisions, and `last_kept` is the
+    // revision of the last of them. `last_seen` also counts the changes that are dropped.
+    let mut contiguous = Vec::new();
+    let mut last_kept = replica.revision();
+    let mut last_seen = last_kept;
     for mut kv in changes {
         let is_deletion = kv.version == 0;
-        newest = kv.mod_revision;
-        let before = versions.remove(&kv.key);
+        last_seen = kv.mod_revision;
+        let previous_version = versions.remove(&kv.key);
         // kine fills a gap in its revisions with the deletion of a key that never existed.
-        if kv.key == COMPACTION_KEY || (is_deletion && before.is_none()) {
+        if kv.key == COMPACTION_KEY || (is_deletion && previous_version.is_none()) {
             continue;
         }
 
         if !is_deletion {
-            kv.version = before.map_or(kv.version, |version| version + 1);
+            kv.version = previous_version.map_or(kv.version, |version| version + 1);
             versions.insert(kv.key.clone(), kv.version);
         }
 
-        if newest > last + 1 {
-            replica.append(std::mem::take(&mut run)).await?;
-            replica.skip(newest - 1).await?;
+        if last_seen > last_kept + 1 {
+            replica.append(std::mem::take(&mut contiguous)).await?;
+            replica.skip(last_seen - 1).await?;
         }
-        last = newest;
-        run.push(kv);
+        last_kept = last_seen;
+        contiguous.push(kv);
     }
 
-    replica.append(run).await?;
-    if newest > last {
-        replica.skip(newest).await?;
+    replica.append(contiguous).await?;
+    if last_seen > last_kept {
+        replica.skip(last_seen).await?;
     }
     Ok(())
 }

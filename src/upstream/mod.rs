@@ -165,10 +165,10 @@ impl<'a> Upstream<'a> {
     pub async fn download(&self, directory: &Path) -> Result<Option<Snapshot>> {
         let file = tempfile::tempfile_in(directory)
             .with_context(|| format!("cannot write in {}", directory.display()))?;
-        let written = file.try_clone().map_err(anyhow::Error::from)?;
+        let file_to_write = file.try_clone().map_err(anyhow::Error::from)?;
 
         // Leave free space, because the server may use the same disk.
-        let saved = download(&self.client, written, crate::store::disk::check_room).await;
+        let saved = download(&self.client, file_to_write, crate::store::disk::check_room).await;
         match saved.map_err(SourceError::from) {
             Err(error) if error.status().is_some_and(is_unsupported) => return Ok(None),
             saved => saved.map_err(|error| error.context(cannot_save(directory)))?,
@@ -200,8 +200,8 @@ impl<'a> Upstream<'a> {
         }
 
         let ttl_of = self.assumed_ttl();
-        let file = crate::runtime::task::spawn_blocking(move || listing.finish(revision, ttl_of));
-        let file = file.await.map_err(anyhow::Error::from)?;
+        let task = crate::runtime::task::spawn_blocking(move || listing.finish(revision, ttl_of));
+        let file = task.await.map_err(anyhow::Error::from)?;
         let (database, bytes) = database(&file.with_context(|| cannot_save(directory))?)?;
         Ok((Arc::new(database), bytes))
     }

@@ -4,7 +4,8 @@
 use crate::store::raft::{Generation, Summary};
 use serde::{Deserialize, Serialize};
 
-/// An archive of an earlier release, or of a source that is not a Raft member of kvtool, has none.
+/// The generation and the site of a source. An archive of an earlier release records none, and
+/// neither does one of a source that is not a Raft member of kvtool.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(crate) generation: u64,

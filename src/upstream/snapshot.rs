@@ -30,16 +30,16 @@ pub(crate) async fn download(
     file: File,
     check_room: fn(&StatVfs, u64) -> io::Result<()>,
 ) -> Result<Option<String>> {
-    let written = file.try_clone()?;
+    let downloaded = file.try_clone()?;
     let warning = fetch(client, &file, check_room).await?;
 
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = crate::runtime::task::spawn_blocking(move || {
         // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
-        if written.metadata()?.nlink() > 0 {
-            written.sync_all()?;
+        if downloaded.metadata()?.nlink() > 0 {
+            downloaded.sync_all()?;
         }
-        verify_hash(&written)
+        verify_hash(&downloaded)
     });
     match check.await?.context("cannot write the snapshot")? {
         Some(true) => Ok(warning),

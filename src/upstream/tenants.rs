@@ -45,7 +45,8 @@ pub(crate) struct Manifest {
     pub(crate) tenants: BTreeMap<String, Recorded>,
 }
 
-/// A limit is `None` if each server's flag applies, and 0 if there is none.
+/// What a manifest records about one instance. A limit is `None` if each server's flag applies, and
+/// 0 if the instance is unlimited.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Recorded {
     size_bytes: Option<u64>,
@@ -132,14 +133,15 @@ impl Manifest {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
+        // The format is read by itself first, because a later one may not parse as a manifest.
         #[derive(Deserialize)]
-        struct Front {
+        struct FormatOnly {
             format: u32,
         }
 
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
-        let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;
+        let FormatOnly { format } = serde_json::from_slice(bytes).map_err(malformed)?;
         ensure!(
             format <= FORMAT,
             UsageError::new(format!(
@@ -155,7 +157,8 @@ impl Manifest {
 }
 
 /// Returns the path of an instance's archive, or of its snapshot without `.db`. A name can hold any
-/// text, so each unusual byte becomes `_` and two hexadecimal digits.
+/// text, so each unusual byte becomes `_` and two hexadecimal digits. For example, the name `a/b`
+/// has the path `tenants/a_2fb`.
 pub(crate) fn path_of(name: &str) -> String {
     let escaped = name.bytes().enumerate().map(|(index, byte)| {
         let is_inner_dot = byte == b'.' && index > 0;
@@ -168,6 +171,7 @@ pub(crate) fn path_of(name: &str) -> String {
 
     let mut escaped = String::from_iter(escaped);
     if escaped.len() > FILE_NAME_BYTES_MAX {
+        // Leave space for two underscores and the 32 digits of the hash.
         escaped.truncate(FILE_NAME_BYTES_MAX - 34);
         escaped.push_str("__");
         let hash = digest(&SHA256, name.as_bytes());
@@ -209,6 +213,8 @@ pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsRespons
     Ok(without_reserved(listed)?.0)
 }
 
+/// Splits off the names of the instances that wait for a restore, and omits those that a restore
+/// has not finished.
 fn without_reserved(
     listed: Result<ListTenantsResponse, Status>,
 ) -> Result<(ListTenantsResponse, Vec<String>)> {
@@ -225,7 +231,7 @@ fn without_reserved(
     Ok((listed, reserved))
 }
 
-/// Returns the first of `names`, and the number of the others.
+/// Lists the first few `names` for a message, such as "a, b, c, d, e and 3 more".
 pub(crate) fn some_of(names: &[impl AsRef<str>]) -> String {
     let shown = names.iter().take(NAMED_MAX);
     let shown = shown.map(|name| printable(name.as_ref().as_bytes(), NAME_CHARS_MAX));

@@ -83,9 +83,9 @@ impl Upstream<'_> {
         }
 
         // A download on the connection of a watch would delay the events.
-        let mut own = self.clone();
-        own.reconnect().await?;
-        let snapshot = own.download(directory).await?;
+        let mut separate_source = self.clone();
+        separate_source.reconnect().await?;
+        let snapshot = separate_source.download(directory).await?;
         Ok(snapshot.map_or(Users::Unavailable, |(database, _)| Users::Changed(database)))
     }
 
@@ -149,7 +149,7 @@ impl Upstream<'_> {
 
     /// Returns the TTLs of leases. A lease that expires during the call has no time left.
     async fn leases(&self, ids: &[i64]) -> Result<Vec<Lease>> {
-        let asked = stream::iter(ids).map(async |&id| {
+        let lookups = stream::iter(ids).map(async |&id| {
             let mut backoff = Backoff::endless();
             let lease = loop {
                 match self.client.look_up_lease(id, false).await {
@@ -164,7 +164,7 @@ impl Upstream<'_> {
                 left_seconds: lease.ttl.max(0),
             })
         });
-        asked.buffer_unordered(LEASES_AT_ONCE).try_collect().await
+        lookups.buffer_unordered(LEASES_AT_ONCE).try_collect().await
     }
 
     /// Returns the function that gives the TTL of a lease without asking the source.

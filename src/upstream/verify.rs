@@ -8,11 +8,11 @@ use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
 
 /// Returns whether a key of the source equals its copy. kine's keys have no version.
-pub fn is_same(source: &Upstream<'_>, mut theirs: KeyValue, ours: &KeyValue) -> bool {
+pub fn is_same(source: &Upstream<'_>, mut original: KeyValue, copy: &KeyValue) -> bool {
     if source.is_known_as(ServerKind::Kine) {
-        theirs.version = ours.version;
+        original.version = copy.version;
     }
-    theirs == *ours
+    original == *copy
 }
 
 /// Describes the first difference between the copy's keys and the source's at `revision`.
@@ -21,8 +21,9 @@ pub async fn first_difference(
     replica: &impl Replica,
     revision: i64,
 ) -> Result<Option<String>> {
-    let matches =
-        |theirs, ours: Option<KeyValue>| ours.is_some_and(|ours| is_same(source, theirs, &ours));
+    let matches = |original, copy: Option<KeyValue>| {
+        copy.is_some_and(|copy| is_same(source, original, &copy))
+    };
     Ok(match compare(source, replica, revision, matches).await? {
         Err(difference) => Some(difference),
         Ok(listed) => {
@@ -39,11 +40,15 @@ pub async fn first_contradiction(
     replica: &impl Replica,
     revision: i64,
 ) -> Result<Option<String>> {
-    let has = replica.revision();
-    let matches = |theirs: KeyValue, ours: Option<KeyValue>| match ours {
-        _ if theirs.create_revision > has => true,
-        Some(ours) if theirs.mod_revision <= has => is_same(source, theirs, &ours),
-        Some(ours) => theirs.create_revision == ours.create_revision,
+    let copy_revision = replica.revision();
+    let matches = |original: KeyValue, copy: Option<KeyValue>| match copy {
+        // The key was created after the copy's revision, so the copy says nothing about it.
+        _ if original.create_revision > copy_revision => true,
+        // The key has not changed since that revision, so it must equal its copy.
+        Some(copy) if original.mod_revision <= copy_revision => is_same(source, original, &copy),
+        // The key has changed since, but it must have been created at the same revision.
+        Some(copy) => original.create_revision == copy.create_revision,
+        // The key existed at the copy's revision, but the copy lacks it.
         None => false,
     };
     Ok(compare(source, replica, revision, matches).await?.err())
@@ -62,9 +67,9 @@ async fn compare(
     while let Some(batch) = source.read(&mut scan, &bar).await? {
         listed += batch.len() as u64;
         let keys: Vec<_> = batch.iter().map(|kv| kv.key.clone()).collect();
-        for (theirs, ours) in batch.into_iter().zip(replica.versions(&keys).await?) {
-            let key = theirs.key.clone();
-            if !matches(theirs, ours) {
+        for (original, copy) in batch.into_iter().zip(replica.versions(&keys).await?) {
+            let key = original.key.clone();
+            if !matches(original, copy) {
                 let key = printable(&key, NAME_CHARS_MAX);
                 return Ok(Err(format!("the key {key} is missing or different")));
             }

@@ -129,7 +129,7 @@ impl Stopped {
         let end = [ENTRY, &[0xff]].concat().into();
         let changed = outcome.changes.keys().cloned().map(Ok);
         let keys: Result<Vec<_>, _> = self.engine.keys(&start, &end).chain(changed).collect();
-        let keys = keys.map_err(|error| self.fault(&error))?;
+        let keys = keys.map_err(|error| self.apply_error(&error))?;
         directory::states_of(&keys, &|key| self.get(&outcome, key))
     }
 
@@ -150,7 +150,7 @@ impl Stopped {
         entries: Vec<Committed>,
     ) -> Result<Outcome, StoreError> {
         evaluate(&*self.engine, &self.data_dir.point, entries).map_err(|failure| match failure {
-            ApplyFailure::State(error) => self.fault(&error),
+            ApplyFailure::State(error) => self.apply_error(&error),
             ApplyFailure::Entry(error) => unreadable(&error.to_string()),
         })
     }
@@ -163,11 +163,14 @@ impl Stopped {
     ) -> Result<Option<Bytes>, StoreError> {
         match outcome.changes.get(key) {
             Some(value) => Ok(value.clone()),
-            None => self.engine.record(key).map_err(|error| self.fault(&error)),
+            None => self
+                .engine
+                .record(key)
+                .map_err(|error| self.apply_error(&error)),
         }
     }
 
-    fn fault(&self, error: &fjall::Error) -> StoreError {
+    fn apply_error(&self, error: &fjall::Error) -> StoreError {
         self.engine.store_error("applying the Raft log", error)
     }
 }

@@ -97,9 +97,11 @@ pub(in crate::store::raft) struct Driver {
     /// How long a leader stays leader without hearing from a quorum.
     election_timeout: Duration,
     waiters: Waiters,
+    /// The proposals that wait until the cluster can accept them, oldest first.
     held: VecDeque<Held>,
     unapplied: ApplyQueue,
     flushes: Flushes,
+    /// The step in progress while an oversized log is being shortened.
     shortening: Option<Shortening>,
     disk_checks: DiskChecks,
     snapshots: Snapshots,
@@ -214,13 +216,13 @@ impl Driver {
 
     /// Starts the driver thread. It exits when the store is closed, fails or has no handles left.
     pub(in crate::store::raft) fn spawn(mut self, mut inbox: Inbox) -> Result<(), StoreError> {
-        let fault = |error: std::io::Error| {
+        let spawn_error = |error: std::io::Error| {
             StoreError::Fatal(format!("cannot start the Raft thread: {error}").into())
         };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_time()
             .build()
-            .map_err(fault)?;
+            .map_err(spawn_error)?;
 
         let thread = std::thread::Builder::new().name("kvtool-raft".into());
         // The driver and the inbox hold the replies of waiting callers. After a failure they must
@@ -230,7 +232,7 @@ impl Driver {
             Ok(reply) => self.close(reply),
             Err(failure) => self.fail(failure),
         };
-        thread.spawn(run).map_err(fault)?;
+        thread.spawn(run).map_err(spawn_error)?;
         Ok(())
     }
 
@@ -299,7 +301,7 @@ impl Driver {
             }
 
             self.propose_held();
-            let close = self.handle_requests(deferred.request, &mut inbox.requests)?;
+            let close_reply = self.handle_requests(deferred.request, &mut inbox.requests)?;
             while self.process_ready()? {}
 
             if let Some(reply) = deferred.snapshot_reply {
@@ -318,13 +320,13 @@ impl Driver {
                 // one.
                 self.waiters.clear();
                 self.held.clear();
-                self.closing = close.or(self.closing.take());
-            } else if close.is_some() {
+                self.closing = close_reply.or(self.closing.take());
+            } else if close_reply.is_some() {
                 // Callers may be waiting for committed entries.
                 self.writer.wait()?;
                 while self.process_ready()? {}
                 self.apply_committed(Stall::Wait)?;
-                return Ok(close);
+                return Ok(close_reply);
             }
         }
     }
@@ -340,6 +342,7 @@ impl Driver {
         let disk_check = OptionFuture::from(disk_check.map(tokio::time::sleep));
 
         tokio::select! {
+            // These two branches only wake the loop, which then acts on the log's progress.
             () = self.publisher.status.writer.finished() => {}
             Some(()) = disk_check => {}
             Some(message) = inbox.messages.recv() => self.step(message)?,

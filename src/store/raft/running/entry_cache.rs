@@ -22,6 +22,7 @@ impl EntryCache {
             return;
         };
 
+        // If the new entries do not continue or overlap the cached ones, all of those are dropped.
         let kept = self.position(first.index).unwrap_or(0);
         for entry in self.entries.drain(kept..) {
             self.bytes -= size(&entry);
@@ -67,13 +68,13 @@ impl EntryCache {
 
         // Stop at the limit to avoid copying entries that would be dropped.
         let mut bytes = 0;
-        let within = |entry: &&Entry| {
+        let fits_limit = |entry: &&Entry| {
             let fits = bytes == 0 || bytes + size(entry) <= bytes_max;
             bytes += size(entry);
             fits
         };
-        let within = self.entries.range(start..end).take_while(within);
-        Some(within.cloned().collect())
+        let entries = self.entries.range(start..end).take_while(fits_limit);
+        Some(entries.cloned().collect())
     }
 
     /// Returns the cache position of an index. The index may be one past the last entry.

@@ -89,6 +89,7 @@ pub(crate) fn save_served(directory: &Path, time_ms: i64) -> io::Result<()> {
         .create(true)
         .truncate(false)
         .open(path)?;
+    // The file holds the time and its bitwise complement, which serves as a checksum.
     file.write_all([time_ms, !time_ms].map(i64::to_be_bytes).as_flattened())
 }
 
@@ -96,7 +97,7 @@ pub(crate) fn save_served(directory: &Path, time_ms: i64) -> io::Result<()> {
 pub(crate) fn load_served(directory: &Path) -> i64 {
     let bytes = fs::read(directory.join(LOG).join(SERVED)).unwrap_or_default();
     match bytes.as_chunks().0 {
-        [time, check] if time.map(|byte| !byte) == *check => i64::from_be_bytes(*time),
+        [time, complement] if time.map(|byte| !byte) == *complement => i64::from_be_bytes(*time),
         _ => 0,
     }
 }

@@ -10,12 +10,12 @@ impl Drain for ToTracing {
     type Err = Never;
 
     fn log(&self, record: &Record<'_>, _: &OwnedKVList) -> Result<(), Never> {
-        let words = record.msg();
+        let text = record.msg();
         match record.level() {
-            Level::Critical | Level::Error => tracing::error!(target: "kvtool::raft", "{words}"),
-            Level::Warning => tracing::warn!(target: "kvtool::raft", "{words}"),
+            Level::Critical | Level::Error => tracing::error!(target: "kvtool::raft", "{text}"),
+            Level::Warning => tracing::warn!(target: "kvtool::raft", "{text}"),
             // raft-rs logs every step at info level, which is too verbose.
-            _ => tracing::debug!(target: "kvtool::raft", "{words}"),
+            _ => tracing::debug!(target: "kvtool::raft", "{text}"),
         }
         Ok(())
     }

@@ -29,6 +29,8 @@ impl Raft {
         self.member_unless(|transport, id| !transport.connected_for(id).is_zero())
     }
 
+    /// Returns another member for which `is_fit` does not hold. Once the transport is gone, it
+    /// holds for none.
     fn member_unless(&self, is_fit: impl Fn(&dyn RaftTransport, u64) -> bool) -> Option<Member> {
         let transport = self.transport.upgrade();
         // The transport takes locks of its own, so the membership is copied instead of borrowed.
@@ -89,7 +91,7 @@ impl Raft {
         // Read the progress before the membership: a member added in between can only connect
         // later.
         let progress = self.progress();
-        let is_new = |begin: u64| progress.applied <= begin;
+        let is_new = |log_start: u64| progress.applied <= log_start;
         let reason = if self.has_never_had_peers() {
             if progress.alone_since.is_none() {
                 return Err(
@@ -137,18 +139,18 @@ impl Raft {
         self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
             .await?;
 
-        let is_leading = |now: &Leadership| {
+        let is_leading = |leadership: &Leadership| {
             if to == self.id {
-                now.is_leader
+                leadership.is_leader
             } else {
-                now.leader == Some(to)
+                leadership.leader == Some(to)
             }
         };
         // The wait outlasts the driver's attempt. Otherwise the leadership could still move after
         // this function has reported that the transfer failed.
         let limit = self.quorum_timeout().max(5 * self.election_timeout);
-        let led = tokio::time::timeout(limit, leadership.wait_for(is_leading)).await;
-        Ok(matches!(led, Ok(Ok(_))))
+        let outcome = tokio::time::timeout(limit, leadership.wait_for(is_leading)).await;
+        Ok(matches!(outcome, Ok(Ok(_))))
     }
 
     /// Like [`transfer`](Self::transfer), but chooses a healthy member if `preferred` is not one.
@@ -180,7 +182,9 @@ impl Raft {
             {
                 let _ = self
                     .leadership()
-                    .wait_for(|now| now.leader.is_some_and(|leader| leader != self.id))
+                    .wait_for(|leadership| {
+                        leadership.leader.is_some_and(|leader| leader != self.id)
+                    })
                     .await;
             }
         };

@@ -57,8 +57,8 @@ impl Contents {
 
         let local = Local::open_replica(path, BlockCache::default())?;
         let engine = local.shared().engine().map_err(StoreError::Fatal)?;
-        let fault = |error| engine.store_error("checking for existing Raft state", &error);
-        Ok(match engine.record(POINT_KEY).map_err(fault)? {
+        let read_error = |error| engine.store_error("checking for existing Raft state", &error);
+        Ok(match engine.record(POINT_KEY).map_err(read_error)? {
             Some(_) => Self::Member,
             None if engine.is_empty() => Self::Nothing,
             None => Self::Data,
@@ -174,8 +174,9 @@ fn load(path: &Path, options: &Options) -> Result<(Local, DataDir), Failure> {
         None => create_log(path)?,
     };
 
-    let fault = |error| Failure::of_state(engine.store_error("reading the applied index", &error));
-    let data_dir = match engine.record(POINT_KEY).map_err(fault)? {
+    let read_error =
+        |error| Failure::of_state(engine.store_error("reading the applied index", &error));
+    let data_dir = match engine.record(POINT_KEY).map_err(read_error)? {
         Some(point) => DataDir::load(&engine, &wal, &point)?,
         None => DataDir::bootstrap(&engine, &wal, options)?,
     };
@@ -216,8 +217,8 @@ fn finish_initialization(path: &Path) -> Result<(), StoreError> {
     if !beginning.exists() {
         return Ok(());
     }
-    let done = fs::remove_file(&beginning).and_then(|()| sync_directory(path));
-    done.map_err(|error| initialization_failed(path, &error))
+    let removed = fs::remove_file(&beginning).and_then(|()| sync_directory(path));
+    removed.map_err(|error| initialization_failed(path, &error))
 }
 
 fn initialization_failed(path: &Path, error: &io::Error) -> StoreError {

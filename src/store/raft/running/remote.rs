@@ -58,7 +58,8 @@ pub(in crate::store::raft) struct Remote {
     store: watch::Sender<Option<Arc<dyn RemoteStore>>>,
     /// The highest index in the results of other members.
     seen: AtomicU64,
-    /// The index at which the own copy has a deletion that it has not been told of, or 0.
+    /// The index that this member's own copy must reach before a pending deletion is announced to
+    /// it, or 0 if no deletion is pending.
     deleted_at: AtomicU64,
     changes: broadcast::Sender<ChangedKeys>,
     /// Whether committed entries wait for this member's disk.
@@ -86,7 +87,9 @@ impl Remote {
         self.seen.load(Ordering::Acquire)
     }
 
-    fn see<T>(&self, (result, index): AtIndex<T>) -> T {
+    /// Records the index of another member's result, so that later views wait for it, and returns
+    /// the result.
+    fn note_index<T>(&self, (result, index): AtIndex<T>) -> T {
         self.seen.fetch_max(index, Ordering::AcqRel);
         result
     }
@@ -95,8 +98,8 @@ impl Remote {
     pub(in crate::store::raft) fn report(&self, keys: Option<&[Bytes]>) {
         if self.changes.receiver_count() > 0 {
             // A slice would keep its whole log entry in memory.
-            let copy = |keys: &[Bytes]| keys.iter().map(|key| key.to_vec().into()).collect();
-            let _ = self.changes.send(keys.map(copy));
+            let copy_keys = |keys: &[Bytes]| keys.iter().map(|key| key.to_vec().into()).collect();
+            let _ = self.changes.send(keys.map(copy_keys));
         }
     }
 }
@@ -144,6 +147,7 @@ impl Raft {
         }
     }
 
+    /// Serves views and batches through another member's `store`, until the result is dropped.
     pub(crate) fn use_remote(&self, store: Arc<dyn RemoteStore>) -> RemoteUse<'_> {
         self.set_remote(Some(store));
         let remote_use = RemoteUse(self);
@@ -163,17 +167,19 @@ impl Raft {
 
     /// Announces a deletion to the own copy. One that was seen elsewhere must be applied first.
     pub(in crate::store) fn announce_deletion(&self) {
+        // The index is at least 1, because 0 means that no deletion is pending.
         let index = self.remote().seen().max(1);
         self.remote().deleted_at.fetch_max(index, Ordering::Relaxed);
         self.announce_applied_deletion();
     }
 
+    /// Announces the pending deletion to the own copy, if that copy has applied it by now.
     pub(in crate::store::raft) fn announce_applied_deletion(&self) {
         let deleted_at = &self.remote().deleted_at;
         let index = deleted_at.load(Ordering::Relaxed);
         if (1..=self.progress().applied).contains(&index) {
             self.local.announce_deletion();
-            // This fails if there has been another deletion.
+            // This fails if there has been another deletion, which then stays pending.
             let _ = deleted_at.compare_exchange(index, 0, Ordering::Relaxed, Ordering::Relaxed);
         }
     }
@@ -220,7 +226,8 @@ impl Raft {
         }
     }
 
-    /// Opens a view of this handle's [`Replica`].
+    /// Opens a view of this handle's [`Replica`]. Unlike [`view`](Self::view), it may show the
+    /// state of any member.
     pub(in crate::store) async fn any_view(
         &self,
         consistency: Consistency,
@@ -243,55 +250,63 @@ impl Raft {
 
     /// Like [`view`](Self::view), but opens the view on another member while this one lags.
     async fn current_view(&self, consistency: Consistency) -> Result<LocalView, StoreError> {
-        let mut stores = self.remote().store.subscribe();
-        if stores.borrow().is_none() {
+        let mut store_changes = self.remote().store.subscribe();
+        if store_changes.borrow().is_none() {
             tokio::select! {
                 biased;
                 view = self.view(consistency) => return view,
-                _ = stores.changed() => {}
+                _ = store_changes.changed() => {}
             }
         }
 
-        let retrying = async {
+        // Start again whenever this member switches to another store, or back to its own.
+        let attempts = async {
             loop {
-                let store = stores.borrow_and_update().clone();
+                let store = store_changes.borrow_and_update().clone();
                 tokio::select! {
                     biased;
                     view = self.view_of(store, consistency) => return view,
-                    _ = stores.changed() => {}
+                    _ = store_changes.changed() => {}
                 }
             }
         };
-        let view = Box::pin(timeout(self.quorum_timeout(), retrying)).await;
+        let view = Box::pin(timeout(self.quorum_timeout(), attempts)).await;
         view.unwrap_or_else(|_| Err(behind()))
     }
 
+    /// Opens a view through `store`. Falls back to this member's own copy if there is no such
+    /// store, if it fails, or if the own copy catches up soon enough.
     async fn view_of(
         &self,
         store: Option<Arc<dyn RemoteStore>>,
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
         // This is Tokio's clock, like that of the timeouts, so that a simulation can pause it.
-        let began = tokio::time::Instant::now();
+        let started = tokio::time::Instant::now();
         if let Some(store) = store
             && let Some((view, index)) = store.view(consistency, self.required_index()).await
         {
-            let round_trip = Some(began.elapsed()).filter(|time| *time >= DISTANT);
+            // A nearby member is as quick to read as the own disk, so its round trip counts as 0.
+            let round_trip = Some(started.elapsed()).filter(|time| *time >= DISTANT);
             let round_trip = round_trip.unwrap_or_default().min(PEER_WAIT);
-            let patience = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
+            let large_read_wait = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
             let limit = match self.replica {
-                Replica::Near => patience,
+                Replica::Near => large_read_wait,
                 _ => round_trip,
             };
             if self.can_serve_within(index, limit).await {
                 return self.own_view();
             }
 
-            let view = self.remote().see((view, index));
+            let view = self.remote().note_index((view, index));
             if self.replica == Replica::Lasting {
                 view.outlast_hung_reads();
             }
-            return Ok(LocalView::of_remote(self.local.shared(), view, patience));
+            return Ok(LocalView::of_remote(
+                self.local.shared(),
+                view,
+                large_read_wait,
+            ));
         }
 
         self.view(consistency).await
@@ -307,17 +322,19 @@ impl Raft {
 
     /// Like [`apply`](Self::apply), but gets the result from another member while this one lags.
     pub(in crate::store) async fn any_apply(&self, batch: Batch) -> Result<(), ApplyError> {
-        let mut stores = self.remote().store.subscribe();
-        let store = stores.borrow().clone();
+        let mut store_changes = self.remote().store.subscribe();
+        let store = store_changes.borrow().clone();
         // A leader either recovers in a moment or transfers its leadership.
         if let Some(store) = store.filter(|_| !self.driver.leadership.borrow().is_leader) {
             self.limits().check(&batch)?;
-            return self.remote().see(store.apply(encode(&batch)).await);
+            return self.remote().note_index(store.apply(encode(&batch)).await);
         }
 
+        // If this member switches to another store while its own log hangs, the batch may not be
+        // applied here for a long time. Report its outcome as unknown instead of waiting.
         let overdue = async {
             loop {
-                let _ = stores.wait_for(Option::is_some).await;
+                let _ = store_changes.wait_for(Option::is_some).await;
                 Box::pin(sleep(PROPOSAL_WAIT)).await;
                 if self.driver.status.writer.busy_for() >= PROPOSAL_WAIT {
                     break;

@@ -86,16 +86,16 @@ impl Raft {
     ///
     /// Fails if the member stops before it has processed the snapshot.
     pub async fn install(&self, message: Message, mut stage: Stage) -> Result<(), StoreError> {
-        let lost = || StoreError::Unavailable("the snapshot was not installed".into());
+        let not_installed = || StoreError::Unavailable("the snapshot was not installed".into());
         let (taken, response) = oneshot::channel();
         let arrived = Arrived {
             message,
-            state: stage.state.take().ok_or_else(lost)?,
+            state: stage.state.take().ok_or_else(not_installed)?,
             taken,
         };
 
         let returned = call(&self.driver.snapshots, arrived, response).await;
-        stage.state = returned.ok_or_else(lost)?;
+        stage.state = returned.ok_or_else(not_installed)?;
 
         // A stale snapshot would only waste disk space. Anything left after an error is removed at
         // the next start.

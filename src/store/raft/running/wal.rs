@@ -75,6 +75,7 @@ pub(in crate::store::raft) struct GroupLog {
     pub(in crate::store::raft) owner: u64,
     /// The index recorded by [`Wal::force`], or 0 if there is none.
     forced: u64,
+    /// The compaction point: the index and the term of the last compacted entry.
     cut: (u64, u64),
     last_index: u64,
     recent: EntryCache,
@@ -98,7 +99,8 @@ pub(in crate::store::raft) struct LogFiles {
 /// Substrings that identify a full disk in raft-engine's errors, which have no error kind.
 const FULL: [&str; 3] = ["nospace", "ENOSPC", "No space left"];
 
-fn fault(doing: &str, error: &raft_engine::Error) -> StoreError {
+/// Converts an error of the log engine. `doing` completes the phrase "failed while".
+fn store_error(doing: &str, error: &raft_engine::Error) -> StoreError {
     if matches!(error, raft_engine::Error::Other(cause) if cause.is::<Overwritten>()) {
         return StoreError::Fatal(Overwritten.to_string().into());
     }
@@ -130,14 +132,15 @@ impl Wal {
         };
 
         let synced = Arc::new(recovery::recover(directory)?);
-        let fault = |error| fault("being opened", &error);
-        let engine = Engine::open_with_listeners(config, vec![synced.clone()]).map_err(fault)?;
+        let open_error = |error| store_error("being opened", &error);
+        let engine =
+            Engine::open_with_listeners(config, vec![synced.clone()]).map_err(open_error)?;
         crate::files::permissions::restrict(directory);
 
         recovery::remove_leaked_files(directory, &engine)?;
         // Earlier versions rewrote live data from old files. Purge those rewrites once they are
         // mostly obsolete.
-        engine.purge_expired_files().map_err(fault)?;
+        engine.purge_expired_files().map_err(open_error)?;
         Ok(Self(Arc::new(engine), synced))
     }
 
@@ -165,7 +168,7 @@ impl Wal {
         let Some(cut) = self.0.get(group, CUT_KEY) else {
             return Ok(None);
         };
-        let number = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
+        let parse_u64 = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
         let corrupt = || {
             StoreError::Unreadable(
                 "the Raft log is corrupt: remove the member, move its data directory aside and add \
@@ -173,14 +176,14 @@ impl Wal {
             )
         };
 
-        let index = number(cut.get(..8)).ok_or_else(corrupt)?;
-        let term = number(cut.get(8..)).ok_or_else(corrupt)?;
+        let index = parse_u64(cut.get(..8)).ok_or_else(corrupt)?;
+        let term = parse_u64(cut.get(8..)).ok_or_else(corrupt)?;
         let owner = self.0.get(group, OWNER_KEY);
-        let owner = number(owner.as_deref()).ok_or_else(corrupt)?;
+        let owner = parse_u64(owner.as_deref()).ok_or_else(corrupt)?;
         let forced = self.0.get(group, FORCED_KEY);
-        let forced = forced.map_or(Some(0), |index| number(Some(index.as_slice())));
+        let forced = forced.map_or(Some(0), |index| parse_u64(Some(index.as_slice())));
         let hard_state = self.0.get_message(group, HARD_STATE_KEY);
-        let hard_state = hard_state.map_err(|error| fault("being read", &error))?;
+        let hard_state = hard_state.map_err(|error| store_error("being read", &error))?;
 
         let log = GroupLog {
             wal: self.clone(),
@@ -209,13 +212,13 @@ impl Wal {
         point: &Point,
     ) -> Result<(GroupLog, HardState), StoreError> {
         let mut batch = LogBatch::default();
-        let begun = put_reset(&mut batch, group, (point.index, point.term))
+        let written = put_reset(&mut batch, group, (point.index, point.term))
             .and_then(|()| batch.put(group, OWNER_KEY.to_vec(), owner.to_be_bytes().to_vec()))
             .and_then(|()| self.write(&mut batch, true));
-        begun.map_err(|error| fault("being initialized", &error))?;
+        written.map_err(|error| store_error("being initialized", &error))?;
 
-        let begun = self.group(group)?;
-        begun.ok_or_else(|| {
+        let loaded = self.group(group)?;
+        loaded.ok_or_else(|| {
             StoreError::Unreadable("the Raft log is missing after it was initialized".into())
         })
     }
@@ -240,16 +243,16 @@ impl Wal {
         let written = batch
             .put_message(group, HARD_STATE_KEY.to_vec(), &raised)
             .and_then(|()| self.write(&mut batch, true));
-        written.map_err(|error| fault("being written", &error))
+        written.map_err(|error| store_error("being written", &error))
     }
 
     /// Durably records that force-new-cluster is about to apply the log up to `index`.
     pub(in crate::store::raft) fn force(&self, group: u64, index: u64) -> Result<(), StoreError> {
         let mut batch = LogBatch::default();
-        let noted = batch
+        let written = batch
             .put(group, FORCED_KEY.to_vec(), index.to_be_bytes().to_vec())
             .and_then(|()| self.write(&mut batch, true));
-        noted.map_err(|error| fault("being written", &error))?;
+        written.map_err(|error| store_error("being written", &error))?;
         Ok(())
     }
 }
@@ -275,7 +278,7 @@ impl GroupLog {
     fn unreadable(&self, error: &raft_engine::Error) -> LogError {
         let failure = self.failure.get_or_init(|| {
             let named = recovery::verify(Path::new(self.wal.0.path()), &self.wal.1).err();
-            let failure = named.unwrap_or_else(|| fault("being read", error));
+            let failure = named.unwrap_or_else(|| store_error("being read", error));
             // raft-rs may end the process with a panic that has no cause.
             tracing::error!("{failure}");
             failure
@@ -392,7 +395,7 @@ impl LogFiles {
     /// Records that the entry `index` is committed and durable.
     fn acknowledge(&self, index: u64) -> Result<(), StoreError> {
         let recorded = self.wal.1.acknowledged.set_entry(index);
-        recorded.map_err(|error| fault("being written", &error.into()))
+        recorded.map_err(|error| store_error("being written", &error.into()))
     }
 
     /// Writes a `Ready` atomically, and syncs it if required.
@@ -406,7 +409,7 @@ impl LogFiles {
             "the entries of a record must be consecutive"
         );
 
-        let begin = Instant::now();
+        let started = Instant::now();
         let group = self.group;
         let batch = &mut self.batch;
         let mut filled = Ok(());
@@ -421,10 +424,10 @@ impl LogFiles {
                 None => Ok(()),
             })
             .and_then(|()| self.wal.write(batch, write.must_sync));
-        filled.map_err(|error| fault("being written", &error))?;
+        filled.map_err(|error| store_error("being written", &error))?;
 
         if write.must_sync {
-            self.write_times.note_time(begin.elapsed());
+            self.write_times.note_time(started.elapsed());
         }
         Ok(())
     }
@@ -434,21 +437,23 @@ impl LogFiles {
         &self,
         (index, term): (u64, u64),
     ) -> Result<(), StoreError> {
-        let fault = |error| fault("being compacted", &error);
+        let compact_error = |error| store_error("being compacted", &error);
         let engine = &self.wal.0;
         let mut batch = LogBatch::default();
         batch.add_command(self.group, Command::Compact { index: index + 1 });
-        put_cut(&mut batch, self.group, (index, term)).map_err(fault)?;
+        put_cut(&mut batch, self.group, (index, term)).map_err(compact_error)?;
 
         // Rewrite these keys, which would otherwise keep an old file alive.
         for key in [OWNER_KEY, HARD_STATE_KEY, FORCED_KEY] {
             if let Some(value) = engine.get(self.group, key) {
-                batch.put(self.group, key.to_vec(), value).map_err(fault)?;
+                batch
+                    .put(self.group, key.to_vec(), value)
+                    .map_err(compact_error)?;
             }
         }
 
         // Sync, because the file with the previous compaction point may be deleted below.
-        self.wal.write(&mut batch, true).map_err(fault)?;
+        self.wal.write(&mut batch, true).map_err(compact_error)?;
 
         // Remove obsolete files. The engine's normal purge would also rewrite live entries from
         // other files, which is most of the log while a member lags. This call rewrites only up to
@@ -501,20 +506,22 @@ impl Log for GroupLog {
         }
 
         let mut entries = Vec::new();
-        // The files may lack the cached entries.
-        let cached = self
+        // The files may lack the cached entries, so read from them only up to the first of those,
+        // and take the remaining entries from the cache.
+        let first_cached = self
             .recent
             .first_index()
             .map_or(high, |first| first.min(high));
         let engine = &self.wal.0;
         let limit = usize::try_from(bytes_max).ok();
-        let read = engine.fetch_entries_to::<Indexed>(self.group, low, cached, limit, &mut entries);
+        let read =
+            engine.fetch_entries_to::<Indexed>(self.group, low, first_cached, limit, &mut entries);
         read.map_err(|error| self.unreadable(&error))?;
 
-        if low + entries.len() as u64 == cached && cached < high {
+        if low + entries.len() as u64 == first_cached && first_cached < high {
             entries.extend(
                 self.recent
-                    .entries(cached, high, bytes_max)
+                    .entries(first_cached, high, bytes_max)
                     .unwrap_or_default(),
             );
             raft::util::limit_size(&mut entries, Some(bytes_max));
@@ -697,12 +704,16 @@ mod tests {
             raft_engine::Error::TryAgain("error when append [Append:2]: nospace".to_owned()),
         ] {
             assert!(
-                fault("being written", &error)
+                store_error("being written", &error)
                     .to_string()
                     .contains("is full")
             );
         }
         let other = raft_engine::Error::Corruption("x".to_owned());
-        assert!(!fault("being read", &other).to_string().contains("is full"));
+        assert!(
+            !store_error("being read", &other)
+                .to_string()
+                .contains("is full")
+        );
     }
 }

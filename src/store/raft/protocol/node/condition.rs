@@ -16,7 +16,7 @@ const READ_STALL: Duration = Duration::from_secs(2);
 pub(in crate::store::raft) const APPLY_STALL: Duration = Duration::from_secs(10);
 /// A member counts as slow if it applies no committed entry for this long.
 const APPLY_SLOW: Duration = Duration::from_secs(1);
-/// A member that has restarted is connected to all others within this time.
+/// A member that comes back is connected to all others within this time.
 const STEADY_AFTER: Duration = Duration::from_secs(3);
 /// A disk is busy while it delivers more bytes a second than this. Even a throttled volume does, and
 /// the reads of ordinary requests come mostly from caches.

@@ -26,6 +26,7 @@ const UNAPPLIED_BYTES_MAX: usize = 32 << 20;
 /// What to do with committed entries during a write stall.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stall {
+    /// Leaves them in the queue until the stall ends.
     Queue,
     /// Lets the memtable grow beyond its size.
     Overfill,
@@ -117,8 +118,8 @@ impl Driver {
         while !self.unapplied.is_empty() {
             let engine = self.shared.engine().map_err(StoreError::Fatal)?;
             if stall == Stall::Wait || engine.has_capacity() {
-                let fault = |error| Failure::of_state(engine.store_error("applying", &error));
-                if let Some(memtable) = engine.rotate_if_full().map_err(fault)? {
+                let apply_error = |error| Failure::of_state(engine.store_error("applying", &error));
+                if let Some(memtable) = engine.rotate_if_full().map_err(apply_error)? {
                     self.flushes.record_sealed(memtable, self.node.point());
                 }
             } else if stall == Stall::Queue {
@@ -140,10 +141,11 @@ impl Driver {
             }
         }
 
-        let fault = |error| Failure::of_state(engine.store_error("applying", &error));
+        let apply_error = |error| Failure::of_state(engine.store_error("applying", &error));
         let is_data = |entry: &&Committed| matches!(entry.payload, Payload::Data(_));
         let mut batches = committed.iter().filter(is_data).peekable();
         let has_batches = batches.peek().is_some();
+        // An entry has a token only if a caller on this member waits for it.
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
 
         let mut history_record = None;
@@ -156,7 +158,7 @@ impl Driver {
 
         let outcome = evaluate(engine, self.node.point(), committed);
         let mut outcome = outcome.map_err(|failure| match failure {
-            ApplyFailure::State(error) => fault(error),
+            ApplyFailure::State(error) => apply_error(error),
             ApplyFailure::Entry(error) => StoreError::Unreadable(error.to_string().into()).into(),
         })?;
         self.node.record_guards(&outcome.guards);
@@ -187,7 +189,7 @@ impl Driver {
                 self.waiters.respond(token, response);
             }
         };
-        engine.apply(outcome.changes, notify).map_err(fault)?;
+        engine.apply(outcome.changes, notify).map_err(apply_error)?;
 
         if has_new_members {
             self.save_position();

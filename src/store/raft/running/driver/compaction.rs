@@ -99,12 +99,13 @@ impl Flushes {
         self.durable_index = point.index;
     }
 
-    /// Drops the oldest flushes until no more are left than `kept` allows, which is called with the
-    /// index of the oldest one. Returns the last one dropped, up to which the log can be compacted.
-    fn trim(&mut self, kept: impl Fn(u64) -> usize) -> Option<Position> {
+    /// Drops the oldest flushes until no more than `flushes_to_keep` are left. That function gets
+    /// the index of the oldest remaining flush. Returns the last flush that was dropped, up to
+    /// which the log can be compacted.
+    fn trim(&mut self, flushes_to_keep: impl Fn(u64) -> usize) -> Option<Position> {
         let mut cut = None;
         while let Some(oldest) = self.durable.front()
-            && self.durable.len() > kept(oldest.index)
+            && self.durable.len() > flushes_to_keep(oldest.index)
         {
             cut = self.durable.pop_front();
         }
@@ -191,20 +192,20 @@ impl Driver {
         };
 
         // Entries that a member still needs are kept for longer, as far as the disk has space.
-        let free = self.disk_checks.free_memtables;
-        let kept = |index: u64| {
+        let free_memtables = self.disk_checks.free_memtables;
+        let flushes_to_keep = |index: u64| {
             if index <= needed_after {
                 memtables
-            } else if self.node.keeps_log(index) && free >= LOG_MEMTABLES_MAX {
+            } else if self.node.keeps_log(index) && free_memtables >= LOG_MEMTABLES_MAX {
                 usize::MAX
-            } else if free >= SPARE_MEMTABLES_MIN {
+            } else if free_memtables >= SPARE_MEMTABLES_MIN {
                 LOG_MEMTABLES_MAX
             } else {
                 LOG_MEMTABLES
             }
         };
 
-        match self.flushes.trim(kept) {
+        match self.flushes.trim(flushes_to_keep) {
             Some(position) => self.cut_log_at(position),
             None => Ok(()),
         }

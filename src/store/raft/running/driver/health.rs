@@ -34,7 +34,10 @@ impl DiskChecks {
         }
     }
 
+    /// Returns a number of memtables for which the disk has space. Only the two thresholds that
+    /// log compaction uses are tested.
     fn check_space(shared: &Shared) -> usize {
+        // This call refreshes the result that `was_nearly_full` returns.
         shared.is_nearly_full();
         let sizes = [LOG_MEMTABLES_MAX, SPARE_MEMTABLES_MIN].into_iter();
         sizes
@@ -46,9 +49,10 @@ impl DiskChecks {
     /// Takes the result of the last check and starts the next one, unless the last is still running.
     pub(super) fn poll(&mut self, shared: &Arc<Shared>) -> Result<(), StoreError> {
         match self.running.as_mut().map(FutureExt::now_or_never) {
+            // The last check is still running.
             Some(None) => return Ok(()),
             Some(Some(Ok(checked))) => self.free_memtables = checked?,
-            // A panic has been logged.
+            // The last check has panicked, which has been logged, or this is the first one.
             Some(Some(Err(_))) | None => {}
         }
 
@@ -97,13 +101,17 @@ impl Driver {
     pub(super) fn report_condition(&mut self) {
         let status = &self.publisher.status;
         let management = status.management.get();
-        let is_stopping = management.is_some_and(|own| own.is_stopping.load(Ordering::Relaxed));
+        let is_stopping =
+            management.is_some_and(|management| management.is_stopping.load(Ordering::Relaxed));
 
         let members = &self.node.point().members;
-        let all = Vec::from_iter(members.voters.iter().chain(&members.learners).copied());
-        status.round_trips.lock().retain(|id, _| all.contains(id));
+        let member_ids = Vec::from_iter(members.voters.iter().chain(&members.learners).copied());
+        status
+            .round_trips
+            .lock()
+            .retain(|id, _| member_ids.contains(id));
 
-        let others = all.into_iter().filter(|id| *id != self.id);
+        let others = member_ids.into_iter().filter(|id| *id != self.id);
         let connections = others.map(|member| Connection {
             member,
             age: self.transport.connected_for(member),
@@ -119,7 +127,9 @@ impl Driver {
             apply_wait: self.unapplied.stalled_for(),
             read_wait: self.shared.longest_read(),
             disk_read_bytes: disk_read_bytes().unwrap_or(0),
-            connections: connections.filter(|to| !to.age.is_zero()).collect(),
+            connections: connections
+                .filter(|connection| !connection.age.is_zero())
+                .collect(),
         };
 
         self.disk_checks.read_wait = observed.read_wait;
@@ -130,14 +140,15 @@ impl Driver {
     /// Checks whether a quorum has free disk space.
     pub(super) fn watch_disks(&self) {
         let is_full = self.shared.was_nearly_full();
-        let free_space = |id: u64| {
+        // This returns `None` for a member that has not reported recently.
+        let reported_space = |id: u64| {
             if id == self.id {
                 Some(!is_full)
             } else {
                 self.transport.has_room(id)
             }
         };
-        let has_space = |id: u64| free_space(id) == Some(true);
+        let has_space = |id: u64| reported_space(id) == Some(true);
 
         let is_cluster_full = {
             let members = self.members();
@@ -145,7 +156,7 @@ impl Driver {
             // full.
             members
                 .voters()
-                .any(|voter| free_space(voter.id) == Some(false))
+                .any(|voter| reported_space(voter.id) == Some(false))
                 && !members.have_quorum(has_space)
         };
         self.publish_cluster_full(is_cluster_full);

@@ -18,14 +18,19 @@ impl Driver {
         }
 
         let from = message.from;
-        if let Some((own, leader)) = self.history.as_ref().zip(self.history_in(&message))
-            && leader.compare(own) == Relation::Forked
+        if let Some((own_history, leader_history)) =
+            self.history.as_ref().zip(self.history_in(&message))
+            && leader_history.compare(own_history) == Relation::Forked
         {
             // After force-new-cluster, the sender may lead what is left of the old cluster.
-            if own.generation.ancestors.contains(&leader.generation.id) {
+            if own_history
+                .generation
+                .ancestors
+                .contains(&leader_history.generation.id)
+            {
                 return Ok(());
             }
-            let index = own.committed;
+            let index = own_history.committed;
             return Err(self.stop_forked(from, Fork::Snapshot { index }));
         }
 
@@ -56,7 +61,9 @@ impl Driver {
     /// known to have committed. Only votes from old copies of directories can elect such a member.
     fn would_elect_outdated_log(&self, message: &Message) -> bool {
         use MessageType::*;
-        let candidate = match message.get_msg_type() {
+        // The term and the index of the candidate's last entry. If the message grants a vote, the
+        // candidate is this member.
+        let candidate_last_entry = match message.get_msg_type() {
             MsgRequestPreVote | MsgRequestVote => (message.log_term, message.index),
             MsgRequestPreVoteResponse | MsgRequestVoteResponse if !message.reject => {
                 self.node.log().last_entry()
@@ -65,7 +72,8 @@ impl Driver {
         };
 
         let management = self.publisher.status.management.get();
-        management.is_some_and(|management| candidate < *management.committed_elsewhere.lock())
+        management
+            .is_some_and(|management| candidate_last_entry < *management.committed_elsewhere.lock())
     }
 
     /// Stops the member for good if a rejected message shows that its log cannot be trusted.

@@ -33,8 +33,9 @@ pub(in crate::store::raft) struct Status {
     /// The last round trip to each member, unless traffic has distorted it.
     pub(in crate::store::raft) round_trips: Mutex<HashMap<u64, Option<Duration>>>,
     pub(in crate::store::raft) remote: Remote,
-    /// The last measured disk usage, and a lock that is held during a measurement.
+    /// The last measured disk usage.
     pub(in crate::store::raft) usage: Mutex<Usage>,
+    /// Held while the disk usage is being measured.
     pub(in crate::store::raft) measuring: Arc<tokio::sync::Mutex<()>>,
     pub(in crate::store::raft) repairs: RepairStatus,
     pub(in crate::store::raft) generation: Mutex<Option<Generation>>,
@@ -127,14 +128,15 @@ impl Driver {
             && members.voters_outgoing.is_empty()
             && members.learners.is_empty();
         // An entry of the leader's own term comes after every entry that was committed earlier.
-        let is_leading = status.role == Role::Leader && status.term == *term;
+        let is_established_leader = status.role == Role::Leader && status.term == *term;
 
-        let before = self.publisher.status.progress.load().alone_since;
+        let was_alone_since = self.publisher.status.progress.load().alone_since;
         self.publisher.status.progress.store(Arc::new(Progress {
             committed: self.node.committed_index(),
             applied: *index,
             is_learner: members.learners.contains(&self.id),
-            alone_since: (is_alone && is_leading).then(|| before.unwrap_or(*index)),
+            alone_since: (is_alone && is_established_leader)
+                .then(|| was_alone_since.unwrap_or(*index)),
         }));
         self.publisher.status.remote.progressed.notify_waiters();
     }
@@ -195,6 +197,7 @@ impl Driver {
             until: (is_leader && !is_alone).then(|| Instant::now() + self.election_timeout),
         };
 
+        // Always store the new deadline, but wake the receivers only if something else has changed.
         self.publisher.leadership.send_if_modified(|published| {
             let is_same = published.is_leader == current.is_leader
                 && published.leader == current.leader

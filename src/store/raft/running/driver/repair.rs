@@ -44,8 +44,8 @@ impl Driver {
 
         let voters = &self.node.point().members.voters;
         let is_possible = attempts.are_left() && voters.iter().any(|id| *id != self.id);
-        let status = &self.publisher.status.repairs.is_possible;
-        status.store(is_possible, Ordering::Relaxed);
+        let published = &self.publisher.status.repairs.is_possible;
+        published.store(is_possible, Ordering::Relaxed);
         self.node.want_state(is_corrupt && is_possible);
 
         if is_corrupt && is_possible && !was_repairing {
@@ -77,6 +77,8 @@ impl Driver {
             return Ok(());
         };
 
+        // The snapshot may be older than this member's state. Bring it up to the applied index by
+        // replaying this member's log, and then give it that position and membership.
         let applied = self.node.point();
         let log = self.node.log();
         let records: ChangeSet = [

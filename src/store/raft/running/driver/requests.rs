@@ -165,9 +165,10 @@ impl Driver {
 
         // A learner does not count against the quorum, and may be what replaces a dead member.
         let is_managed = self.publisher.status.management.get().is_some();
-        let is_safe = is_managed && matches!(&change, Change::Add(member) if member.is_learner);
+        let skips_strict_checks =
+            is_managed && matches!(&change, Change::Add(member) if member.is_learner);
         let policy = Policy {
-            is_strict: self.policy.is_strict && !is_safe,
+            is_strict: self.policy.is_strict && !skips_strict_checks,
             ..self.policy
         };
         self.members().plan(change, &health, policy)

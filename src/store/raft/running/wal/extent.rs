@@ -42,6 +42,7 @@ impl LogExtent {
     pub(super) fn add(&mut self, mut footer: &[u8]) -> Option<()> {
         let footer = &mut footer;
         for _ in 0..take_number(footer)? {
+            // Items of other groups must be parsed too, in order to get past them.
             let mut other_group = Self::default();
             let extent = if take_number(footer)? == GROUP {
                 &mut *self
@@ -70,10 +71,10 @@ impl LogExtent {
         }
 
         // New entries may replace the last ones, but none that were compacted.
-        let before = first.checked_sub(1)?;
-        let skips_entries = self.last_entry.is_some_and(|last| before > last);
-        self.has_gap |= skips_entries || before < self.cut;
-        self.last_entry = before.checked_add(count);
+        let previous_index = first.checked_sub(1)?;
+        let skips_entries = self.last_entry.is_some_and(|last| previous_index > last);
+        self.has_gap |= skips_entries || previous_index < self.cut;
+        self.last_entry = previous_index.checked_add(count);
         Some(())
     }
 
@@ -103,13 +104,13 @@ impl LogExtent {
     }
 }
 
-fn take_number(rest: &mut &[u8]) -> Option<u64> {
-    prost::encoding::decode_varint(rest).ok()
+fn take_number(unread: &mut &[u8]) -> Option<u64> {
+    prost::encoding::decode_varint(unread).ok()
 }
 
-fn take_bytes<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
-    let length = usize::try_from(take_number(rest)?).ok()?;
-    let (bytes, after) = rest.split_at_checked(length)?;
-    *rest = after;
+fn take_bytes<'a>(unread: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let length = usize::try_from(take_number(unread)?).ok()?;
+    let (bytes, after) = unread.split_at_checked(length)?;
+    *unread = after;
     Some(bytes)
 }

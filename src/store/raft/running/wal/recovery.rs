@@ -9,10 +9,13 @@
 //!
 //! CRCs are little-endian, and other integers are big-endian. Since version 2, the footer's CRC is
 //! XORed with the file number, so the old batches in a reused file are invalid.
+//!
+//! That value is called the file's *signature* here. The engine has two *queues* of files: one to
+//! which it appends, and one to which it has rewritten live entries from old files.
 
 use super::extent::LogExtent;
 use super::synced_end::SyncedEnd;
-use super::{CUT_KEY, fault};
+use super::{CUT_KEY, store_error};
 use crate::store::StoreError;
 use crate::store::local::log_file::{self, Frame, LogFile, corrupt};
 use crate::store::local::{Acknowledged, sync_directory};
@@ -36,7 +39,7 @@ const SEARCHED_FOOTER_BYTES_MAX: usize = 16 << 10;
 const SECTOR_BYTES: usize = 512;
 
 fn failed(error: io::Error) -> StoreError {
-    fault("being opened", &error.into())
+    store_error("being opened", &error.into())
 }
 
 fn missing(directory: impl AsRef<Path>, seq: u64) -> StoreError {
@@ -50,18 +53,18 @@ fn missing(directory: impl AsRef<Path>, seq: u64) -> StoreError {
 pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
     let data_dir = directory.parent().unwrap_or(directory);
     let acknowledged = Acknowledged::open(data_dir).map_err(failed)?;
-    let appended = live_files(directory, LogQueue::Append)?;
-    let rewritten = live_files(directory, LogQueue::Rewrite)?;
+    let append_files = live_files(directory, LogQueue::Append)?;
+    let rewrite_files = live_files(directory, LogQueue::Rewrite)?;
 
     let (last_synced, _) = acknowledged.log_end();
-    if appended.is_empty() && last_synced > 0 && directory.is_dir() {
+    if append_files.is_empty() && last_synced > 0 && directory.is_dir() {
         return Err(missing(directory, last_synced));
     }
 
     // Nothing is cut until all files have been checked.
     let newest_files = [
-        check(&rewritten, (0, 0))?,
-        check(&appended, acknowledged.log_end())?,
+        check(&rewrite_files, (0, 0))?,
+        check(&append_files, acknowledged.log_end())?,
     ];
     for newest in newest_files.into_iter().flatten() {
         newest.cut_tail(directory).map_err(failed)?;
@@ -157,7 +160,7 @@ fn live_files(directory: &Path, queue: LogQueue) -> Result<Vec<(FileId, PathBuf)
     let mut files = files(directory, queue).map_err(failed)?;
     let mut pairs = files.windows(2);
     let gap = pairs.rposition(|pair| pair[0].0.seq + 1 != pair[1].0.seq);
-    Ok(files.split_off(gap.map_or(0, |before| before + 1)))
+    Ok(files.split_off(gap.map_or(0, |last_before_gap| last_before_gap + 1)))
 }
 
 /// The newest file of a queue, which is the only one that a crash can leave incomplete.
@@ -300,6 +303,7 @@ fn check_newest(
 
 /// Returns whether a sector is blank from the offset `at` on, and a later one is not.
 fn has_hole(bytes: &[u8], at: usize) -> bool {
+    // The first piece runs from `at` to the next sector boundary, and may be empty.
     let (first, rest) = bytes.split_at(at.next_multiple_of(SECTOR_BYTES).min(bytes.len()));
     let sectors = std::iter::once(&first[at..]).chain(rest.chunks(SECTOR_BYTES));
     let is_blank = |sector: &[u8]| !sector.is_empty() && sector.iter().all(|byte| *byte == 0);
@@ -343,8 +347,8 @@ fn parse(bytes: &[u8], at: usize, signature: u32, footer_max: usize) -> Option<(
     let footer_at = header as u64;
 
     let batch = rest.get(..usize::try_from(length).ok()?)?;
-    let (front, footer) = batch.split_at_checked(usize::try_from(footer_at).ok()?)?;
-    let entries = front.get(BATCH_HEADER_BYTES..)?;
+    let (before_footer, footer) = batch.split_at_checked(usize::try_from(footer_at).ok()?)?;
+    let entries = before_footer.get(BATCH_HEADER_BYTES..)?;
 
     // No CRC covers the compression type, and entries are never compressed.
     let is_intact =
@@ -366,7 +370,7 @@ fn matches_crc(block: &[u8], signature: u32) -> bool {
 /// lost, so this fails if the remaining log is incomplete.
 pub(super) fn remove_leaked_files(directory: &Path, engine: &Engine) -> Result<(), StoreError> {
     let queue = LogQueue::Append;
-    let (first, _) = engine.file_span(queue);
+    let (first_active, _) = engine.file_span(queue);
     let is_complete = |group: &u64| {
         let cut = engine.get(*group, CUT_KEY);
         let cut = cut.and_then(|cut| Some(u64::from_be_bytes(*cut.first_chunk()?)));
@@ -378,12 +382,12 @@ pub(super) fn remove_leaked_files(directory: &Path, engine: &Engine) -> Result<(
     };
 
     let groups = engine.raft_groups();
-    if first > 1 && (groups.is_empty() || !groups.iter().all(is_complete)) {
-        return Err(missing(directory, first - 1));
+    if first_active > 1 && (groups.is_empty() || !groups.iter().all(is_complete)) {
+        return Err(missing(directory, first_active - 1));
     }
 
     for (id, path) in files(directory, queue).map_err(failed)? {
-        if id.seq < first {
+        if id.seq < first_active {
             fs::remove_file(path).map_err(failed)?;
         }
     }

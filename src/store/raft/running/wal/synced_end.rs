@@ -108,10 +108,11 @@ impl SyncedEnd {
 }
 
 impl SyncedBatch {
-    /// `cp` overwrites a file in place, while rsync and tar put a new file under its name.
+    /// Returns whether another process has replaced this batch. `cp` overwrites a file in place,
+    /// which changes the checksum, while rsync and tar put a new file under its name.
     fn is_gone(&self) -> bool {
-        let named = self.file.path.metadata();
-        if named.is_ok_and(|named| named.ino() != self.file.inode) {
+        let metadata = self.file.path.metadata();
+        if metadata.is_ok_and(|metadata| metadata.ino() != self.file.inode) {
             return true;
         }
 

@@ -19,6 +19,7 @@ type Task = Box<dyn FnOnce(&mut LogFiles) -> Result<(), StoreError> + Send>;
 /// The work that waits for the disk, in the order in which it is done.
 #[derive(Default)]
 struct Work {
+    /// The index to record in `ACKNOWLEDGED`.
     acknowledged: Option<u64>,
     tasks: Vec<Task>,
     write: Write,
@@ -29,6 +30,7 @@ struct Work {
 #[derive(Default)]
 struct Queue {
     work: Work,
+    /// Whether the thread has been asked to do `work`.
     is_due: bool,
     is_closed: bool,
 }
