@@ -127,8 +127,9 @@ impl<'a> Upstream<'a> {
     /// Returns whether the source has compacted `revision`.
     pub async fn has_compacted(&self, revision: i64) -> Result<bool> {
         match self.read_at(revision).await {
+            Ok(()) => Ok(false),
             Err(status) if is_compacted(&status) => Ok(true),
-            read => Ok(read.map(|()| false)?),
+            Err(status) => Err(status.into()),
         }
     }
 

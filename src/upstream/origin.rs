@@ -39,7 +39,8 @@ impl Origin {
             ancestors: self.ancestors.clone(),
             ..Generation::first(self.generation, 0)
         };
-        let is_heir = is_latest && [0, site].contains(&self.site);
+        let may_be_same_site = self.site == 0 || self.site == site;
+        let is_heir = is_latest && may_be_same_site;
         parent.restored(rand::random(), now_ms, is_heir)
     }
 }

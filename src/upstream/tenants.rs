@@ -135,13 +135,13 @@ impl Manifest {
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
         // The format is read by itself first, because a later one may not parse as a manifest.
         #[derive(Deserialize)]
-        struct FormatOnly {
+        struct Front {
             format: u32,
         }
 
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
-        let FormatOnly { format } = serde_json::from_slice(bytes).map_err(malformed)?;
+        let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;
         ensure!(
             format <= FORMAT,
             UsageError::new(format!(
@@ -182,7 +182,8 @@ pub(crate) fn path_of(name: &str) -> String {
 
 /// Lists the instances of a source, without those that a restore has not finished.
 pub(crate) async fn list(client: &Client) -> Result<ListTenantsResponse> {
-    Ok(list_with_reserved(client).await?.0)
+    let (listed, _reserved) = list_with_reserved(client).await?;
+    Ok(listed)
 }
 
 /// Like [`list`], but also returns the names of the instances that wait for a restore.
@@ -210,7 +211,8 @@ pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsRespons
             );
         }
     }
-    Ok(without_reserved(listed)?.0)
+    let (listed, _reserved) = without_reserved(listed)?;
+    Ok(listed)
 }
 
 /// Splits off the names of the instances that wait for a restore, and omits those that a restore

@@ -45,7 +45,9 @@ impl EntryCache {
             && self.entries.len() > 1
             && self.first_index() < Some(unwritten)
         {
-            self.bytes -= self.entries.pop_front().map_or(0, |entry| size(&entry));
+            if let Some(oldest) = self.entries.pop_front() {
+                self.bytes -= size(&oldest);
+            }
         }
     }
 

@@ -73,9 +73,10 @@ impl Liveness {
 
     /// Returns whether a backup has recently reached a quorum that this server could not reach.
     pub(crate) fn is_archive_written(&self, now_ms: i64) -> bool {
+        let (_, last_quorum_ms) = self.quorum_ms;
         let cut_off_ms = self
             .started_ms
-            .max(self.quorum_ms.1)
+            .max(last_quorum_ms)
             .saturating_add(BACKUP_LAG_MS);
         self.archived_ms > cut_off_ms.max(now_ms - BACKUP_INTERVAL_MS)
     }

@@ -177,7 +177,9 @@ impl Raft {
     pub(in crate::store::raft) fn announce_applied_deletion(&self) {
         let deleted_at = &self.remote().deleted_at;
         let index = deleted_at.load(Ordering::Relaxed);
-        if (1..=self.progress().applied).contains(&index) {
+        let applied = self.progress().applied;
+        let is_pending = index != 0;
+        if is_pending && index <= applied {
             self.local.announce_deletion();
             // This fails if there has been another deletion, which then stays pending.
             let _ = deleted_at.compare_exchange(index, 0, Ordering::Relaxed, Ordering::Relaxed);

@@ -53,14 +53,17 @@ impl MessageExt for Indexed {
 
 /// The logs of all groups of a process.
 #[derive(Clone)]
-pub(in crate::store::raft) struct Wal(Arc<Engine>, Arc<SyncedEnd>);
+pub(in crate::store::raft) struct Wal {
+    engine: Arc<Engine>,
+    synced: Arc<SyncedEnd>,
+}
 
 impl Drop for Wal {
     fn drop(&mut self) {
         // The engine truncates its newest file when it closes. If another log has been copied
         // there, that would cut off the end of the copy, so the engine stays open until the process
         // exits.
-        let Self(engine, synced) = self;
+        let Self { engine, synced } = self;
         if synced.check().is_err() {
             std::mem::forget(engine.clone());
         }
@@ -141,7 +144,10 @@ impl Wal {
         // Earlier versions rewrote live data from old files. Purge those rewrites once they are
         // mostly obsolete.
         engine.purge_expired_files().map_err(open_error)?;
-        Ok(Self(Arc::new(engine), synced))
+        Ok(Self {
+            engine: Arc::new(engine),
+            synced,
+        })
     }
 
     /// Writes a batch. A batch with entries must be synced, because recovery relies on that.
@@ -150,7 +156,7 @@ impl Wal {
             return Ok(());
         }
 
-        let Self(engine, synced) = self;
+        let Self { engine, synced } = self;
         let overwritten = |error: Overwritten| raft_engine::Error::Other(error.into());
         synced.check().map_err(overwritten)?;
         engine.write(batch, must_sync)?;
@@ -165,7 +171,7 @@ impl Wal {
         &self,
         group: u64,
     ) -> Result<Option<(GroupLog, HardState)>, StoreError> {
-        let Some(cut) = self.0.get(group, CUT_KEY) else {
+        let Some(cut) = self.engine.get(group, CUT_KEY) else {
             return Ok(None);
         };
         let parse_u64 = |bytes: Option<&[u8]>| Some(u64::from_be_bytes(bytes?.try_into().ok()?));
@@ -178,11 +184,11 @@ impl Wal {
 
         let index = parse_u64(cut.get(..8)).ok_or_else(corrupt)?;
         let term = parse_u64(cut.get(8..)).ok_or_else(corrupt)?;
-        let owner = self.0.get(group, OWNER_KEY);
+        let owner = self.engine.get(group, OWNER_KEY);
         let owner = parse_u64(owner.as_deref()).ok_or_else(corrupt)?;
-        let forced = self.0.get(group, FORCED_KEY);
+        let forced = self.engine.get(group, FORCED_KEY);
         let forced = forced.map_or(Some(0), |index| parse_u64(Some(index.as_slice())));
-        let hard_state = self.0.get_message(group, HARD_STATE_KEY);
+        let hard_state = self.engine.get_message(group, HARD_STATE_KEY);
         let hard_state = hard_state.map_err(|error| store_error("being read", &error))?;
 
         let log = GroupLog {
@@ -191,7 +197,7 @@ impl Wal {
             owner,
             forced: forced.ok_or_else(corrupt)?,
             cut: (index, term),
-            last_index: self.0.last_index(group).unwrap_or(index).max(index),
+            last_index: self.engine.last_index(group).unwrap_or(index).max(index),
             recent: EntryCache::default(),
             unwritten: VecDeque::new(),
             failure: OnceLock::new(),
@@ -258,7 +264,8 @@ impl Wal {
 }
 
 fn put_cut(batch: &mut LogBatch, group: u64, cut: (u64, u64)) -> raft_engine::Result<()> {
-    let value = [cut.0.to_be_bytes(), cut.1.to_be_bytes()].concat();
+    let (index, term) = cut;
+    let value = [index.to_be_bytes(), term.to_be_bytes()].concat();
     batch.put(group, CUT_KEY.to_vec(), value)
 }
 
@@ -277,7 +284,7 @@ impl GroupLog {
     /// Records a failed read, and names the corrupt file if there is one.
     fn unreadable(&self, error: &raft_engine::Error) -> LogError {
         let failure = self.failure.get_or_init(|| {
-            let named = recovery::verify(Path::new(self.wal.0.path()), &self.wal.1).err();
+            let named = recovery::verify(Path::new(self.wal.engine.path()), &self.wal.synced).err();
             let failure = named.unwrap_or_else(|| store_error("being read", error));
             // raft-rs may end the process with a panic that has no cause.
             tracing::error!("{failure}");
@@ -311,7 +318,7 @@ impl GroupLog {
     /// Estimates the last index of each log file up to the applied `index`, assuming that all files
     /// hold the same number of entries.
     pub(in crate::store::raft) fn file_ends(&self, index: u64) -> impl Iterator<Item = u64> {
-        let (first, last) = self.wal.0.file_span(LogQueue::Append);
+        let (first, last) = self.wal.engine.file_span(LogQueue::Append);
         let files = last - first + 1;
         let (cut, _) = self.cut;
         (1..=files).map(move |file| cut + (index - cut) * file / files)
@@ -394,7 +401,7 @@ impl GroupLog {
 impl LogFiles {
     /// Records that the entry `index` is committed and durable.
     fn acknowledge(&self, index: u64) -> Result<(), StoreError> {
-        let recorded = self.wal.1.acknowledged.set_entry(index);
+        let recorded = self.wal.synced.acknowledged.set_entry(index);
         recorded.map_err(|error| store_error("being written", &error.into()))
     }
 
@@ -438,7 +445,7 @@ impl LogFiles {
         (index, term): (u64, u64),
     ) -> Result<(), StoreError> {
         let compact_error = |error| store_error("being compacted", &error);
-        let engine = &self.wal.0;
+        let engine = &self.wal.engine;
         let mut batch = LogBatch::default();
         batch.add_command(self.group, Command::Compact { index: index + 1 });
         put_cut(&mut batch, self.group, (index, term)).map_err(compact_error)?;
@@ -466,13 +473,13 @@ impl LogFiles {
 
     /// Returns whether the log's files are too large for a state with `live_bytes` of data.
     pub(in crate::store::raft) fn is_oversized(&self, live_bytes: u64) -> bool {
-        let size = recovery::size_bytes(Path::new(self.wal.0.path()));
+        let size = recovery::size_bytes(Path::new(self.wal.engine.path()));
         size.is_ok_and(|size| size > 2 * FILE_BYTES + live_bytes / LIVE_DATA_DIVISOR)
     }
 
     /// Frees the space of the obsolete files that are kept for reuse.
     pub(in crate::store::raft) fn free_reusable_files(&self) {
-        let Wal(engine, synced) = &self.wal;
+        let Wal { engine, synced } = &self.wal;
         let (first, _) = engine.file_span(LogQueue::Append);
         let path = Path::new(engine.path());
         if let Err(error) = recovery::empty_reusable_files(path, first, synced) {
@@ -494,7 +501,7 @@ impl Log for GroupLog {
         if let Some(term) = self.recent.term(index) {
             return Ok(term);
         }
-        let entry = self.wal.0.get_entry::<Indexed>(self.group, index);
+        let entry = self.wal.engine.get_entry::<Indexed>(self.group, index);
         let entry = entry.map_err(|error| self.unreadable(&error))?;
         let missing = || LogError(format!("entry {index} is missing").into());
         Ok(entry.ok_or_else(missing)?.term)
@@ -512,7 +519,7 @@ impl Log for GroupLog {
             .recent
             .first_index()
             .map_or(high, |first| first.min(high));
-        let engine = &self.wal.0;
+        let engine = &self.wal.engine;
         let limit = usize::try_from(bytes_max).ok();
         let read =
             engine.fetch_entries_to::<Indexed>(self.group, low, first_cached, limit, &mut entries);
@@ -629,8 +636,8 @@ mod tests {
         for index in [10, 20, 30] {
             log.compact_to(index).unwrap();
         }
-        assert_eq!(wal.0.file_span(LogQueue::Append).0, 4);
-        assert_eq!(wal.0.file_span(LogQueue::Rewrite), (1, 1));
+        assert_eq!(wal.engine.file_span(LogQueue::Append).0, 4);
+        assert_eq!(wal.engine.file_span(LogQueue::Rewrite), (1, 1));
         drop((log, wal));
         // Simulate a file that was kept for reuse.
         let left = directory.join("0000000000000001.raftlog");

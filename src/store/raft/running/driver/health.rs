@@ -83,8 +83,11 @@ impl Driver {
         let is_lagging = health != DiskHealth::Good
             || stalled_for >= UNAPPLIED_LAG
             || self.disk_checks.read_wait >= READ_LAG;
-        (status.remote.is_lagging)
-            .send_if_modified(|published| std::mem::replace(published, is_lagging) != is_lagging);
+        status.remote.is_lagging.send_if_modified(|published| {
+            let has_changed = *published != is_lagging;
+            *published = is_lagging;
+            has_changed
+        });
 
         let is_slow = health == DiskHealth::Slow || stalled_for >= APPLY_STALL;
         let was_slow = status.is_disk_slow.swap(is_slow, Ordering::Relaxed);

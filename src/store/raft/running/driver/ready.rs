@@ -76,9 +76,11 @@ impl Host for Driver {
         self.node.log_mut().append(number, &write);
         // The node waits only for writes that need a sync. With `--unsafe-no-fsync` it still waits
         // for them, but the sync itself is skipped.
-        let number = write.must_sync.then_some(number);
-        write.must_sync &= !self.publisher.status.skips_syncs.load(Relaxed);
-        self.writer.write(number, write);
+        let awaited_number = write.must_sync.then_some(number);
+        if self.publisher.status.skips_syncs.load(Relaxed) {
+            write.must_sync = false;
+        }
+        self.writer.write(awaited_number, write);
         Ok(())
     }
 

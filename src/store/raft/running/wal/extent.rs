@@ -73,7 +73,9 @@ impl LogExtent {
         // New entries may replace the last ones, but none that were compacted.
         let previous_index = first.checked_sub(1)?;
         let skips_entries = self.last_entry.is_some_and(|last| previous_index > last);
-        self.has_gap |= skips_entries || previous_index < self.cut;
+        if skips_entries || previous_index < self.cut {
+            self.has_gap = true;
+        }
         self.last_entry = previous_index.checked_add(count);
         Some(())
     }

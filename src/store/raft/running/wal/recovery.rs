@@ -91,12 +91,12 @@ fn files(directory: &Path, queue: LogQueue) -> io::Result<Vec<(FileId, PathBuf)>
     for entry in entries {
         let entry = entry?;
         let name = entry.file_name();
-        let id = name.to_str().filter(|name| name.is_ascii());
-        let id = id.and_then(FileId::parse_file_name);
-        files.extend(
-            id.filter(|id| id.queue == queue)
-                .map(|id| (id, entry.path())),
-        );
+        let ascii_name = name.to_str().filter(|name| name.is_ascii());
+        if let Some(id) = ascii_name.and_then(FileId::parse_file_name)
+            && id.queue == queue
+        {
+            files.push((id, entry.path()));
+        }
     }
     files.sort_unstable_by_key(|(id, _)| id.seq);
     Ok(files)
@@ -142,7 +142,9 @@ pub(in crate::store::raft) fn survey(directory: &Path) -> io::Result<LogSurvey> 
         // An older copy of a file ends cleanly, and a crash tears only what was not synced.
         let is_newest = live.last().is_some_and(|(newest, _)| newest == id);
         let may_be_torn = is_newest && (id.seq, end as u64) >= synced;
-        is_corrupt |= !may_be_torn && !file.is_blank_from(end);
+        if !may_be_torn && !file.is_blank_from(end) {
+            is_corrupt = true;
+        }
     }
 
     let is_known = !is_corrupt && extent.owner != 0;

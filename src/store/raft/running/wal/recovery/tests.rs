@@ -54,7 +54,7 @@ impl Directory {
 
 /// Returns the file number and the offset after the last batch.
 fn end(log: &GroupLog) -> (u64, usize) {
-    let (number, offset) = *log.wal.1.written.lock();
+    let (number, offset) = *log.wal.synced.written.lock();
     (number, offset as usize)
 }
 
