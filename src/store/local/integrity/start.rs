@@ -40,7 +40,7 @@ impl Checked {
         }
     }
 
-    /// The outer error means that a file could not be checked, and the inner one that it is corrupt.
+    /// The outer error means that a file cannot be checked, and the inner one that it is corrupt.
     fn check(directory: &Path, data: &Path) -> io::Result<Result<Self, Fault>> {
         let data = std::path::absolute(data)?;
         let layout = Layout::of(&data)?;

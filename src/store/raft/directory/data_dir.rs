@@ -16,8 +16,8 @@ use std::path::Path;
 /// The Raft state stored in a member's data directory.
 pub(in crate::store::raft) struct DataDir {
     pub(in crate::store::raft) log: GroupLog,
-    /// The position in the log up to which the state has been applied.
     pub(in crate::store::raft) hard_state: HardState,
+    /// The position in the log up to which the state has been applied.
     pub(in crate::store::raft) point: Point,
     pub(in crate::store::raft) members: Members,
     /// `None` while the member has no state.
