@@ -1,2 +1,2 @@
 # shellcheck shell=bash
-# The only block needs a cluster without a quorum.
+# The blocks need a cluster without a quorum, or a directory with mixed files.
