@@ -1,4 +1,16 @@
 //! Checks and error translation that apply to every gRPC call.
+//!
+//! A server can have several instances: its own, and one for each tenant. A connection is bound to
+//! an instance once `Tenancy` can name that instance without waiting. A call takes one of four
+//! paths:
+//!
+//! - `try_inline` is the fast path for a unary KV call on a bound connection.
+//! - `dispatch` serves any other call on a bound connection.
+//! - `dispatch_unbound` first opens the connection's instance, which may take a while.
+//! - `dispatch_by_token` serves another server that wants to forward writes.
+//!
+//! The last two go on to `dispatch`. So every call that reaches a service has passed
+//! `Tenant::check`.
 
 use super::delay::FailureDelay;
 use super::router::Services;
@@ -74,14 +86,23 @@ struct Shared {
     tenancy: Arc<dyn Tenancy>,
     calls: Arc<Calls>,
     factory: ServiceFactory,
-    /// The services built so far, by [`services_key`].
-    tenants: RwLock<HashMap<(u128, bool), Arc<Tenant>>>,
+    /// The services built so far.
+    tenants: RwLock<HashMap<ServicesKey, Arc<Tenant>>>,
 }
 
-/// Returns the key of an instance's services. Each open of an instance has one set of services for
-/// the tenant's clients and one for operators.
-fn services_key(instance: &Instance) -> (u128, bool) {
-    (instance.open_id(), instance.is_for_operators())
+/// Identifies a set of services. Each open of an instance has one set for the tenant's clients and
+/// one for operators.
+#[derive(PartialEq, Eq, Hash)]
+struct ServicesKey {
+    open_id: u128,
+    is_for_operators: bool,
+}
+
+fn services_key(instance: &Instance) -> ServicesKey {
+    ServicesKey {
+        open_id: instance.open_id(),
+        is_for_operators: instance.is_for_operators(),
+    }
 }
 
 /// An instance and its services. Here the server's own instance counts as a tenant too.
@@ -116,18 +137,21 @@ impl Middleware {
         }
     }
 
-    /// Returns the services of `instance` and caches them for the next call.
-    fn tenant(&mut self, instance: Instance) -> Arc<Tenant> {
+    /// Returns the services of `instance`, and keeps them in `self.last` for the next call.
+    fn select_tenant(&mut self, instance: Instance) -> Arc<Tenant> {
         let key = services_key(&instance);
         match &self.last {
             Some(last) if services_key(&last.instance) == key => last.clone(),
-            _ => self.last.insert(self.shared.tenant(instance)).clone(),
+            _ => self
+                .last
+                .insert(self.shared.get_or_build_tenant(instance))
+                .clone(),
         }
     }
 
-    /// Returns whether the connection is bound to an instance. If so, `self.last` holds that
-    /// instance afterwards.
-    fn is_bound(&mut self, origin: &Origin) -> bool {
+    /// Makes `self.last` the tenant that the connection is bound to. Returns false, and leaves
+    /// `self.last` as it is, if the connection is not bound to an instance.
+    fn select_bound_tenant(&mut self, origin: &Origin) -> bool {
         let tenancy = &self.shared.tenancy;
         if let Some(last) = &self.last
             && tenancy.stays(origin, &last.instance)
@@ -138,7 +162,7 @@ impl Middleware {
         let Ok(Some(instance)) = tenancy.instance(origin) else {
             return false;
         };
-        self.tenant(instance);
+        self.select_tenant(instance);
         true
     }
 
@@ -193,7 +217,7 @@ impl Middleware {
         }
 
         let checked = instance.and_then(|instance| {
-            let tenant = self.tenant(instance);
+            let tenant = self.select_tenant(instance);
             // `call` is `None` for plain HTTP and for unknown methods.
             tenant.check(call.as_ref(), path, request.headers())?;
             if call.is_some() && is_from_web_page(&request) {
@@ -225,15 +249,18 @@ impl Middleware {
 }
 
 impl Shared {
-    /// Opens the instance of a connection for its call. Until then, the server's own instance shows
-    /// whether the server can serve.
+    /// Opens the instance of a connection for its call.
+    ///
+    /// The outage rule needs an instance to tell whether the server can serve, and the connection
+    /// has none yet. So the rule is applied to the server's own instance: before opening, and again
+    /// after a transient failure, so that the client gets an error after which it retries.
     async fn enter(&self, origin: &Origin, call: CallFacts) -> Result<Instance, Error> {
         let Some(own_instance) = self.tenancy.of_operators() else {
             return self.tenancy.enter(origin).await;
         };
         outage::check(&own_instance, || call)?;
 
-        match self.enter_after_election(origin, call).await {
+        match self.enter_or_wait_for_leader(origin, call).await {
             Err(error) if error.is_transient() => match outage::decide_for(&own_instance, call) {
                 Some(decision) => Err(decision.error(error)),
                 None => Err(error),
@@ -242,9 +269,13 @@ impl Shared {
         }
     }
 
-    /// While no leader is known, an operator gets only this member's copy of a tenant. An election
-    /// must not fail a call that needs more, so such a call waits for a leader.
-    async fn enter_after_election(
+    /// Opens the instance of a connection, and waits for a leader if the call needs one.
+    ///
+    /// An operator who selects a tenant while no leader is known gets only this member's local copy
+    /// of it, on which most calls are refused. An ordinary election would then fail those calls. So
+    /// if the copy would refuse the call, this waits for a leader, up to the request timeout, and
+    /// opens the tenant again.
+    async fn enter_or_wait_for_leader(
         &self,
         origin: &Origin,
         call: CallFacts,
@@ -265,7 +296,7 @@ impl Shared {
     }
 
     /// Returns the services of `instance`, building them on first use.
-    fn tenant(&self, instance: Instance) -> Arc<Tenant> {
+    fn get_or_build_tenant(&self, instance: Instance) -> Arc<Tenant> {
         let key = services_key(&instance);
         if let Some(tenant) = self.tenants.read().get(&key) {
             return tenant.clone();
@@ -275,8 +306,8 @@ impl Shared {
         let built = Arc::new(Tenant { services, instance });
 
         let mut tenants = self.tenants.write();
-        // Do not cache a closed instance: its only close notification may already have been
-        // handled.
+        // The instance may have closed while its services were built, and `forget_closed` may
+        // already have run for it. An entry added now could keep the instance in memory for good.
         if built.instance.is_closed() {
             return built;
         }
@@ -303,8 +334,8 @@ impl Tenant {
         if let Some(call) = call {
             call.identify(version);
         }
-        // This comes before the check for a leader, because etcd's clients resume a watch after the
-        // error of an outage.
+        // During an outage, a call that requires a leader can fail both of the next checks. The
+        // outage goes first, because etcd's clients resume a watch after its error.
         outage::check(&self.instance, || CallFacts::of(path, metadata))?;
         check_leader(metadata, || *self.instance.leadership().borrow())
     }
@@ -322,7 +353,7 @@ impl ConnectionService for Middleware {
         Request<RequestBody>,
     > {
         // Leave all other cases to the general path, which can wait and report errors.
-        if origin.select(request.headers()).is_err() || !self.is_bound(origin) {
+        if origin.select(request.headers()).is_err() || !self.select_bound_tenant(origin) {
             return Either::Right(request);
         }
 

@@ -45,7 +45,7 @@ async fn campaign(
     request: CampaignRequest,
 ) -> Result<CampaignResponse> {
     let CampaignRequest { name, lease, value } = request;
-    let lease = waiters::lease(instance, lease).await?;
+    let lease = waiters::supplied_or_new_lease(instance, lease).await?;
     let key = waiters::key(&name, lease);
 
     let create_or_read = TxnRequest {
@@ -57,7 +57,7 @@ async fn campaign(
 
     let instance = &instance.long_lived();
     // The transaction has read the key only if an earlier call with this lease created it.
-    let existing = waiters::read(&response, 0);
+    let existing = waiters::first_key_read(&response, 0);
     let rev = match existing {
         Some(existing) => existing.create_revision,
         None => waiters::revision(response.header.as_ref()),
@@ -79,7 +79,7 @@ async fn campaign(
     // An error ends the call but not the candidacy, which an earlier call may have won. A candidate
     // that has lost its permissions is removed so that it does not block others.
     if !matches!(elected, Err(Error::PermissionDenied | Error::UserEmpty)) {
-        waiter.keep();
+        waiter.disarm();
     }
     elected?;
 
@@ -125,7 +125,7 @@ async fn observe(
     };
 
     loop {
-        let oldest_key = waiters::one(&prefix, SortOrder::Ascend, 0);
+        let oldest_key = waiters::first_by_age(&prefix, SortOrder::Ascend, 0);
         let range_end = oldest_key.range_end.clone();
         let mut candidates = instance.range(oldest_key).await?;
         instance = instance.long_lived();
@@ -204,7 +204,7 @@ impl election_server::Election for Election {
         let instance = self.authenticator.open(&request).await?;
         let elected = campaign(&self.authenticator, &instance, request.into_inner());
         let response = tokio::select! {
-            response = elected => response.map_err(waiters::failed)?,
+            response = elected => response.map_err(waiters::to_unknown_status)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
         Ok(Response::new(response))
@@ -217,10 +217,10 @@ impl election_server::Election for Election {
         let instance = self.authenticator.open(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
         let leader = leader.ok_or(Error::NoLeaderKey)?;
-        let lease = waiters::lease(&instance, leader.lease).await;
-        let lease = lease.map_err(waiters::failed)?;
+        let lease = waiters::supplied_or_new_lease(&instance, leader.lease).await;
+        let lease = lease.map_err(waiters::to_unknown_status)?;
         let header = proclaim(&instance, &leader, lease, value).await;
-        let header = header.map_err(waiters::failed)?;
+        let header = header.map_err(waiters::to_unknown_status)?;
         Ok(Response::new(ProclaimResponse { header }))
     }
 
@@ -230,8 +230,11 @@ impl election_server::Election for Election {
     ) -> Result<Response<LeaderResponse>, Status> {
         let instance = self.authenticator.open(&request).await?;
         let prefix = waiters::prefix(&request.into_inner().name);
-        let oldest_key = waiters::one(&prefix, SortOrder::Ascend, 0);
-        let mut candidates = instance.range(oldest_key).await.map_err(waiters::failed)?;
+        let oldest_key = waiters::first_by_age(&prefix, SortOrder::Ascend, 0);
+        let mut candidates = instance
+            .range(oldest_key)
+            .await
+            .map_err(waiters::to_unknown_status)?;
         let kv = candidates.kvs.pop().ok_or(Error::NobodyElected)?;
         Ok(Response::new(LeaderResponse {
             header: candidates.header,
@@ -279,7 +282,7 @@ impl election_server::Election for Election {
             failure: Vec::new(),
         };
         let response = instance.txn(request).await;
-        let header = response.map_err(waiters::failed)?.header;
+        let header = response.map_err(waiters::to_unknown_status)?.header;
         Ok(Response::new(ResignResponse { header }))
     }
 }

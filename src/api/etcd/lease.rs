@@ -80,23 +80,7 @@ impl lease_server::Lease for Lease {
                 let request = request.map_err(to_etcd_status)?;
                 // Authenticate each request, since a token may expire before the stream ends.
                 let instance = authenticator.open_for(&credentials).await?;
-
-                let started_at = Instant::now();
-                loop {
-                    match instance.lease_keep_alive(request).await {
-                        // The lease has expired and still has some of its keys. Retry instead of
-                        // failing the stream, which also renews other leases.
-                        Err(Error::Timeout) if started_at.elapsed() < REVOCATION_WAIT => {}
-                        // The renewal may have joined a read that had nearly timed out.
-                        Err(Error::NoLeader) if call.needs_timeout() => {
-                            let deadline = started_at + instance.options().request_timeout;
-                            let retries =
-                                timeout_at(deadline.into(), renew_with_leader(&instance, request));
-                            return Ok(Box::pin(retries).await.unwrap_or(Err(Error::NoLeader))?);
-                        }
-                        response => return Ok(response?),
-                    }
-                }
+                Ok(renew(&instance, request, call).await?)
             }
         });
 
@@ -137,8 +121,33 @@ impl lease_server::Lease for Lease {
     }
 }
 
-/// Yields the error that sends a client to another server before its leases end, once this one is cut
-/// off. Yields `None` if the stream stays open.
+/// Renews a lease for one request of a keep-alive stream. An error ends the whole stream, which
+/// also renews other leases, so two transient errors are retried here.
+async fn renew(
+    instance: &Instance,
+    request: LeaseKeepAliveRequest,
+    call: CallFacts,
+) -> Result<LeaseKeepAliveResponse, Error> {
+    let started_at = Instant::now();
+    loop {
+        match instance.lease_keep_alive(request).await {
+            // The lease has expired, and its revocation has not deleted all of its keys yet.
+            Err(Error::Timeout) if started_at.elapsed() < REVOCATION_WAIT => {}
+            // This client changes its endpoint only after a timeout, so the renewal must not fail
+            // sooner. But renewals share reads, and this one may have joined a read that had nearly
+            // timed out. Keep trying for the rest of its own timeout.
+            Err(Error::NoLeader) if call.needs_timeout() => {
+                let deadline = started_at + instance.options().request_timeout;
+                let retries = timeout_at(deadline.into(), renew_with_leader(instance, request));
+                return Box::pin(retries).await.unwrap_or(Err(Error::NoLeader));
+            }
+            response => return response,
+        }
+    }
+}
+
+/// Waits until this server is cut off, and yields the error that sends the client to another server
+/// before its leases expire. Yields `None` if the stream should stay open instead.
 async fn refusal_when_cut_off(authenticator: Authenticator, call: CallFacts) -> Option<Error> {
     let error = call.end_of_renewals()?;
     authenticator.cut_off(Duration::ZERO).await;

@@ -34,11 +34,11 @@ async fn lock(
     instance: &Instance,
     request: LockRequest,
 ) -> Result<LockResponse> {
-    let lease = waiters::lease(instance, request.lease).await?;
+    let lease = waiters::supplied_or_new_lease(instance, request.lease).await?;
     let key = waiters::key(&request.name, lease);
     let prefix = waiters::prefix(&request.name);
 
-    let owner = || Op::RequestRange(waiters::one(&prefix, SortOrder::Ascend, 0));
+    let owner = || Op::RequestRange(waiters::first_by_age(&prefix, SortOrder::Ascend, 0));
     let create_or_read = TxnRequest {
         compare: vec![waiters::is_created_at(&key, 0)],
         success: waiters::ops([waiters::put(&key, Bytes::new(), lease), owner()]),
@@ -48,11 +48,12 @@ async fn lock(
 
     // The first operation has read the key only if an earlier call with this lease created it. The
     // second one has read the owner's key.
-    let created = match waiters::read(&response, 0) {
+    let created = match waiters::first_key_read(&response, 0) {
         Some(existing) => existing.create_revision,
         None => waiters::revision(response.header.as_ref()),
     };
-    let is_owner = waiters::read(&response, 1).is_none_or(|owner| owner.create_revision == created);
+    let is_owner =
+        waiters::first_key_read(&response, 1).is_none_or(|owner| owner.create_revision == created);
     let header = if is_owner {
         response.header
     } else {
@@ -60,7 +61,7 @@ async fn lock(
         let instance = instance.long_lived();
         let gone = Error::SessionExpired;
         let acquired = waiters::acquire(&instance, &prefix, &key, created, gone).await?;
-        waiter.keep();
+        waiter.disarm();
         acquired.header
     };
     Ok(LockResponse { header, key })
@@ -72,7 +73,7 @@ impl lock_server::Lock for Lock {
         let instance = self.authenticator.open(&request).await?;
         let locked = lock(&self.authenticator, &instance, request.into_inner());
         let response = tokio::select! {
-            response = locked => response.map_err(waiters::failed)?,
+            response = locked => response.map_err(waiters::to_unknown_status)?,
             () = self.stopping.wait() => return Err(Error::Stopped.into()),
         };
         Ok(Response::new(response))
@@ -85,7 +86,7 @@ impl lock_server::Lock for Lock {
         let instance = self.authenticator.open(&request).await?;
         let request = waiters::delete(&request.into_inner().key);
         let response = instance.delete_range(request).await;
-        let header = response.map_err(waiters::failed)?.header;
+        let header = response.map_err(waiters::to_unknown_status)?.header;
         Ok(Response::new(UnlockResponse { header }))
     }
 }

@@ -1,5 +1,10 @@
 //! The wait queue behind locks and elections. Each contender creates a key `name/LEASE`, and the
 //! oldest key is the owner. The others wait until all older keys are deleted.
+//!
+//! A key's age is its create revision. If three contenders created their keys at revisions 10, 12
+//! and 15, the first is the owner, the second watches the key from 10, and the third watches the
+//! key from 12. A deletion therefore wakes only the next contender. That contender looks for older
+//! keys again, because its predecessor may have given up without ever being the owner.
 
 use super::authenticate::Authenticator;
 use crate::error::{Error, Result};
@@ -21,7 +26,7 @@ use tonic::Status;
 const LEASE_TTL_SECONDS: i64 = 60;
 
 /// Returns the contender's lease, granting a new one if it supplied none.
-pub(crate) async fn lease(instance: &Instance, supplied: i64) -> Result<i64> {
+pub(crate) async fn supplied_or_new_lease(instance: &Instance, supplied: i64) -> Result<i64> {
     if supplied != 0 {
         return Ok(supplied);
     }
@@ -34,7 +39,7 @@ pub(crate) async fn lease(instance: &Instance, supplied: i64) -> Result<i64> {
 
 /// Converts an error to a status with code `Unknown`. In etcd these services are themselves clients
 /// of the server, so their errors keep the message but lose the code.
-pub(super) fn failed(error: Error) -> Status {
+pub(super) fn to_unknown_status(error: Error) -> Status {
     Status::unknown(Status::from(error).message())
 }
 
@@ -53,7 +58,11 @@ pub(crate) fn key(name: &[u8], lease: i64) -> Bytes {
 
 /// Returns a request for the oldest or newest key under `prefix` that was created at or before
 /// `max_create_revision` (0 means no limit).
-pub(crate) fn one(prefix: &Bytes, order: SortOrder, max_create_revision: i64) -> RangeRequest {
+pub(crate) fn first_by_age(
+    prefix: &Bytes,
+    order: SortOrder,
+    max_create_revision: i64,
+) -> RangeRequest {
     // The prefix ends with a slash, so the range ends where that byte is one higher.
     let mut range_end = prefix.to_vec();
     if let Some(slash) = range_end.last_mut() {
@@ -82,13 +91,13 @@ pub(super) fn is_created_at(key: &Bytes, revision: i64) -> Compare {
     }
 }
 
-/// A branch of a transaction.
+/// Wraps operations as a branch of a transaction.
 pub(super) fn ops(ops: impl IntoIterator<Item = Op>) -> Vec<RequestOp> {
     let op = |op| RequestOp { request: Some(op) };
     ops.into_iter().map(op).collect()
 }
 
-/// Writes a value under a lease.
+/// Returns an operation that writes a value under a lease.
 pub(crate) fn put(key: &Bytes, value: Bytes, lease: i64) -> Op {
     Op::RequestPut(PutRequest {
         key: key.clone(),
@@ -98,7 +107,7 @@ pub(crate) fn put(key: &Bytes, value: Bytes, lease: i64) -> Op {
     })
 }
 
-/// Reads a key.
+/// Returns a request that reads a key.
 pub(crate) fn get(key: &Bytes) -> RangeRequest {
     RangeRequest {
         key: key.clone(),
@@ -106,7 +115,7 @@ pub(crate) fn get(key: &Bytes) -> RangeRequest {
     }
 }
 
-/// Deletes a key.
+/// Returns a request that deletes a key.
 pub(crate) fn delete(key: &Bytes) -> DeleteRangeRequest {
     DeleteRangeRequest {
         key: key.clone(),
@@ -115,7 +124,7 @@ pub(crate) fn delete(key: &Bytes) -> DeleteRangeRequest {
 }
 
 /// Returns the first key read by operation `op` of a transaction.
-pub(crate) fn read(response: &TxnResponse, op: usize) -> Option<&KeyValue> {
+pub(crate) fn first_key_read(response: &TxnResponse, op: usize) -> Option<&KeyValue> {
     match response.responses.get(op)?.response.as_ref()? {
         OpResponse::ResponseRange(range) => range.kvs.first(),
         _ => None,
@@ -138,7 +147,7 @@ pub(crate) async fn acquire(
     created: i64,
     gone: Error,
 ) -> Result<RangeResponse> {
-    wait(instance, prefix, created - 1).await?;
+    wait_for_deletions(instance, prefix, created - 1).await?;
     let response = instance.range(get(key)).await?;
     if !response.kvs.iter().any(|kv| kv.create_revision == created) {
         return Err(gone);
@@ -147,9 +156,9 @@ pub(crate) async fn acquire(
 }
 
 /// Waits until all keys under `prefix` that were created at or before `up_to` are deleted.
-async fn wait(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
+async fn wait_for_deletions(instance: &Instance, prefix: &Bytes, up_to: i64) -> Result<()> {
     loop {
-        let request = one(prefix, SortOrder::Descend, up_to);
+        let request = first_by_age(prefix, SortOrder::Descend, up_to);
         let older = instance.range(request).await?;
         let Some(predecessor) = older.kvs.first() else {
             return Ok(());
@@ -212,9 +221,10 @@ pub(crate) fn watch(
 
 /// Deletes a contender's key when its call is cancelled.
 ///
-/// The deletion is tried once, immediately, and not while the key is still being created. A client
-/// that retries with the same lease gets the same key, so a later deletion would let others acquire
-/// a lock that this client holds.
+/// A client that retries its call with the same lease gets the same key, and may acquire the lock
+/// with it. If the deletion for the cancelled call ran after that, others could acquire a lock that
+/// this client believes it holds. So the deletion is tried only once, immediately. For the same
+/// reason, a call that is cancelled while its key is still being created deletes nothing later.
 pub(super) struct WaiterGuard {
     authenticator: Authenticator,
     /// The transaction that deletes the key, or `None` once the guard is disarmed.
@@ -235,7 +245,7 @@ impl WaiterGuard {
     }
 
     /// Disarms the guard, so the key remains until its lease ends.
-    pub(crate) fn keep(mut self) {
+    pub(crate) fn disarm(mut self) {
         self.deletion = None;
     }
 }

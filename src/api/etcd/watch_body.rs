@@ -2,6 +2,11 @@
 //!
 //! tonic's encoder keeps its buffer for as long as the stream is open, so one large event would
 //! cost its size on every stream that has ever received it. This body keeps no buffer.
+//!
+//! Its input is a stream of `WatchPiece`s. A piece is usually a whole response. A large response
+//! arrives as a head, which is the response without its events, followed by pieces with the events.
+//! For a gRPC client, those pieces are written as one message, whose length the head announces. For
+//! the JSON gateway, each becomes a message of its own: see `SplitMessages`.
 
 use crate::api::transport::framing::{PREFIX_BYTES, SplitMessages, trailers};
 use crate::error::Error;
@@ -30,16 +35,29 @@ const SHARED_BYTES_MIN: usize = 8 << 10;
 /// The messages of a watch stream, followed by its status.
 pub(super) struct WatchBody {
     state: State,
-    /// The shared end of a message whose start has been sent.
+    /// The end of the last message, if several watchers share it and it is too large to copy. It
+    /// must be the next frame, so nothing is appended to the chunk while this is set.
     shared: Option<Bytes>,
-    /// See [`SplitMessages`].
+    /// Whether each piece becomes a message of its own. See [`SplitMessages`].
     is_split: bool,
 }
 
 enum State {
     Open(BoxStream<WatchPiece>),
+    /// The pieces have ended, and this status has yet to be sent in the trailers.
     Ending(Status),
     Ended,
+}
+
+/// Where a piece lies in the gRPC message that carries it.
+enum Position {
+    /// The piece starts a message, so it needs a prefix with the length of the whole message.
+    Start {
+        /// How many bytes of the message follow the fields encoded for this watcher.
+        rest_bytes: usize,
+    },
+    /// The piece continues a message whose prefix has already been written.
+    Continuation,
 }
 
 impl WatchBody {
@@ -60,15 +78,16 @@ impl WatchBody {
         let mut own = WatchResponse::default();
         let mut shared = Bytes::new();
         let mut mark = Vec::new();
-        // The number of bytes of the message that follow `own`. It is `None` if the piece continues
-        // a message, whose prefix has already been written.
-        let mut rest_bytes = Some(0);
+        let mut position = Position::Start { rest_bytes: 0 };
         match piece {
             WatchPiece::Whole(WatchOutput::Own(response)) => own = response,
-            // Protobuf fields may appear in any order.
+            // The shared bytes lack the watcher's ID. Protobuf fields may appear in any order, so
+            // the ID can go in front of them.
             WatchPiece::Whole(WatchOutput::Shared { watch_id, response }) => {
                 own.watch_id = watch_id;
-                rest_bytes = Some(response.len());
+                position = Position::Start {
+                    rest_bytes: response.len(),
+                };
                 shared = response;
             }
             WatchPiece::Head(head, bytes) if self.is_split => {
@@ -78,21 +97,21 @@ impl WatchBody {
             }
             WatchPiece::Head(head, bytes) => {
                 own = head;
-                rest_bytes = Some(bytes);
+                position = Position::Start { rest_bytes: bytes };
             }
             WatchPiece::Events { events, is_last } => {
                 own.events = events;
                 match (self.is_split, is_last) {
                     (true, true) => mark.push(SplitMessages::LAST_EVENTS),
                     (true, false) => mark.push(SplitMessages::EVENTS),
-                    (false, _) => rest_bytes = None,
+                    (false, _) => position = Position::Continuation,
                 }
             }
         }
 
         let own_bytes = mark.len() + own.encoded_len();
         chunk.reserve(INITIAL_BYTES.max(PREFIX_BYTES + own_bytes));
-        if let Some(rest_bytes) = rest_bytes {
+        if let Position::Start { rest_bytes } = position {
             let bytes = own_bytes + rest_bytes;
             if bytes > RESPONSE_BYTES_MAX {
                 let max = RESPONSE_BYTES_MAX;
@@ -139,15 +158,17 @@ impl Body for WatchBody {
             }
         }
 
+        // If the stream has just ended, its last messages go first. The next poll sends the status.
+        if !chunk.is_empty() {
+            return Poll::Ready(Some(Ok(Frame::data(chunk.freeze()))));
+        }
+
         let frame = match &self.state {
-            _ if !chunk.is_empty() => Frame::data(chunk.freeze()),
             State::Open(_) => return Poll::Pending,
             State::Ending(status) => Frame::trailers(trailers(status)),
             State::Ended => return Poll::Ready(None),
         };
-        if frame.is_trailers() {
-            self.state = State::Ended;
-        }
+        self.state = State::Ended;
         Poll::Ready(Some(Ok(frame)))
     }
 

@@ -1,4 +1,11 @@
 //! The client side, which forwards writes to the leader.
+//!
+//! Callers add their requests to the connection's outbox. One task sends what has collected there,
+//! and another delivers the leader's responses by request number.
+//!
+//! When a connection ends, each waiting caller must learn whether its write may have happened. A
+//! request that never left the outbox is `Refused`, and has had no effect. One that may have been
+//! sent is `Lost`, because the leader may have executed it.
 
 use super::framing::{FrameReader, FrameWriter};
 use super::{PATH, PROTOCOL, SESSIONS, SILENCE_MAX, TOKEN, wire};
@@ -84,9 +91,11 @@ impl Peers for Links {
 #[derive(Debug)]
 pub(super) struct Accepted {
     stream: Upgraded,
+    /// Whether the leader recognizes a repeated request by its ID.
     detects_duplicates: bool,
 }
 
+/// Connects to the leader at `url` and presents its token. The error describes why that failed.
 pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Accepted, String> {
     let stream = dialer.stream(url).await?;
     match timeout(dialer.timeout(), upgrade(stream, token)).await {
@@ -136,22 +145,30 @@ struct ConnectionState {
 
 /// Maximum size of unsent requests, including cancelled ones.
 const UNSENT_BYTES_MAX: usize = 256 << 20;
-/// Maximum number of requests from the oldest one without a response to the newest. Keep-alives
-/// overtake a write that waits for a slow disk.
+/// Maximum number of requests from the oldest one without a response to the newest.
+///
+/// While one write waits for a slow disk, later keep-alives still complete, and each leaves an
+/// empty slot behind that write in `Outbox::waiting`. So this limit is far above the one on
+/// requests in flight.
 const SPAN_MAX: usize = 100 * MAX_IN_FLIGHT;
 
 /// The unsent requests and the callers waiting for responses.
+///
+/// Requests are numbered from 1. Suppose that 9 have been added, and that 1 to 5 and 7 have
+/// responses. Then `completed_through` is 5, `waiting` has the four slots for 6 to 9, the slot for
+/// 7 is empty, and `in_flight` is 3.
 #[derive(Default)]
 struct Outbox {
+    /// The encoded requests that the sending task has not taken yet.
     unsent: Vec<u8>,
     /// Number of the last request that was or may have been sent.
-    sent: u64,
+    sent_through: u64,
     /// Number of the last request up to which all have completed.
-    completed: u64,
-    /// Reply channels of the requests after `completed`, in order. There are at most
-    /// [`SPAN_MAX`].
+    completed_through: u64,
+    /// One slot for each request after `completed_through`, in order. A slot holds the reply
+    /// channel until the response arrives. There are at most [`SPAN_MAX`].
     waiting: VecDeque<Option<oneshot::Sender<ForwardOutcome>>>,
-    /// How many of them have no response yet. There are at most [`MAX_IN_FLIGHT`].
+    /// How many of those requests have no response yet. There are at most [`MAX_IN_FLIGHT`].
     in_flight: usize,
     is_closed: bool,
 }
@@ -194,7 +211,8 @@ impl Link for LeaderConnection {
         outbox.add(call, id, reply);
         drop(outbox);
 
-        // Otherwise, the sending task has already been notified.
+        // If the outbox already had unsent requests, the sending task has been notified of those,
+        // and will take this one with them.
         if was_empty {
             self.0.has_unsent.notify_one();
         }
@@ -215,13 +233,13 @@ impl Outbox {
     /// Numbers a request and queues it. It is refused if the outbox is full or closed, or if it is
     /// of a kind that cannot be forwarded.
     fn add(&mut self, call: Call, id: Option<RequestId>, reply: oneshot::Sender<ForwardOutcome>) {
-        let number = self.completed + self.waiting.len() as u64 + 1;
+        let number = self.completed_through + self.waiting.len() as u64 + 1;
         let has_capacity = self.in_flight < MAX_IN_FLIGHT
             && self.waiting.len() < SPAN_MAX
             && self.unsent.len() < UNSENT_BYTES_MAX;
         let is_queued = has_capacity
             && !self.is_closed
-            && wire::request(number, call).is_some_and(|request| self.push(&request, id));
+            && wire::request(number, call).is_some_and(|request| self.encode_request(&request, id));
         if !is_queued {
             refuse(reply);
             return;
@@ -235,7 +253,7 @@ impl Outbox {
     ///
     /// The request and its ID share one length prefix. The leader decodes these bytes once as each
     /// type, and each time skips the fields of the other.
-    fn push(&mut self, request: &Request, id: Option<RequestId>) -> bool {
+    fn encode_request(&mut self, request: &Request, id: Option<RequestId>) -> bool {
         let id = id.unwrap_or_default();
         let out = &mut self.unsent;
         prost::encode_length_delimiter(request.encoded_len() + id.encoded_len(), out).is_ok()
@@ -243,15 +261,15 @@ impl Outbox {
             && id.encode(out).is_ok()
     }
 
-    /// Swaps the unsent bytes with an empty buffer and marks their requests as sent.
-    fn take(&mut self, sent: &mut Vec<u8>) {
-        std::mem::swap(&mut self.unsent, sent);
-        self.sent = self.completed + self.waiting.len() as u64;
+    /// Moves the unsent bytes to `buffer`, which must be empty, and marks their requests as sent.
+    fn take_unsent(&mut self, buffer: &mut Vec<u8>) {
+        std::mem::swap(&mut self.unsent, buffer);
+        self.sent_through = self.completed_through + self.waiting.len() as u64;
     }
 
     /// Removes and returns the reply channel of request `number`.
     fn take_reply(&mut self, number: u64) -> Option<oneshot::Sender<ForwardOutcome>> {
-        let index = number.checked_sub(self.completed + 1)?;
+        let index = number.checked_sub(self.completed_through + 1)?;
         let reply = self.waiting.get_mut(usize::try_from(index).ok()?)?.take();
         if reply.is_some() {
             self.in_flight -= 1;
@@ -259,7 +277,7 @@ impl Outbox {
         // Responses can arrive out of order, so an emptied slot stays until it is the first.
         while let Some(None) = self.waiting.front() {
             self.waiting.pop_front();
-            self.completed += 1;
+            self.completed_through += 1;
         }
         reply
     }
@@ -268,8 +286,10 @@ impl Outbox {
     fn close(&mut self) {
         self.is_closed = true;
         self.unsent = Vec::new();
-        let sent = self.sent.saturating_sub(self.completed) as usize;
-        let unsent = self.waiting.drain(sent.min(self.waiting.len())..);
+
+        // The first slots belong to requests that may have been sent, and keep waiting.
+        let sent_slots = self.sent_through.saturating_sub(self.completed_through) as usize;
+        let unsent = self.waiting.drain(sent_slots.min(self.waiting.len())..);
         for reply in unsent.flatten() {
             refuse(reply);
         }
@@ -298,16 +318,17 @@ async fn send(
             _ = closed.wait_for(|closed| *closed) => break,
             () = connection.has_unsent.notified() => {}
             Ok(()) = has_readers.changed() => {
+                // Without readers, this server needs only a summary of each committed batch.
                 let summaries = !*has_readers.borrow_and_update();
                 let request = Request {
                     request: Some(request::Request::Summaries(summaries)),
                     ..Request::default()
                 };
-                connection.outbox.lock().push(&request, None);
+                connection.outbox.lock().encode_request(&request, None);
             }
         }
 
-        connection.outbox.lock().take(&mut writer.bytes);
+        connection.outbox.lock().take_unsent(&mut writer.bytes);
         if writer.send().await.is_err() {
             break;
         }
@@ -329,7 +350,7 @@ async fn receive(
     // The loop ends if the leader is silent for too long, a read fails, the stream ends, or a
     // message is malformed.
     while let Ok(Ok(true)) = timeout(SILENCE_MAX, inbox.read()).await
-        && connection.process(&mut inbox, &tailer).is_ok()
+        && connection.deliver_messages(&mut inbox, &tailer).is_ok()
     {}
 
     connection.closed.send_replace(true);
@@ -342,8 +363,9 @@ async fn receive(
 }
 
 impl ConnectionState {
-    /// Processes all complete messages in `inbox`.
-    fn process(
+    /// Takes all complete messages from `inbox`. It passes their batches to `tailer`, and their
+    /// responses to the waiting callers.
+    fn deliver_messages(
         &self,
         inbox: &mut FrameReader<impl AsyncRead + Unpin>,
         tailer: &Tailer,

@@ -1,4 +1,13 @@
 //! The leader side, which executes forwarded writes.
+//!
+//! One task serves each connection. It reads numbered requests, starts them on the instance, and
+//! sends back messages. A message holds the responses that are ready, the batches that the leader
+//! has committed since the last message, and the leader's state. A message without responses or
+//! batches is a heartbeat.
+//!
+//! Here a batch is a group of committed writes, from any client. The leader relays batches so that
+//! the other server learns of the changes. If that server has no readers or watchers, it asks for
+//! only a summary of each batch.
 
 use super::framing::{FrameReader, FrameWriter};
 use super::{HEARTBEAT_INTERVAL, PATH, PROTOCOL, SESSIONS, TOKEN, wire};
@@ -67,7 +76,7 @@ impl ForwardReceiver {
 
     /// Starts accepting writes for the server's own instance.
     pub fn begin_own(&self, instance: &Instance) {
-        // A server has only one own instance.
+        // This fails if a standby opens its instance again. `own` then keeps the first one.
         let _ = self.own.set(instance.clone());
         if let Some(replaced) = self.newest_own.write().replace(instance.clone()) {
             self.end(&replaced);
@@ -179,10 +188,11 @@ pub(super) fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<
 /// The in-flight requests of one connection.
 #[derive(Default)]
 struct Running {
-    /// Requests waiting for the sequencer. They usually complete in order, so only the first is
-    /// polled.
+    /// Requests waiting for the sequencer, with their numbers. They usually complete in order, so
+    /// only the first is polled.
     queued: VecDeque<(u64, Queued)>,
-    /// Requests that must wait for something else first.
+    /// Requests that must wait for something else first, and the responses that
+    /// `collect_completed` has found. All of these are polled.
     later: FuturesUnordered<BoxFuture<'static, Option<Answer>>>,
     /// The sequencer queue permits shared by these requests.
     slots: QueueSlots,
@@ -205,8 +215,11 @@ impl Running {
         }
     }
 
-    /// Collects the requests that have completed while the first one, which may be slow, is still
-    /// pending.
+    /// Moves the responses of all completed requests from `queued` to `later`.
+    ///
+    /// Only the first request in `queued` is polled. If it is slow and the sequencer completes
+    /// later ones first, their responses would wait behind it until their clients time out. So the
+    /// connection calls this at every heartbeat.
     fn collect_completed(&mut self) {
         let Self { queued, later, .. } = self;
         queued.retain_mut(|(number, queued)| match queued.now_or_never() {
@@ -236,6 +249,7 @@ impl Stream for Running {
             return Poll::Ready(Some(response));
         }
         match self.later.poll_next_unpin(context) {
+            // An empty `later` reports the end of its stream, but `queued` has responses to come.
             Poll::Ready(None) if !self.queued.is_empty() => Poll::Pending,
             polled => polled,
         }
@@ -252,6 +266,7 @@ struct ForwardConnection {
     relayed: Option<broadcast::Receiver<Arc<Report>>>,
     /// Whether the other server has no readers or watchers and so needs only batch summaries.
     is_summary_enough: bool,
+    /// Keeps `ForwardReceiver::drained` waiting until this connection is dropped.
     _connection: watch::Receiver<()>,
 }
 
@@ -270,20 +285,13 @@ impl ForwardConnection {
             let mut first_response = None;
             let mut batches = Vec::new();
             let mut is_heartbeat_due = false;
-            // If the other server has no readers, relay batches together with the next responses.
+            // Readers on the other server may be waiting for a batch, so it is sent at once. If
+            // there are none and a response is still to come, the batch waits for the next message.
             let relays_at_once = !self.is_summary_enough || running.len() == 0;
             tokio::select! {
                 read = inbox.read(), if is_open && running.len() < RUNNING_REQUESTS => {
                     is_open = read?;
-                    while let Some(encoded) = inbox.next_encoded()? {
-                        // The same bytes hold the request and its ID. Session 0 means no ID.
-                        let id = Some(RequestId::decode(&encoded[..])?).filter(|id| id.session != 0);
-                        let request = v1::Request::decode(encoded)?;
-                        match request.request {
-                            Some(request::Request::Summaries(enough)) => self.is_summary_enough = enough,
-                            _ => running.begin(&self.instance, request, id),
-                        }
-                    }
+                    self.begin_requests(&mut inbox, &mut running)?;
                     continue;
                 }
                 Some(response) = running.next() => first_response = Some(response),
@@ -297,11 +305,34 @@ impl ForwardConnection {
 
             // Send the other responses that are ready in the same message.
             let also_ready = std::iter::from_fn(|| running.next().now_or_never().flatten());
-            let responses = fill(&mut first_response.into_iter().chain(also_ready).flatten());
+            let responses =
+                take_for_one_message(&mut first_response.into_iter().chain(also_ready).flatten());
             self.encode_message(responses, batches, is_heartbeat_due, &mut writer.bytes)?;
             writer.send().await?;
         }
         writer.end().await
+    }
+
+    /// Starts every request that has been read completely into `inbox`.
+    fn begin_requests(
+        &mut self,
+        inbox: &mut FrameReader<impl AsyncRead + Unpin>,
+        running: &mut Running,
+    ) -> io::Result<()> {
+        while let Some(encoded) = inbox.next_encoded()? {
+            // A request and its ID share one length prefix. The bytes are decoded once as each
+            // type, which skips the fields of the other. Without an ID, the session is 0.
+            let id = RequestId::decode(&encoded[..])?;
+            let id = (id.session != 0).then_some(id);
+            let request = v1::Request::decode(encoded)?;
+
+            match request.request {
+                // This is a setting of the connection, and gets no response.
+                Some(request::Request::Summaries(enough)) => self.is_summary_enough = enough,
+                _ => running.begin(&self.instance, request, id),
+            }
+        }
+        Ok(())
     }
 
     /// Encodes a message with `responses`, `batches` and any later batches, and whether this server
@@ -315,8 +346,9 @@ impl ForwardConnection {
     ) -> io::Result<()> {
         let is_refusal =
             |response: &Answer| matches!(response.answer, Some(answer::Answer::Refusal(_)));
-        // A tenant's instance can close before the server does, and this connection would keep it
-        // in memory.
+        // The connection closes when the server stops, or once the instance has refused a request.
+        // It also closes with its instance: a tenant's instance can close long before the server
+        // does, and an open connection would keep it in memory.
         let is_closing = self.stopping.is_stopping()
             || self.instance.is_closed()
             || responses.iter().any(is_refusal);
@@ -347,7 +379,7 @@ impl ForwardConnection {
 
 /// Takes as many responses as fit into one message. A response that is too large for a client
 /// becomes an error.
-fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
+fn take_for_one_message(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     let mut taken = Vec::new();
     let mut bytes = 0;
     while bytes < RESPONSE_BATCH_BYTES
@@ -364,7 +396,10 @@ fn fill(responses: &mut impl Iterator<Item = Answer>) -> Vec<Answer> {
     taken
 }
 
-/// Returns the next batch to relay. The other server detects any skipped batches.
+/// Returns the next batch to relay, or `None` if there will be no more.
+///
+/// A connection that falls behind the channel misses some batches. It goes on with the next one,
+/// because the other server detects the gap by itself.
 async fn next_batch(relayed: &mut Option<broadcast::Receiver<Arc<Report>>>) -> Option<Arc<Report>> {
     loop {
         match relayed.as_mut()?.recv().await {
@@ -464,7 +499,8 @@ mod tests {
             prev_kvs: vec![before; 2048],
             ..DeleteRangeResponse::default()
         });
-        let sent = fill(&mut wire::encode_response(1, Some(Ok(deleted))).into_iter());
+        let sent =
+            take_for_one_message(&mut wire::encode_response(1, Some(Ok(deleted))).into_iter());
         assert!(sent[0].encoded_len() < 200);
         let Some(answer::Answer::Failure(failure)) = &sent[0].answer else {
             panic!("expected a failure");

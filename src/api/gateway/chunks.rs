@@ -1,7 +1,9 @@
 //! Converts the messages of a stream to the HTTP chunks of its response.
 //!
 //! etcd sends each message as one line in one chunk, and clients such as etcd3gw parse each chunk.
-//! The parts of a [split](SplitMessages) message are therefore joined, unless the memory is too small.
+//! A large watch response reaches the gateway [split](SplitMessages) into parts, which are therefore
+//! joined into one chunk again. If the server has too little memory for that, the line is sent in
+//! several chunks, which only a client that reads whole lines can parse.
 
 use super::json;
 use crate::api::transport::framing::SplitMessages;
@@ -42,6 +44,12 @@ struct Part {
     rest_bytes: Option<usize>,
 }
 
+/// The text to replace at one end of a part's JSON.
+struct Replacement {
+    old: &'static str,
+    new: &'static str,
+}
+
 impl Part {
     /// Translates a message, or a part of one, to its piece of the line.
     ///
@@ -57,27 +65,26 @@ impl Part {
         const RESULT: &str = r#"{"result":"#;
         const EVENTS: &str = r#"{"events":["#;
         let mark = message.first().copied();
-        // The texts to remove from the start and the end of the JSON, and those to add there.
-        let (mark_bytes, removed, added) = match mark {
-            Some(SplitMessages::HEAD) => (1, ("", "}"), (RESULT, r#","events":["#)),
-            Some(SplitMessages::EVENTS) => (1, (EVENTS, "]}"), ("", ",")),
-            Some(SplitMessages::LAST_EVENTS) => (1, (EVENTS, ""), ("", "}\n")),
-            _ => (0, ("", ""), (RESULT, "}\n")),
+        let replace = |old, new| Replacement { old, new };
+        let (mark_bytes, start, end) = match mark {
+            Some(SplitMessages::HEAD) => (1, replace("", RESULT), replace("}", r#","events":["#)),
+            Some(SplitMessages::EVENTS) => (1, replace(EVENTS, ""), replace("]}", ",")),
+            Some(SplitMessages::LAST_EVENTS) => (1, replace(EVENTS, ""), replace("", "}\n")),
+            // A whole message has no mark.
+            _ => (0, replace("", RESULT), replace("", "}\n")),
         };
 
         message.advance(mark_bytes);
         let rest_bytes = (mark == Some(SplitMessages::HEAD)).then(|| message.get_u64() as usize);
 
         let text = json::translated(kind, message).await?;
-        let (old_start, old_end) = removed;
-        let (new_start, new_end) = added;
-        let middle = &text[old_start.len()..text.len() - old_end.len()];
-        let text = [new_start.as_bytes(), middle, new_end.as_bytes()].concat();
+        let middle = &text[start.old.len()..text.len() - end.old.len()];
+        let text = [start.new.as_bytes(), middle, end.new.as_bytes()].concat();
         Ok(Self { text, rest_bytes })
     }
 }
 
-/// Text that counts as a read until it has been sent.
+/// A joined line, which counts against the memory for reads until it has been sent.
 struct Joined {
     text: Vec<u8>,
     _memory: Reservation,
@@ -89,7 +96,8 @@ impl AsRef<[u8]> for Joined {
     }
 }
 
-/// Waits for memory, and appends the rest of a line to `text`, or as much of it as fits.
+/// Waits for memory, and appends the rest of a line to `text`, or as much of it as fits. The parts
+/// that do not fit stay in `parts`, and become chunks of their own.
 async fn join(
     mut text: Vec<u8>,
     rest_bytes: usize,
@@ -98,11 +106,14 @@ async fn join(
 ) -> Result<Bytes, Status> {
     let mut reserved = Reservation::new(memory, None);
     let text_bytes_max = rest_bytes.saturating_mul(GROWTH_MAX);
-    // Base64 alone adds a third, so there is no point in waiting if even that much cannot fit.
+    // The size of the JSON is not known yet. Events of 3 MiB take at least 4 MiB, because of
+    // Base64, and up to about 18 MiB. Wait for the larger amount, unless even the smaller one
+    // cannot fit.
     let is_reserved = rest_bytes + rest_bytes / 3 <= memory.pool_bytes()
         && reserved.wait_for(text_bytes_max).await.is_ok();
 
-    // Growing the buffer would copy it, whereas unused capacity takes no memory.
+    // Allocate the buffer once, because growing it would copy the text. Capacity that is never
+    // written to takes no physical memory.
     let capacity = text_bytes_max.min(2 * memory.pool_bytes());
     let mut fits = is_reserved && text.try_reserve_exact(capacity).is_ok();
 

@@ -1,8 +1,15 @@
 //! The rule for a server that cannot serve, because it is starting, joining or cut off.
 //!
-//! Such a server refuses each call that needs the newest data, if the client recovers from a refusal.
-//! It refuses in the words that make the client try its next endpoint. It cannot know whether there is
-//! one, so it refuses slowly enough that the client's attempts outlast the wait that etcd allows.
+//! A client that has several endpoints should move on to a healthy one. A client that has only this
+//! endpoint should get through the outage as it would with etcd, where a call waits. The server
+//! cannot know which kind of client it has, so it decides three things for each call:
+//!
+//! 1. Whether to refuse it. A server that is cut off refuses a call that needs the newest data only
+//!    if the client is known to recover from a refusal. A server that has not opened its keyspace
+//!    refuses nearly every call.
+//! 2. Which error to return. It must be one after which the client tries its next endpoint.
+//! 3. How long to delay that error. etcd's Go client gives up after 100 attempts, which immediate
+//!    refusals would use up early in the outage. At 700 ms each, they last for 70 seconds.
 //!
 //! [`decide`] is that rule. Every part of the API that refuses such a call asks it.
 
@@ -62,8 +69,10 @@ enum Method {
     Write,
     /// A single call for a lease, a lock or an election.
     Lease,
+    /// A `LeaseKeepAlive` stream.
     Renewals,
     Watch,
+    /// An `Authenticate` call.
     Login,
     /// A call or a page that describes the server.
     Status,
@@ -77,7 +86,8 @@ pub(crate) const RANGE_STREAM: &str = "/etcdserverpb.KV/RangeStream";
 pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
 pub(crate) const RENEWALS: &str = "/etcdserverpb.Lease/LeaseKeepAlive";
 
-/// The beginnings of the paths of each kind of method. The first match counts.
+/// The path prefixes of each kind of method. The first match counts, so a path must come before any
+/// shorter prefix of it, as `RangeStream` comes before `Range`.
 const METHODS: [(&str, Method); 20] = [
     (RANGE_STREAM, Method::RangeStream),
     (RANGE, Method::Range),
@@ -132,7 +142,8 @@ impl CallFacts {
         }
     }
 
-    /// Adds that the decoded message asks for more than serializable reads.
+    /// Returns the facts of a call whose message has been decoded, and has turned out to ask for
+    /// more than serializable reads.
     pub(crate) fn linearizable(self) -> Self {
         Self {
             may_be_serializable: false,
@@ -160,9 +171,10 @@ impl CallFacts {
     }
 
     /// Returns the error that ends an open stream of renewals as soon as the server is cut off, or
-    /// `None` if the stream waits. After `NoLeader`, the Go client would give up the leases whose
-    /// renewals require a leader.
+    /// `None` if the stream stays open and waits.
     pub(crate) fn end_of_renewals(self) -> Option<Error> {
+        // After `NoLeader`, the Go client would give up the leases whose renewals require a leader,
+        // although another member could still renew them. So it gets a different error.
         if self.client == Client::Go {
             return Some(no_connection());
         }
@@ -206,7 +218,8 @@ pub(crate) fn decide(outage: Outage, call: CallFacts, request_timeout: Duration)
         };
     }
 
-    // The Go client repeats these after any text, so its user can be told the reason.
+    // The Go client repeats a read whatever the error says, so the error can give the real reason.
+    // It repeats other calls only after `NO_CONNECTION`, which then has to replace the reason.
     let is_read = matches!(
         call.method,
         Method::Range | Method::RangeStream | Method::Watch | Method::Status | Method::Snapshot
@@ -222,13 +235,17 @@ pub(crate) fn decide(outage: Outage, call: CallFacts, request_timeout: Duration)
 fn is_refused(outage: Outage, call: CallFacts) -> bool {
     match (call.method, outage) {
         (Method::Status, _) => false,
-        // The Go client must log in where it can work, because it takes its token to every endpoint.
+        // The Go client logs in at one endpoint and sends that token to all of them. A refusal
+        // makes it log in at a server that can serve.
         (Method::Login, _) => call.client == Client::Go,
-        // Other clients show no warning, so a backup job would take an old copy for a current one.
+        // This member's data may be old. kvtool's own client warns of that, but other clients do
+        // not, so a backup job would take the snapshot for a current one.
         (Method::Snapshot, Outage::NotOpen) => call.client != Client::Kvtool,
         // Not even serializable reads are served, because the member may be far behind.
         (_, Outage::NotOpen) => true,
         (Method::Watch | Method::Snapshot | Method::Other, Outage::CutOff) => false,
+        // A member that is cut off still serves serializable reads. A call that may be one passes
+        // here, and is checked again once its message has been decoded.
         (_, Outage::CutOff) => call.recovers_from_refusal() && !call.may_be_serializable,
     }
 }
@@ -243,7 +260,9 @@ fn delay(outage: Outage, call: CallFacts, request_timeout: Duration) -> Duration
         return Duration::ZERO;
     }
 
-    // Each delay also slows a client that has other endpoints, so none is longer than necessary.
+    // Spread the Go client's attempts over the time for which it must keep trying. For example,
+    // 70 s over 100 attempts is 700 ms for each. The delay also slows a client that has other
+    // endpoints, so each kind of call gets the shortest time that it needs.
     let attempts_must_last = match (call.method, outage) {
         // The client opens these streams again without a limit.
         (Method::Watch | Method::Renewals, _) => Duration::ZERO,

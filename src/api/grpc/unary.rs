@@ -177,8 +177,8 @@ fn call_method<K: KvHandler>(
             Either::Right(Either::Left(deleted.map(|reply| body_of(reply?))))
         }
         Method::Txn => {
-            // Most transactions have one of each, and a default `Vec` would allocate space for
-            // four.
+            // Most transactions have one comparison and one operation in each branch. The first
+            // push to an empty `Vec` would allocate space for four.
             let preallocated = TxnRequest {
                 compare: Vec::with_capacity(1),
                 success: Vec::with_capacity(1),
@@ -220,13 +220,17 @@ pub(crate) fn encode(message: &impl Message) -> Result<UnaryBody, Status> {
     }
 
     let mut bytes = BytesMut::with_capacity(PREFIX_BYTES + length);
+    // The first byte of the prefix says that the message is not compressed.
     bytes.put_u8(0);
     bytes.put_u32(length as u32);
     message.encode_raw(&mut bytes);
     Ok(UnaryBody::Message(bytes.freeze()))
 }
 
-/// Reads the one message of a body, without its prefix.
+/// Reads a request body to its end, and returns its first message without gRPC's prefix.
+///
+/// The prefix announces the length of the message. A length above `bytes_max` is rejected at once,
+/// before the rest of the message is buffered.
 pub(crate) async fn read<B>(body: B, bytes_max: usize) -> Result<Bytes, Status>
 where
     B: Body<Data = Bytes>,
@@ -290,6 +294,7 @@ fn announced_bytes(mut received: &[u8], bytes_max: usize) -> Result<Option<usize
     if received.len() < PREFIX_BYTES {
         return Ok(None);
     }
+    // The first byte marks a compressed message, which the fast path does not accept.
     if received.get_u8() != 0 {
         return Err(Status::internal(
             "grpc: compressed flag set with identity or empty encoding",

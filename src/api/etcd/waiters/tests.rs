@@ -202,7 +202,7 @@ async fn waiter_that_loses_permission_is_removed() {
     }
     for name in ["l", "e"] {
         let prefix = prefix(name.as_bytes());
-        let free = wait(&fixture.instance, &prefix, i64::MAX);
+        let free = wait_for_deletions(&fixture.instance, &prefix, i64::MAX);
         timeout(TIMEOUT, free).await.unwrap().unwrap();
     }
     let put = PutRequest {
@@ -221,7 +221,7 @@ async fn waiter_keeps_position_after_compaction() {
     const WAITS: Duration = Duration::from_millis(300);
     let fixture = Fixture::open().await;
     let prefix = prefix(b"l");
-    let mut free = Box::pin(wait(&fixture.instance, &prefix, i64::MAX));
+    let mut free = Box::pin(wait_for_deletions(&fixture.instance, &prefix, i64::MAX));
     assert!(timeout(WAITS, &mut free).await.is_err());
     // The watcher is not polled during these writes.
     for _ in 0..3 {
@@ -272,7 +272,7 @@ async fn waiter_whose_key_was_deleted_fails() {
 fn key_format_matches_etcd() {
     assert_eq!(key(b"a", 0x694d_0000_0000_00ff), "a/694d0000000000ff");
     assert_eq!(key(b"", -0x10), "/-10");
-    let request = one(&prefix(b"a"), SortOrder::Ascend, 0);
+    let request = first_by_age(&prefix(b"a"), SortOrder::Ascend, 0);
     assert_eq!(
         (&request.key[..], &request.range_end[..]),
         (&b"a/"[..], &b"a0"[..])
