@@ -59,8 +59,11 @@ impl Origin {
         self.seat.0.issuer.get_or_init(|| issuer);
     }
 
-    /// Notes the instance that the connection's first request names. Fails if a later request names
-    /// another one. This never grants any access.
+    /// Records the instance that a request names in its `kvtool-tenant` header.
+    ///
+    /// The first request of a connection decides for all later ones, even if it names no instance.
+    /// A later request may leave the header out or repeat the name, and fails if it names another
+    /// instance. The name is only recorded here, which grants no access to that instance.
     pub(crate) fn select(&self, headers: &HeaderMap) -> Result<()> {
         let requested = headers.get(TENANT).map(|name| {
             let name = Vec::from_iter(percent_decode(name.as_bytes()));
@@ -152,18 +155,21 @@ impl std::fmt::Debug for Sender {
     }
 }
 
-/// What the calls of a connection share. It is part of [`TenantBinding`], because programs can build
-/// an [`Origin`] by a literal, so that struct cannot get further fields.
+/// What the calls of a connection share.
+///
+/// Most of this has nothing to do with tenants. It lives in [`TenantBinding`] because [`Origin`] is
+/// public and programs build it with a struct literal, which a new field would break.
 #[derive(Default)]
 struct ConnectionState {
     instance: Mutex<Option<HeldInstance>>,
-    /// The instance that the first request has named, if any. It is unset until that request.
+    /// Unset until the first request. After that, it holds the name that the request gave, or
+    /// `None` if it gave none.
     selected: OnceLock<Option<String>>,
     issuer: OnceLock<Option<u64>>,
     read_slots: ReadSlots,
     /// The latest valid tokens, newest first.
     logins: Mutex<VecDeque<Login>>,
-    /// The totals of the calls without such a token.
+    /// The totals of the calls that have no token, or one that is not in `logins`.
     usage: OnceLock<Arc<Usage>>,
 }
 
@@ -193,7 +199,7 @@ impl TenantBinding {
 
     /// Binds the connection to `instance`. Concurrent requests all get the instance that was bound
     /// first.
-    pub(crate) fn take(&self, instance: Instance, held: Arc<()>) -> Instance {
+    pub(crate) fn bind(&self, instance: Instance, held: Arc<()>) -> Instance {
         let mut binding = self.0.instance.lock();
         match binding.as_ref() {
             Some((bound, _)) if !bound.is_over() => bound.clone(),

@@ -645,9 +645,9 @@ impl Tenancy for CertificateTenancy {
             // find no instance to close, and the connection would keep its access.
             self.0.grants.lock().extend(grant);
             if is_operator {
-                return Ok(origin.seat.take(instance.for_operators(), held));
+                return Ok(origin.seat.bind(instance.for_operators(), held));
             }
-            Ok(origin.seat.take(instance, held))
+            Ok(origin.seat.bind(instance, held))
         }
         .boxed()
     }
