@@ -90,15 +90,26 @@ pub fn startup_router(leadership: Option<watch::Receiver<Leadership>>) -> Router
 #[derive(Clone)]
 pub(crate) struct Starting {
     leadership: Option<watch::Receiver<Leadership>>,
-    /// The store of a Raft member, which can be read without a quorum, and the instance's name.
-    member: Option<(Store, Arc<str>)>,
+    /// Present if the server is a Raft member that has opened its store.
+    member: Option<StartingMember>,
+}
+
+/// What a Raft member can check before it has a quorum.
+#[derive(Clone)]
+struct StartingMember {
+    /// The member's store, which can be read without a quorum.
+    store: Store,
+    instance_name: Arc<str>,
 }
 
 impl Starting {
     pub(crate) fn of(store: &Store, instance: &str) -> Self {
         Self {
             leadership: store.member().map(|raft| raft.leadership()),
-            member: store.member().map(|_| (store.clone(), instance.into())),
+            member: store.member().map(|_| StartingMember {
+                store: store.clone(),
+                instance_name: instance.into(),
+            }),
         }
     }
 
@@ -115,7 +126,7 @@ impl Starting {
         let starting = self.clone();
         let metrics = move || {
             let page = match &starting.member {
-                Some((store, _)) => {
+                Some(StartingMember { store, .. }) => {
                     metrics::starting(starting.has_leader(), store.corruption().is_some())
                 }
                 None => metrics::waiting(starting.has_leader()),
@@ -392,7 +403,7 @@ impl Subject {
     fn corruption(&self) -> Option<String> {
         match self {
             Self::Serving(instance) => instance.store().corruption(),
-            Self::Starting(starting) => starting.member.as_ref()?.0.corruption(),
+            Self::Starting(starting) => starting.member.as_ref()?.store.corruption(),
         }
     }
 
@@ -422,9 +433,11 @@ impl Subject {
         let raised = match self {
             Self::Serving(instance) => self.within_timeout(instance.raised()).await?,
             Self::Starting(starting) => match &starting.member {
-                // A corrupt state may be unreadable, and liveness must hold while it is repaired.
-                Some((store, instance)) if store.corruption().is_none() => {
-                    self.within_timeout(stored_alarms(store, instance)).await?
+                // A corrupt store may be unreadable. A failed read would fail the liveness probe,
+                // and restart the member during its repair, so such a store is not read.
+                Some(member) if member.store.corruption().is_none() => {
+                    let alarms = stored_alarms(&member.store, &member.instance_name);
+                    self.within_timeout(alarms).await?
                 }
                 _ => Vec::new(),
             },
@@ -437,7 +450,8 @@ impl Subject {
             .collect())
     }
 
-    /// Reads one key, which need not exist.
+    /// Reads one key, which need not exist. Liveness asks for a serializable read, and a failure
+    /// gets the server restarted. Only readiness and `/health` ask for a linearizable one.
     async fn read(&self, consistency: Consistency) -> Result<()> {
         let serializable = consistency == Consistency::Serializable;
         let request = RangeRequest {
@@ -455,7 +469,8 @@ impl Subject {
                 .is_some_and(|raft| raft.is_disk_hung())
         };
         match self {
-            // The read could succeed without the disk, but no other member may be stopped now.
+            // The read could succeed without the disk. But a ready member signals that another one
+            // may be stopped, which is not safe while this one's disk hangs.
             Self::Serving(instance) if !serializable && is_hung(instance) => Err(
                 StoreError::Unavailable("the disk does not complete a read or a write".into())
                     .into(),
@@ -484,7 +499,7 @@ impl Subject {
                 let raft = starting
                     .member
                     .as_ref()
-                    .and_then(|(store, _)| store.member());
+                    .and_then(|member| member.store.member());
                 raft.is_some_and(|raft| {
                     let members = raft.members();
                     let member = members.borrow().members.get(&raft.id()).cloned();

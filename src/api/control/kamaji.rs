@@ -69,7 +69,8 @@ impl ControlPlanes {
         })
     }
 
-    /// Creates the instance of a role before its user gets it.
+    /// Creates the instance for a role that Kamaji is about to grant to a control plane's user.
+    /// Fails if the grant would leave existing keys out of that user's reach.
     pub(crate) async fn prepare(&self, grant: &AuthUserGrantRoleRequest) -> Result<(), Status> {
         let AuthUserGrantRoleRequest { user, role } = grant.clone();
         if self.tenants.access().operators.contains(&user) {
@@ -92,7 +93,10 @@ impl ControlPlanes {
         own.role(AuthRoleGetRequest { role: role.clone() }).await?;
         self.control.check_tenant(&role)?;
 
-        // After a change of --instance-from, the user's keys can be in an instance of its own name.
+        // Before a change of --instance-from, this user's keys may have gone to an instance named
+        // after the user. Creating one named after the role would give the control plane an empty
+        // keyspace. This does not apply if a role has the user's name, because the instance then
+        // belongs to that role.
         if user != role
             && self.exists(&user).await?
             && !self.role_exists(&user).await?
@@ -156,8 +160,11 @@ impl ControlPlane<'_> {
         ))
     }
 
-    /// Fails if the instance is missing or waits for a restore, because Kamaji would otherwise move
-    /// an empty control plane.
+    /// Opens the instance for a read.
+    ///
+    /// Kamaji moves a control plane by reading its keys here and writing them elsewhere. If the
+    /// instance is missing or waits for a restore, an empty result would make it move an empty
+    /// control plane. So both cases fail.
     pub(crate) async fn open_to_read(&self) -> Result<HeldInstance, Status> {
         let (instance, held) = self.open().await?.ok_or(Error::InstanceNotFound)?;
         let view = instance.store().view(Consistency::Linearizable).await;
@@ -167,7 +174,8 @@ impl ControlPlane<'_> {
         }
     }
 
-    /// Kamaji moves the keys before it adds the user, so a put creates the instance.
+    /// Writes a key, and creates the instance if it does not exist. When Kamaji moves a control
+    /// plane here, it writes the keys before it adds the user whose grant would create it.
     pub(crate) async fn put(&self, request: PutRequest) -> Result<PutResponse, Status> {
         let (instance, _held) = match self.open().await? {
             Some(opened) => opened,
@@ -197,10 +205,10 @@ impl ControlPlane<'_> {
         if self.is_whole && !request.prev_kv && !self.planes.role_exists(name).await? {
             // A zero byte is the lowest key, and as the end of a range it means no limit.
             let unbounded = Bytes::from_static(&[0]);
-            let keys_before = count(&instance, unbounded.clone(), request.key.clone()).await?;
-            let keys_after = count(&instance, request.range_end.clone(), unbounded).await?;
+            let keys_before = count_keys(&instance, unbounded.clone(), request.key.clone()).await?;
+            let keys_after = count_keys(&instance, request.range_end.clone(), unbounded).await?;
             if keys_before + keys_after == 0 {
-                response.deleted = count(&instance, request.key, request.range_end).await?;
+                response.deleted = count_keys(&instance, request.key, request.range_end).await?;
                 self.planes.control.remove(name.clone()).await?;
                 tracing::info!(name, "deleted the instance of a control plane");
                 return Ok(response);
@@ -215,7 +223,7 @@ impl ControlPlane<'_> {
     }
 }
 
-async fn count(instance: &Instance, key: Bytes, range_end: Bytes) -> Result<i64> {
+async fn count_keys(instance: &Instance, key: Bytes, range_end: Bytes) -> Result<i64> {
     let request = RangeRequest {
         key,
         range_end,

@@ -1,4 +1,8 @@
 //! `etcdserverpb.KV`.
+//!
+//! A request normally goes to the instance of its connection. The exception is Kamaji, which hosts
+//! many Kubernetes control planes and gives each a key prefix. A request of Kamaji's for keys under
+//! such a prefix goes to the instance of that control plane, called a plane below.
 
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
@@ -16,7 +20,8 @@ use std::sync::Arc;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, async_trait};
 
-/// Returns whether the reads of a transaction may be slow.
+/// Returns whether the reads of a transaction may be slow, because it compares a range of keys or
+/// has a slow range. A nested transaction counts as slow without being inspected.
 fn is_long_txn(request: &TxnRequest) -> bool {
     let mut compares = request.compare.iter();
     let compares_range = compares.any(|compare| !compare.range_end.is_empty());
@@ -77,9 +82,12 @@ pub struct Kv {
 }
 
 impl Kv {
-    /// Returns the error with which a server that is cut off refuses a call. The middleware cannot
-    /// decide that for these methods, because only the message shows whether they are serializable.
-    fn refusal(
+    /// Returns the error for a call that the outage rule refuses, or `None` if it may run.
+    ///
+    /// A server that is cut off still serves serializable reads. The middleware sees only the
+    /// headers, so it has to assume that a range or a transaction may be one. They are checked
+    /// again here, where the decoded message shows whether they are serializable.
+    fn outage_refusal(
         &self,
         path: &str,
         context: &RequestContext,
@@ -112,6 +120,7 @@ impl Kv {
         end: &[u8],
     ) -> Option<ControlPlane<'_>> {
         let planes = self.planes.as_ref()?;
+        // A connection that has named an instance gets that one, whatever its keys are.
         if context.origin.selected().is_some() {
             return None;
         }
@@ -129,7 +138,7 @@ impl KvHandler for Kv {
         request: RangeRequest,
     ) -> impl Future<Output = Result<Reply<RangeResponse>, Status>> + Send {
         let plane = self.plane_of(&context, &request.key, &request.range_end);
-        let refusal = self.refusal(RANGE, &context, request.serializable);
+        let refusal = self.outage_refusal(RANGE, &context, request.serializable);
         let is_ordinary = plane.is_none() && refusal.is_none();
 
         match self.authenticator.anonymous() {
@@ -138,6 +147,7 @@ impl KvHandler for Kv {
             }
             _ => {
                 let origin = context.origin.clone();
+                // This runs again if the auth rules change meanwhile, so it clones the request.
                 let read = move |instance: Instance| {
                     let request = request.clone();
                     let slots = origin.read_slots();
@@ -211,7 +221,7 @@ impl KvHandler for Kv {
         context: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = Result<Reply<TxnResponse>, Status>> + Send {
-        let refusal = self.refusal(TXN, &context, is_serializable(&request));
+        let refusal = self.outage_refusal(TXN, &context, is_serializable(&request));
 
         match self.authenticator.anonymous_writer() {
             Some(instance) if refusal.is_none() && !is_long_txn(&request) => {
@@ -228,7 +238,8 @@ impl KvHandler for Kv {
                     return self.authenticator.read_for(context, read).await;
                 }
 
-                // The sequencer evaluates a write, however long its reads are.
+                // A transaction that writes is evaluated by the sequencer, so it does not use the
+                // threads for long work even if its reads are slow.
                 let instance = self.authenticator.open_in(context).await?;
                 Ok(txn(&instance, request, None).await?)
             })),
@@ -256,7 +267,7 @@ impl kv_server::Kv for Kv {
         request: Request<RangeRequest>,
     ) -> Result<Response<Self::RangeStreamStream>, Status> {
         let (context, request) = RequestContext::of(request);
-        if let Some(error) = self.refusal(RANGE_STREAM, &context, request.serializable) {
+        if let Some(error) = self.outage_refusal(RANGE_STREAM, &context, request.serializable) {
             return Err(error.into());
         }
 

@@ -45,8 +45,9 @@ pub use crate::api::compat::in_etcd::*;
 
 pub use super::limits::REQUEST_OVERHEAD_BYTES;
 
-/// How long a stream that requires a leader survives without one, at least. Reconnecting costs more
-/// than a failed call; etcd waits for three election timeouts.
+/// The shortest time for which a stream that requires a leader survives without one. Ending a
+/// stream costs its client more than a failed call does, so an ordinary election must not end it.
+/// etcd waits for three election timeouts, and so does this server if that is longer.
 const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
 /// Returns the KV service.
@@ -125,20 +126,22 @@ fn termination(
     authenticator: &Authenticator,
     stopping: &Stopping,
 ) -> impl Future<Output = Error> + Send + use<> {
+    // If the client does not require a leader, nothing is ever sent on this channel.
     let (mut leader_lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
         let election_timeout = authenticator.election_timeout().unwrap_or_default();
         let leadership = authenticator.leadership();
-        // Clients take this error as final, so it must come no earlier than in etcd.
+        // Clients take `NoLeader` as final, so it must come no earlier than in etcd.
         let cut_off = authenticator.cut_off(election_timeout);
         let limit = LEADERLESS_MAX.max(3 * election_timeout);
 
-        // Use a separate task, because the returned future is polled for every response of the
-        // stream.
+        // The returned future is polled for every response of the stream. Waiting in a separate
+        // task leaves it only a channel to poll for the loss of the leader.
         crate::runtime::task::spawn(async move {
             tokio::select! {
                 () = leaderless(leadership, limit) => {}
                 () = cut_off => {}
+                // The stream has ended, and has dropped the receiver.
                 () = leader_lost.closed() => return,
             }
             // Sending fails if the stream has just ended.

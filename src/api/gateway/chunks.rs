@@ -1,7 +1,7 @@
 //! Converts the messages of a stream to the HTTP chunks of its response.
 //!
 //! etcd sends each message as one line in one chunk, and clients such as etcd3gw parse each chunk.
-//! A large watch response reaches the gateway [split](SplitMessages) into parts, which are therefore
+//! A large watch response reaches the gateway [split](SplitMessages) into parts, so those are
 //! joined into one chunk again. If the server has too little memory for that, the line is sent in
 //! several chunks, which only a client that reads whole lines can parse.
 

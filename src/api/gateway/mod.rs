@@ -107,9 +107,14 @@ impl Service<Request<Body>> for Gateway {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let origin = request.extensions().get::<Arc<Origin>>();
-        // The middleware reports the error of a request that names another instance.
-        let is_refused = origin.is_some_and(|origin| origin.select(request.headers()).is_err());
-        if is_refused || is_grpc(request.headers()) || request.uri().path() == forward::PATH {
+        // A connection cannot change the instance that its first request named. A request that
+        // tries goes to the middleware, which repeats this check and reports the error.
+        let names_other_instance =
+            origin.is_some_and(|origin| origin.select(request.headers()).is_err());
+        if names_other_instance
+            || is_grpc(request.headers())
+            || request.uri().path() == forward::PATH
+        {
             return Either::Left(self.inner.call(request));
         }
 
@@ -141,7 +146,7 @@ impl Shared {
         mut request: Request<Body>,
         mut inner: Middleware,
     ) -> Result<Response<CountedResponseBody>, Infallible> {
-        move_old_path(&mut request);
+        rewrite_old_path(&mut request);
         let is_for_gateway = self.web.gateway && request.uri().path().starts_with(ROOT);
         let origin = request.extensions().get().cloned();
         let origin: Arc<Origin> = origin.unwrap_or_default();
@@ -215,7 +220,8 @@ impl Shared {
             response::error
         };
 
-        // Only plain HTTP requests accept split messages. A WebSocket needs each line as a whole.
+        // This extension lets the watch service deliver a large response in parts. A WebSocket
+        // request does not come through here, because it must send each line as one message.
         request.extensions_mut().insert(SplitMessages);
         // Box the future, or `limit` would reserve space for it twice.
         let translation = Box::pin(self.translate(request, origin, deadline));
@@ -241,6 +247,7 @@ impl Shared {
         // The transport attaches an account to every request.
         let account = parts.extensions.get::<Arc<Account>>().cloned();
         let account = account.unwrap_or_else(|| Account::open(&Memory::unlimited(), usize::MAX));
+        // The HTTP/2 transport has counted the request's memory already.
         if parts.version != http::Version::HTTP_2 {
             body = memory::counted_request(body, &account, self.json_bytes_max);
         }
@@ -266,7 +273,7 @@ impl Shared {
             Ok(first) if method.streams_responses => {
                 call.stream(stream::once(ready(Ok(first)))).await
             }
-            Ok(first) => call.once(first).await,
+            Ok(first) => call.unary(first).await,
         }
     }
 }
@@ -333,7 +340,7 @@ impl Call {
     }
 
     /// Makes a unary call.
-    async fn once(self, message: Bytes) -> Response<Body> {
+    async fn unary(self, message: Bytes) -> Response<Body> {
         let request = self.request(message);
         let path = self.method.path.clone();
         let mut client = self.client();
@@ -348,11 +355,15 @@ impl Call {
     }
 
     /// Makes a streaming call.
+    ///
+    /// Besides the service, two things can end it: a request that is not valid, and the deadline.
+    /// Either aborts the stream of responses, and its error becomes the last item of that stream.
     async fn stream(
         self,
         messages: impl Stream<Item = Result<Bytes, Status>> + Send + 'static,
     ) -> Response<Body> {
-        // An invalid request ends the stream of requests, and its error aborts the call below.
+        // tonic's stream of requests cannot carry an error. So an invalid request only ends that
+        // stream, and its error takes this channel to `aborted` below.
         let (error_sender, request_error) = oneshot::channel();
         let messages = messages.scan(Some(error_sender), |error_sender, message| match message {
             Ok(message) => ready(Some(message)),
@@ -374,7 +385,8 @@ impl Call {
         let deadline = self.deadline;
         let aborted = async move {
             tokio::select! {
-                // An error means that the requests ended normally, which does not end the call.
+                // If the requests end normally, the sender is dropped and this branch is disabled.
+                // The call goes on, because a watch keeps responding after its last request.
                 Ok(status) = request_error => status,
                 () = deadline.expired() => Deadline::exceeded(),
             }
@@ -382,12 +394,15 @@ impl Call {
         let aborted = aborted.boxed().shared();
 
         let final_error = aborted.clone();
-        // The service may end its stream before the request error is polled, so check once more.
+        // After an invalid request, the service sees its requests end, and may end its responses
+        // before `aborted` is polled again. So `aborted` is checked after the last response,
+        // however the responses ended.
         let final_error = async { final_error.now_or_never().map(Err) };
         let final_error = stream::once(final_error).filter_map(ready);
         let mut replies = Box::pin(replies.take_until(aborted).chain(final_error));
 
-        // The first response determines the HTTP status.
+        // The HTTP status precedes the body, so wait for the first response: only an error that
+        // comes first can still set the status.
         match replies.next().await {
             None => Response::default(),
             Some(Err(status)) => response::stream_error(&status),
@@ -401,7 +416,7 @@ impl Call {
 }
 
 /// Rewrites etcd 3.3's `/v3beta/` paths to `/v3/`.
-fn move_old_path(request: &mut Request<Body>) {
+fn rewrite_old_path(request: &mut Request<Body>) {
     let target = request.uri().path_and_query();
     let Some(rest) = target.and_then(|target| target.as_str().strip_prefix(OLD_ROOT)) else {
         return;

@@ -61,7 +61,7 @@ where
         .protocols([BEARER])
         .max_message_size(message_bytes_max)
         .max_frame_size(message_bytes_max)
-        .on_upgrade(move |socket| converse(socket, parts, handler));
+        .on_upgrade(move |socket| run_call(socket, parts, handler));
     response.map(Body::new)
 }
 
@@ -79,14 +79,19 @@ fn authorization(headers: &HeaderMap) -> HeaderMap {
 
     let token = cookie_token.or(offered.map(|(_, token)| token.trim()));
     let token = token.and_then(|token| HeaderValue::try_from(format!("{BEARER} {token}")).ok());
-    token
-        .map(|token| (header::AUTHORIZATION, token))
-        .into_iter()
-        .collect()
+
+    let mut kept = HeaderMap::new();
+    if let Some(token) = token {
+        kept.insert(header::AUTHORIZATION, token);
+    }
+    kept
 }
 
 /// Runs the call until it ends or the client disconnects.
-async fn converse<A>(socket: WebSocket, head: Parts, handler: impl FnOnce(Request<Body>) -> A)
+///
+/// `handler` expects an HTTP request. It gets one made of `head` and a body to which each incoming
+/// message adds a line. Each line of its response goes back as a message.
+async fn run_call<A>(socket: WebSocket, head: Parts, handler: impl FnOnce(Request<Body>) -> A)
 where
     A: Future<Output = Response<Body>>,
 {

@@ -5,8 +5,8 @@
 //! cannot know which kind of client it has, so it decides three things for each call:
 //!
 //! 1. Whether to refuse it. A server that is cut off refuses a call that needs the newest data only
-//!    if the client is known to recover from a refusal. A server that has not opened its keyspace
-//!    refuses nearly every call.
+//!    if the client is known to recover from a refusal, or has asked to fail without a leader. A
+//!    server that has not opened its keyspace refuses nearly every call.
 //! 2. Which error to return. It must be one after which the client tries its next endpoint.
 //! 3. How long to delay that error. etcd's Go client gives up after 100 attempts, which immediate
 //!    refusals would use up early in the outage. At 700 ms each, they last for 70 seconds.

@@ -1,4 +1,11 @@
 //! Counts gRPC calls by method, by status code and by client, and logs slow calls.
+//!
+//! `Calls` holds the counters of a server, and a `Call` follows one call until it ends. The fast
+//! path for unary calls reports its messages to the `Call` directly. Any other call is counted by
+//! wrappers around its request and response bodies.
+//!
+//! Threads would contend for a single set of counters. So each method has several sets, called
+//! stripes. A thread adds to one stripe, and a reader sums all of them.
 
 mod client_versions;
 mod messages;
@@ -26,8 +33,10 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tonic::{Code, Status};
 
-/// The first bucket bound and the bucket count of the call duration histogram.
-const TIMES: (Duration, usize) = (Duration::from_micros(500), 15);
+/// The upper bound of the first bucket in the histogram of call durations.
+const FIRST_BUCKET: Duration = Duration::from_micros(500);
+/// The number of buckets in that histogram.
+const BUCKETS: usize = 15;
 /// The `grpc_type` label of unary calls.
 const UNARY: &str = "unary";
 /// The unary methods that take long on a healthy server, because they wait for another client or an
@@ -90,8 +99,10 @@ impl Method {
         self.service.starts_with(INTERNAL)
     }
 
-    /// Returns the `grpc_type` label of the method's durations. etcd's alert on slow requests takes
-    /// every `unary` method but `Defragment` for a quick one.
+    /// Returns the `grpc_type` label of the method's durations.
+    ///
+    /// etcd's alert on slow requests expects every `unary` method except `Defragment` to be quick.
+    /// A `Lock` call that waits for a minute would set it off, so such methods get another label.
     pub(crate) fn duration_kind(&self) -> &'static str {
         if LONG_RUNNING.contains(&self.name) {
             "long_unary"
@@ -147,7 +158,7 @@ impl Default for CounterStripe {
             received_messages: AtomicU64::default(),
             sent_messages: AtomicU64::default(),
             handled: Default::default(),
-            times: Histogram::of_times(TIMES.0, TIMES.1),
+            times: Histogram::of_times(FIRST_BUCKET, BUCKETS),
         }
     }
 }
@@ -382,7 +393,8 @@ impl Call {
         }
     }
 
-    /// Makes [`received`] keep the start of the request, if this is a KV call.
+    /// Makes [`received`] keep the first frame of the request, if this is a KV call. If the call is
+    /// slow, the log takes the key from that frame.
     pub(crate) fn keep_request_start(&mut self) {
         if self.method.service == KV {
             self.request = RequestStart::Frame(Arc::default());
@@ -411,7 +423,11 @@ impl Drop for Call {
 
 /// Wraps a request body to count the bytes received.
 pub fn received(request: Request<Body>, call: Option<&Call>) -> Request<CountedRequestBody> {
-    let counted = call.map(|call| (call.calls.clone(), call.index, call.sender.clone()));
+    let counted = call.map(|call| CountedCall {
+        calls: call.calls.clone(),
+        index: call.index,
+        sender: call.sender.clone(),
+    });
     let first_frame = match call.map(|call| &call.request) {
         Some(RequestStart::Frame(frame)) => Some(frame.clone()),
         _ => None,
@@ -429,6 +445,7 @@ pub fn count_response(
     response: Response<Body>,
     mut call: Option<Call>,
 ) -> Response<CountedResponseBody> {
+    // A call that fails before its first message has its status in the headers, not the trailers.
     if let Some(code) = code(response.headers())
         && let Some(call) = &mut call
     {
@@ -446,13 +463,21 @@ fn code(headers: &HeaderMap) -> Option<Code> {
     Some(Code::from_bytes(code.as_bytes()))
 }
 
+/// What a request body needs to count for its call. The `Call` itself goes with the response.
+struct CountedCall {
+    calls: Arc<Calls>,
+    /// The position of the method in [`METHODS`].
+    index: usize,
+    sender: Option<Sender>,
+}
+
 /// A request body that counts the bytes received.
 pub struct CountedRequestBody {
     body: Body,
-    /// The counters, the index of the method, and the client.
-    counted: Option<(Arc<Calls>, usize, Option<Sender>)>,
+    /// `None` if the request is not for a known gRPC method.
+    counted: Option<CountedCall>,
     messages: MessageCounter,
-    /// Receives the first data.
+    /// Where to store the first data frame, for the log of slow calls.
     first_frame: Option<Arc<OnceLock<Bytes>>>,
 }
 
@@ -477,7 +502,12 @@ impl http_body::Body for CountedRequestBody {
             && let Some(data) = frame.data_ref()
         {
             let this = &mut *self;
-            if let Some((calls, index, sender)) = &this.counted {
+            if let Some(CountedCall {
+                calls,
+                index,
+                sender,
+            }) = &this.counted
+            {
                 let messages = this.messages.count(data);
                 count_received(calls, *index, sender.as_ref(), data.len() as u64, messages);
             }
@@ -517,7 +547,7 @@ impl http_body::Body for CountedResponseBody {
                     }
                 },
                 Some(Err(status)) => call.end(status.code()),
-                // The body has ended. This has an effect only if it has had no status.
+                // The body has ended. If it had a status, the call has already ended with that.
                 None => call.end(Code::Unknown),
             }
         }
