@@ -17,7 +17,8 @@ const DNS_PORT: u16 = 53;
 const SERVERS_MAX: usize = 3;
 /// How long to wait for one name server.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long to wait before also asking the next one. The peer gives up after two seconds.
+/// How long to wait before also asking the next name server. It is much shorter than the timeout,
+/// because a peer whose address is being looked up gives up after two seconds.
 const SERVER_DELAY: Duration = Duration::from_millis(500);
 /// The size of the largest DNS message.
 const MESSAGE_BYTES_MAX: usize = u16::MAX as usize;

@@ -70,7 +70,7 @@ impl From<TenantSettings> for Settings {
 
 impl Control {
     /// Describes a tenant. Its counters are 0 unless it is among the `open` instances.
-    fn tenant(&self, details: Details, open: &HashMap<String, Instance>) -> Tenant {
+    fn describe_tenant(&self, details: Details, open: &HashMap<String, Instance>) -> Tenant {
         let Details {
             entry,
             suspension,
@@ -134,7 +134,7 @@ impl Control {
 
     /// Writes an uploaded snapshot to an unnamed file, and opens it. The upload must have exactly
     /// `total_bytes`, which is the size that the disk was checked for.
-    async fn receive(
+    async fn receive_snapshot(
         &self,
         mut messages: Streaming<RestoreTenantRequest>,
         total_bytes: u64,
@@ -245,7 +245,7 @@ impl tenants_server::Tenants for Control {
         Ok(Response::new(ListTenantsResponse {
             tenants: all_details
                 .into_iter()
-                .map(|details| self.tenant(details, &open))
+                .map(|details| self.describe_tenant(details, &open))
                 .collect(),
             cluster_id: self.own.cluster_id(),
             tenancy,
@@ -266,7 +266,7 @@ impl tenants_server::Tenants for Control {
 
         let details = catalog::details(store, &name, layout).await?;
         let open = self.open_instances().await;
-        Ok(Response::new(self.tenant(details, &open)))
+        Ok(Response::new(self.describe_tenant(details, &open)))
     }
 
     /// Replaces or creates a tenant from an uploaded snapshot, in three steps:
@@ -294,7 +294,7 @@ impl tenants_server::Tenants for Control {
         };
         restore.check().await?;
 
-        let database = Arc::new(self.receive(messages, first.total_bytes).await?);
+        let database = Arc::new(self.receive_snapshot(messages, first.total_bytes).await?);
         Ok(Response::new(self.run_restore(restore, database).await?))
     }
 }

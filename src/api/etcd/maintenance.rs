@@ -24,8 +24,8 @@ use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status, async_trait};
 
-/// How long `Status` waits for the store. It reports an unavailable FoundationDB before a command's
-/// default timeout has passed.
+/// How long `Status` waits for FoundationDB. It is shorter than a command's default timeout, so
+/// that the operator learns that FoundationDB is unavailable before the command gives up.
 const FDB_STATUS_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.
@@ -62,17 +62,36 @@ fn signed_size(size: u64) -> i64 {
     i64::try_from(size).unwrap_or(i64::MAX)
 }
 
+/// How far a snapshot has been sent.
+struct SnapshotProgress<S> {
+    /// The parts that have not been sent yet.
+    parts: S,
+    /// The hash of the parts sent so far.
+    hash: digest::Context,
+    /// Whether the last part has been sent, so that only the hash remains.
+    is_complete: bool,
+}
+
 /// Returns the messages of a snapshot: its parts, followed by their SHA-256 hash. A snapshot that
 /// ends early ends with an error.
 fn messages(
     parts: impl Stream<Item = Result<Part, Error>> + Send + 'static,
     version: String,
 ) -> BoxStream<SnapshotResponse> {
-    // The state holds the remaining parts, the hash so far, and whether the last part has been
-    // sent. It becomes `None` once the hash has been sent too.
-    let start = (parts.boxed(), digest::Context::new(&digest::SHA256), false);
+    let start = SnapshotProgress {
+        parts: parts.boxed(),
+        hash: digest::Context::new(&digest::SHA256),
+        is_complete: false,
+    };
+    // Each step yields a blob with the number of bytes that remain, and the next state. That state
+    // is `None` once the hash has been sent.
     let blobs = stream::try_unfold(Some(start), |state| async {
-        let Some((mut parts, mut hash, is_complete)) = state else {
+        let Some(SnapshotProgress {
+            mut parts,
+            mut hash,
+            is_complete,
+        }) = state
+        else {
             return Ok(None);
         };
         if is_complete {
@@ -85,7 +104,11 @@ fn messages(
             remaining_bytes,
         } = parts.next().await.unwrap_or(Err(Error::Stopped))?;
         hash.update(&bytes);
-        let state = (parts, hash, remaining_bytes == 0);
+        let state = SnapshotProgress {
+            parts,
+            hash,
+            is_complete: remaining_bytes == 0,
+        };
         Ok::<_, Error>(Some(((bytes, remaining_bytes), Some(state))))
     });
 
@@ -250,7 +273,7 @@ impl maintenance_server::Maintenance for Maintenance {
         let origin = request.extensions().get::<Arc<Origin>>();
         let has_selected_none = origin.is_some_and(|origin| origin.selected().is_none());
         if self.authenticator.is_for_operators() && has_selected_none {
-            check_no_tenants(&instance).await?;
+            check_omitted_tenants(&instance).await?;
         }
 
         let version = self.version.cluster_during(&instance.downgrade().await?);
@@ -292,7 +315,8 @@ impl maintenance_server::Maintenance for Maintenance {
             _ => downgrade_target(cluster, &version),
         };
 
-        // Pass validation errors along so that the permission check comes first.
+        // `action` and `target` may be errors. `change_downgrade` returns them only after its
+        // permission check, so that a caller without permission gets that error first.
         instance.change_downgrade(action, target).await?;
         Ok(Response::new(DowngradeResponse {
             header: Some(instance.header()),
@@ -301,10 +325,15 @@ impl maintenance_server::Maintenance for Maintenance {
     }
 }
 
-/// Refuses a snapshot of the operators' instance if all keys are in tenants, and warns if some are.
-async fn check_no_tenants(own: &Instance) -> Result<(), Status> {
+/// Checks a snapshot for which an operator has named no instance.
+///
+/// Such a snapshot holds only the server's own instance, but may be meant as a backup of the whole
+/// server. If there are tenants, this logs a warning. If the own instance is also empty, the
+/// snapshot would save nothing, so this fails.
+async fn check_omitted_tenants(own: &Instance) -> Result<(), Status> {
     const FIX: &str = "use `kvtool snapshot save --all-tenants`";
     let instances = own.store().known_instances().await.map_err(Error::from)?;
+    // The list includes the server's own instance.
     if instances.len() <= 1 {
         return Ok(());
     }

@@ -1,4 +1,8 @@
 //! Converts between JSON and protobuf messages using the protobuf JSON mapping.
+//!
+//! A conversion keeps a CPU core busy, so its size decides where it runs. A short message is
+//! converted on the caller's task. Medium and long ones go to the blocking pool, each class with
+//! its own limit on concurrent conversions, so that a few long messages cannot hold up the others.
 
 use super::piecewise::Piecewise;
 use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
@@ -144,6 +148,8 @@ pub(crate) fn messages(
                 }
 
                 if splitter.buffer.len() > bytes_max {
+                    // The log names the configured limit for requests, so undo the calculation by
+                    // which `Gateway::new` derived the limit for JSON from it.
                     let limit = (bytes_max / JSON_FACTOR).saturating_sub(REQUEST_OVERHEAD_BYTES);
                     log_oversized_request(splitter.buffer.len(), limit);
                     return Err(Status::resource_exhausted(format!(
@@ -181,6 +187,10 @@ fn body_error(error: axum::Error) -> Status {
 }
 
 /// Splits a byte stream into JSON objects.
+///
+/// A streaming request is a series of objects, and its chunks can end anywhere. The splitter finds
+/// the end of each object by counting brackets, and leaves all validation to the parser. It keeps
+/// its position between chunks, so each byte is scanned once.
 #[derive(Default)]
 struct JsonSplitter {
     /// The input that has not been returned as a value yet.
@@ -205,6 +215,7 @@ impl JsonSplitter {
     /// Returns the next complete value. Input that does not start with an object is returned whole,
     /// for the parser to reject.
     fn take(&mut self) -> Option<BytesMut> {
+        // At the start of a value, reset the count and skip the white space before it.
         if self.scanned == 0 {
             self.parts = 0;
             let blank = self

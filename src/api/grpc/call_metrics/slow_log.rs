@@ -68,8 +68,8 @@ impl SlowCallLog {
         );
     }
 
-    /// Returns the number of calls suppressed before this one, or `None` if this one must be
-    /// suppressed too.
+    /// Counts a slow call against the rate limit. Returns `None` if it must not be logged, and
+    /// otherwise how many calls have been suppressed since the last one that was.
     fn admit(&self, now: Instant) -> Option<u64> {
         let mut window = self.window.lock();
         if now.duration_since(window.since) >= SECOND {
