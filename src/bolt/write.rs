@@ -1,4 +1,9 @@
 //! Writes a bbolt file from sorted records, keeping one page per tree level in memory.
+//!
+//! Each bucket is a B+ tree that is built from the bottom up. Records fill a leaf, at level 0. When
+//! the leaf is full, it is appended to the file, and its first key and page ID become an element of
+//! the branch at level 1. Branches fill up in the same way. At the end of the bucket, the unfinished
+//! pages are written from the leaf upwards, and the last of them is the root.
 
 use super::*;
 use std::collections::BTreeMap;
@@ -17,6 +22,7 @@ pub struct Writer<F> {
     next_page: u64,
     /// The root page of each finished bucket, by name.
     buckets: BTreeMap<Vec<u8>, u64>,
+    /// The name and the tree of the bucket that receives records.
     open: Option<(Vec<u8>, Tree)>,
 }
 
@@ -29,9 +35,40 @@ struct Tree {
 /// A page being filled.
 struct Page {
     flags: u16,
-    /// Each element's leaf flags or child page ID, key and value.
-    elements: Vec<(u64, Vec<u8>, Vec<u8>)>,
+    elements: Vec<Element>,
+    /// The encoded size, including the header.
     bytes: usize,
+}
+
+/// A record in a leaf, or a reference to a child page in a branch.
+struct Element {
+    /// The flags of a record, or the page ID of a child.
+    flags_or_child: u64,
+    key: Vec<u8>,
+    /// This is empty in a branch.
+    value: Vec<u8>,
+}
+
+impl Element {
+    fn record(flags: u32, key: Vec<u8>, value: Vec<u8>) -> Self {
+        Self {
+            flags_or_child: u64::from(flags),
+            key,
+            value,
+        }
+    }
+
+    fn child(id: u64, first_key: Vec<u8>) -> Self {
+        Self {
+            flags_or_child: id,
+            key: first_key,
+            value: Vec::new(),
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        ELEMENT_BYTES + self.key.len() + self.value.len()
+    }
 }
 
 impl Page {
@@ -43,8 +80,10 @@ impl Page {
         }
     }
 
-    fn fits(&self, key: &[u8], value: &[u8]) -> bool {
-        let needed = ELEMENT_BYTES + key.len() + value.len();
+    /// Returns whether the page accepts `element`. Its first elements are accepted at any size, and
+    /// continue in overflow pages.
+    fn fits(&self, element: &Element) -> bool {
+        let needed = element.bytes();
         let elements_min = match self.flags {
             BRANCH => BRANCH_ELEMENTS_MIN,
             _ => 1,
@@ -52,9 +91,9 @@ impl Page {
         self.elements.len() < elements_min || self.bytes + needed <= PAGE_BYTES
     }
 
-    fn add(&mut self, flags_or_child: u64, key: Vec<u8>, value: Vec<u8>) {
-        self.bytes += ELEMENT_BYTES + key.len() + value.len();
-        self.elements.push((flags_or_child, key, value));
+    fn add(&mut self, element: Element) {
+        self.bytes += element.bytes();
+        self.elements.push(element);
     }
 
     fn encode(&self, id: u64) -> Vec<u8> {
@@ -64,7 +103,12 @@ impl Page {
         // The elements have a fixed size, and all keys and values follow them. Each element points
         // to its key with an offset that counts from the element itself.
         let mut key_position = PAGE_HEADER_BYTES + ELEMENT_BYTES * self.elements.len();
-        for (index, (flags_or_child, key, value)) in self.elements.iter().enumerate() {
+        for (index, element) in self.elements.iter().enumerate() {
+            let Element {
+                flags_or_child,
+                key,
+                value,
+            } = element;
             let offset = (key_position - PAGE_HEADER_BYTES - ELEMENT_BYTES * index) as u32;
             if self.flags == LEAF {
                 page.extend((*flags_or_child as u32).to_le_bytes());
@@ -79,7 +123,7 @@ impl Page {
             key_position += key.len() + value.len();
         }
 
-        for (_, key, value) in &self.elements {
+        for Element { key, value, .. } in &self.elements {
             page.extend(key);
             page.extend(value);
         }
@@ -143,7 +187,7 @@ impl<F: Write + Seek> Writer<F> {
                 "a record was added before the first bucket",
             ));
         };
-        let result = self.add(&mut tree, 0, LEAF, 0, key, value);
+        let result = self.add(&mut tree, 0, LEAF, Element::record(0, key, value));
         self.open = Some((name, tree));
         result
     }
@@ -162,10 +206,17 @@ impl<F: Write + Seek> Writer<F> {
         for (name, root) in std::mem::take(&mut self.buckets) {
             let mut bucket = root.to_le_bytes().to_vec();
             bucket.extend(0u64.to_le_bytes());
-            self.add(&mut buckets, 0, LEAF, u64::from(IS_BUCKET), name, bucket)?;
+            self.add(
+                &mut buckets,
+                0,
+                LEAF,
+                Element::record(IS_BUCKET, name, bucket),
+            )?;
         }
         let root = self.close(buckets)?;
 
+        // Both meta pages describe the same tree. Their page IDs, 0 and 1, also serve as their
+        // transaction IDs. The two zeros below are the flags and the root bucket's sequence number.
         let pages = self.next_page;
         self.file.seek(SeekFrom::Start(0))?;
         for transaction in 0..2u64 {
@@ -200,27 +251,25 @@ impl<F: Write + Seek> Writer<F> {
         tree: &mut Tree,
         level: usize,
         flags: u16,
-        flags_or_child: u64,
-        key: Vec<u8>,
-        value: Vec<u8>,
+        element: Element,
     ) -> io::Result<()> {
         if tree.levels.len() == level {
             tree.levels.push(Page::new(flags));
         }
 
-        if !tree.levels[level].fits(&key, &value) {
+        if !tree.levels[level].fits(&element) {
             let mut full = std::mem::replace(&mut tree.levels[level], Page::new(flags));
             // The next branch takes over one element, so that it does not end up with only one.
             if flags == BRANCH
-                && let Some((flags_or_child, key, value)) = full.elements.pop()
+                && let Some(last) = full.elements.pop()
             {
-                full.bytes -= ELEMENT_BYTES + key.len() + value.len();
-                tree.levels[level].add(flags_or_child, key, value);
+                full.bytes -= last.bytes();
+                tree.levels[level].add(last);
             }
             let (id, first_key) = self.write(full)?;
-            self.add(tree, level + 1, BRANCH, id, first_key, Vec::new())?;
+            self.add(tree, level + 1, BRANCH, Element::child(id, first_key))?;
         }
-        tree.levels[level].add(flags_or_child, key, value);
+        tree.levels[level].add(element);
         Ok(())
     }
 
@@ -238,7 +287,7 @@ impl<F: Write + Seek> Writer<F> {
             if level == tree.levels.len() {
                 return Ok(id);
             }
-            self.add(&mut tree, level, BRANCH, id, first_key, Vec::new())?;
+            self.add(&mut tree, level, BRANCH, Element::child(id, first_key))?;
         }
     }
 
@@ -249,6 +298,6 @@ impl<F: Write + Seek> Writer<F> {
         self.file.write_all(&bytes)?;
         self.next_page += (bytes.len() / PAGE_BYTES) as u64;
         let first = page.elements.into_iter().next();
-        Ok((id, first.map(|(_, key, _)| key).unwrap_or_default()))
+        Ok((id, first.map(|element| element.key).unwrap_or_default()))
     }
 }

@@ -1,4 +1,7 @@
 //! Compares the keys of a source with the result of its history.
+//!
+//! Replaying every change in order must lead to exactly the keys that a range returns at the same
+//! revision. To save memory, the replay keeps a fingerprint of each key instead of its value.
 
 use crate::client::scan::KeyRange;
 use crate::mvcc::check::{Findings, Kind, quoted};
@@ -12,11 +15,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The keys of each lease.
 pub(super) type Leased = BTreeMap<i64, BTreeSet<Box<[u8]>>>;
 
-/// Returns the `mod_revision` of a key, and a checksum of its value and its other metadata.
-fn fingerprint(kv: &KeyValue) -> (i64, u32) {
+/// What is compared of a key.
+#[derive(PartialEq, Eq)]
+struct Fingerprint {
+    mod_revision: i64,
+    /// A checksum of the value and the other metadata.
+    checksum: u32,
+}
+
+fn fingerprint(kv: &KeyValue) -> Fingerprint {
     let numbers = [kv.create_revision, kv.version.max(1), kv.lease].map(i64::to_be_bytes);
     let checksum = crc32c_append(crc32c(&kv.value), numbers.as_flattened());
-    (kv.mod_revision, checksum)
+    Fingerprint {
+        mod_revision: kv.mod_revision,
+        checksum,
+    }
 }
 
 /// Returns the revision that was checked, and the keys that had a lease then.
@@ -32,7 +45,7 @@ pub(super) async fn check(
 
     // Replay the history to find the keys that should exist. A change with version 0 is a deletion.
     let bar = progress::counted("reading the history", "revisions");
-    let mut expected: BTreeMap<Box<[u8]>, (i64, u32)> = BTreeMap::new();
+    let mut expected: BTreeMap<Box<[u8]>, Fingerprint> = BTreeMap::new();
     let mut changes = 0;
     while let Some(batch) = history.next().await? {
         for kv in &batch {
@@ -69,7 +82,9 @@ pub(super) async fn check(
 
             let problem = match expected.remove(&kv.key[..]) {
                 Some(last) if last == fingerprint(kv) => continue,
-                Some((last, _)) => format!("differs from its last change, of revision {last}"),
+                Some(Fingerprint { mod_revision, .. }) => {
+                    format!("differs from its last change, of revision {mod_revision}")
+                }
                 None => "is missing from the history".to_owned(),
             };
             let key = quoted(&kv.key);
@@ -84,7 +99,8 @@ pub(super) async fn check(
     }
     bar.finish_and_clear();
 
-    for (key, (last, _)) in expected {
+    for (key, last_change) in expected {
+        let last = last_change.mod_revision;
         let key = quoted(&key);
         let message =
             format!("key {key} was put at revision {last} and not deleted, but is missing");

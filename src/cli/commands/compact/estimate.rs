@@ -1,8 +1,13 @@
 //! `compact --dry-run`: estimates the space that a compaction would free.
 //!
 //! A server stores the keys that were live at its compacted revision, and every later change. A
-//! compaction replaces that first part, and the changes up to its target, with the keys that were
-//! live at the target. The resulting share is applied to the size that the server reports.
+//! compaction replaces those keys, and the changes up to its target, with the keys that were live
+//! at the target.
+//!
+//! For example, 10 MB were live at the compacted revision, 70 MB were written up to the target, and
+//! 20 MB since. If 15 MB were live at the target, the compaction frees 10 + 70 - 15 = 65 of 100 MB.
+//! These sizes only approximate the server's storage format, so the estimate is that share, 65%, of
+//! the size in use that the server reports.
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::watch::{RangeWatch, Step};
@@ -28,9 +33,9 @@ const SAMPLES: i64 = 16;
 /// The limits of one sample. etcd sends an unsynced watcher 1,000 revisions at a time.
 const SAMPLE_REVISIONS: i64 = 1000;
 const SAMPLE_BYTES: f64 = 16e6;
-/// The largest database of etcd that is sampled.
+/// The largest database of etcd that is sampled. A larger one is measured from a snapshot.
 const SAMPLED_BYTES_MAX: u64 = 4 << 20;
-/// How long one sample may take.
+/// How long the samples of one span may take. They run concurrently.
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The expected effect of a compaction on the size in use.
@@ -56,7 +61,7 @@ pub async fn estimate(
 
     let share = if oldest >= target {
         0.0
-    } else if let Some(snapshot) = snapshot(&client, in_use).await? {
+    } else if let Some(snapshot) = download_if_large_etcd(&client, in_use).await? {
         freed_share(&snapshot, target)?
     } else {
         let written_until_target = written_bytes(&client, oldest + 1..=target).await?;
@@ -76,7 +81,7 @@ pub async fn estimate(
 
 /// Downloads a snapshot of a large etcd, which would load its whole history for each sample.
 /// Returns `None` if the history is to be sampled instead.
-async fn snapshot(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
+async fn download_if_large_etcd(client: &Client, in_use: u64) -> Result<Option<Snapshot>> {
     if in_use <= SAMPLED_BYTES_MAX || !client.lacks_kvtool_services().await {
         return Ok(None);
     }
@@ -180,7 +185,8 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
         .sum())
 }
 
-/// Estimates the size of `length` revisions from the first few of them.
+/// Estimates the size of the `length` revisions that begin at `start`, from the first of them. If
+/// 1,000 of 50,000 revisions are read and take 2 MB, the estimate is 100 MB.
 async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
     let end = start + length.min(SAMPLE_REVISIONS);
     let mut watch = RangeWatch::open(client, KeyRange::prefix(b""), start, false).await?;

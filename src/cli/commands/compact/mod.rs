@@ -1,4 +1,11 @@
 //! `kvtool compact`: discards old revisions and reports the space freed.
+//!
+//! A run chooses its *target*, the revision to compact to, compacts, and with `--defrag` then
+//! defragments each endpoint. `--bump-revision` takes the place of the first two steps, because
+//! raising the revision also marks all history as compacted.
+//!
+//! For `--older-than`, `samples` remembers which revision was current at each earlier run. A
+//! *marker*, a lease without keys, shows that those samples are from this keyspace.
 
 mod estimate;
 mod samples;
@@ -154,11 +161,22 @@ struct Defragmented {
     after: Option<Size>,
 }
 
+/// What `--defrag` has achieved, and what has gone wrong.
+#[derive(Default)]
+struct Defragmentation {
+    done: Vec<Defragmented>,
+    /// The error that stopped the defragmentation before its last endpoint was done.
+    failure: Option<anyhow::Error>,
+    /// The latest failure to read an endpoint's new size, which does not stop the others.
+    size_error: Option<anyhow::Error>,
+}
+
 /// The server's state before the compaction.
 struct ServerState {
     revision: i64,
     cluster_id: String,
     size: Size,
+    /// Whether the status lists any error. An active alarm is listed as one.
     has_errors: bool,
 }
 
@@ -199,11 +217,15 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         ));
     }
 
-    let target = args.target(&dialer, &mut client, &initial).await?;
+    let target = match args.bump_revision {
+        Some(revisions) => Some(raise_revision(&client, revisions).await?),
+        None => args.choose_target(&dialer, &mut client, &initial).await?,
+    };
+
     let started = Instant::now();
     let outcome = match target {
         None => Outcome::NothingToDo,
-        // The call above has raised the revision, which compacts all history.
+        // Raising the revision has already marked all history as compacted.
         Some(_) if args.bump_revision.is_some() => Outcome::Compacted,
         Some(revision) if args.dry_run && revision > initial.revision => {
             return Err(Status::from(Error::FutureRevision))
@@ -220,16 +242,20 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     };
 
     // The compaction cannot be undone, so later failures are returned together with its report.
-    let mut defragmented = Vec::new();
-    let mut defrag_result = Ok(());
-    let mut size_result = Ok(());
+    let mut defragmentation = Defragmentation::default();
     if args.defrag && !args.dry_run {
-        defrag_result = defragment_all(&dialer, &mut defragmented, &mut size_result).await;
-        note_other_members(&dialer, &client, defragmented.len()).await;
+        defragmentation = defragment_all(&dialer).await;
+        note_other_members(&dialer, &client, defragmentation.done.len()).await;
     }
     if initial.has_errors {
         warn_of_nospace(&dialer, &client).await;
     }
+
+    let (after, size_error) = match size_after(&dialer, &client).await {
+        Ok(size) => (Some(size), defragmentation.size_error),
+        Err(error) => (None, Some(error)),
+    };
+    let failure = defragmentation.failure.or(size_error);
 
     let report = Report {
         endpoint: client.url().to_owned(),
@@ -239,24 +265,18 @@ async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
         waited: outcome == Outcome::Compacted && !args.no_wait && args.bump_revision.is_none(),
         seconds,
         before: initial.size,
-        after: size_after(&dialer, &client, &mut size_result).await,
-        defragmented,
+        after,
+        defragmented: defragmentation.done,
         estimate: estimated,
     };
-    Ok((report, defrag_result.and(size_result)))
+    Ok((report, failure.map_or(Ok(()), Err)))
 }
 
 /// Estimates the space that a compaction to `target` frees. A failure causes only a note, because
 /// the user may be allowed to compact but not to read every key.
 async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Option<Estimate> {
-    match estimate(
-        dialer,
-        target,
-        initial.revision,
-        initial.size.db_size_in_use_bytes,
-    )
-    .await
-    {
+    let in_use = initial.size.db_size_in_use_bytes;
+    match estimate(dialer, target, initial.revision, in_use).await {
         Ok(estimate) => Some(estimate),
         Err(error) => {
             progress::note(format_args!(
@@ -268,29 +288,31 @@ async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Op
     }
 }
 
-/// Defragments one endpoint after the other, and adds each to `defragmented`. After a failure, the
-/// remaining endpoints are skipped.
-async fn defragment_all(
-    dialer: &Dialer,
-    defragmented: &mut Vec<Defragmented>,
-    size_result: &mut Result<()>,
-) -> Result<()> {
+/// Defragments one endpoint after the other. After a failure, the remaining endpoints are skipped.
+async fn defragment_all(dialer: &Dialer) -> Defragmentation {
     let endpoints = leader_last(dialer).await;
     let total = endpoints.len();
 
+    let mut defragmentation = Defragmentation::default();
     let mut previous = None;
     for endpoint in endpoints {
-        match defragment(dialer, endpoint, previous, size_result).await {
-            Ok(done) => defragmented.push(done),
+        match defragment(dialer, endpoint, previous).await {
+            Ok((done, size_result)) => {
+                defragmentation.done.push(done);
+                if let Err(error) = size_result {
+                    defragmentation.size_error = Some(error);
+                }
+            }
             Err(error) => {
-                let remaining = total - defragmented.len();
+                let remaining = total - defragmentation.done.len();
                 let message = format!("{remaining} of {total} endpoints were not defragmented");
-                return Err(error.context(message));
+                defragmentation.failure = Some(error.context(message));
+                break;
             }
         }
         previous = Some(endpoint);
     }
-    Ok(())
+    defragmentation
 }
 
 /// Prints a note if the cluster has more voters than were defragmented. This is only advice, so
@@ -328,26 +350,18 @@ async fn warn_of_nospace(dialer: &Dialer, client: &Client) {
 
 impl CompactArgs {
     /// Returns the revision to compact to, or `None` if there is nothing to discard. With
-    /// `--bump-revision`, this first raises the revision.
-    async fn target(
+    /// `--older-than`, this also updates the state file and the marker lease.
+    async fn choose_target(
         &self,
         dialer: &Dialer,
         client: &mut Client,
         initial: &ServerState,
     ) -> Result<Option<i64>> {
-        if let Some(revisions) = self.bump_revision {
-            let revision = bump(client, revisions).await?;
-            if let Some(warning) = clock_warning(revision, now_ms()) {
-                progress::warn(warning);
-            }
-            return Ok(Some(revision));
-        }
-
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
             (_, Some(keep), _) => Some(initial.revision - keep),
             (_, _, Some(age)) => {
-                self.revision_older_than(dialer, client, initial, age)
+                self.sample_and_find_target(dialer, client, initial, age)
                     .await?
             }
             _ => None,
@@ -355,31 +369,35 @@ impl CompactArgs {
         Ok(target.filter(|revision| *revision > 0))
     }
 
+    /// Returns the file in which `--older-than` keeps its samples.
+    fn state_file(&self, dialer: &Dialer, cluster_id: &str) -> Result<PathBuf> {
+        if let Some(file) = &self.state {
+            return Ok(file.clone());
+        }
+
+        // The instances of a Raft cluster share its ID, so the name includes the tenant.
+        let mut keyspace = cluster_id.to_owned();
+        if let Some(tenant) = &dialer.tenant {
+            keyspace += &format!("-{:x}", crc32c::crc32c(tenant.as_bytes()));
+        }
+        default_file(&keyspace, dialer.endpoints(), self.client.cert.as_deref())
+    }
+
     /// Records a sample of the current revision, and returns the newest sampled revision that is
     /// old enough.
     ///
-    /// A sample of another keyspace could discard recent history. So earlier samples count only if
-    /// the server still has the marker lease that was saved with them. A dry run saves nothing.
-    async fn revision_older_than(
+    /// Suppose that the file says that revision 900 was current an hour ago, but the cluster has
+    /// since been restored to revision 500, and has just passed 900 again. Compacting to 900 would
+    /// discard history that is minutes old. So earlier samples count only if the server still has
+    /// the marker lease that was saved with them. A dry run saves nothing.
+    async fn sample_and_find_target(
         &self,
         dialer: &Dialer,
         client: &mut Client,
         initial: &ServerState,
         age: Duration,
     ) -> Result<Option<i64>> {
-        let file = match &self.state {
-            Some(file) => file.clone(),
-            None => {
-                let cert = self.client.cert.as_deref();
-                // The instances of a Raft cluster share its ID, so the name includes the tenant.
-                let mut keyspace = initial.cluster_id.clone();
-                if let Some(tenant) = &dialer.tenant {
-                    keyspace += &format!("-{:x}", crc32c::crc32c(tenant.as_bytes()));
-                }
-                default_file(&keyspace, dialer.endpoints(), cert)?
-            }
-        };
-
+        let file = self.state_file(dialer, &initial.cluster_id)?;
         let now_seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
         let mut samples = Samples::load(&file, &initial.cluster_id)?;
         let last_marker = samples.mark;
@@ -413,21 +431,26 @@ impl CompactArgs {
     }
 }
 
-/// Raises the revision, and returns the new one.
-async fn bump(client: &Client, revisions: i64) -> Result<i64> {
+/// Raises the revision by at least `revisions`, which cannot be undone, and returns the new one.
+async fn raise_revision(client: &Client, revisions: i64) -> Result<i64> {
     let request = client.request(BumpRevisionRequest { revisions });
-    match BackendClient::new(client.transport.clone())
+    let response = BackendClient::new(client.transport.clone())
         .bump_revision(request)
-        .await
-    {
-        Err(status) if status.code() == Code::Unimplemented => Err(status).context(
-            "--bump-revision needs kvtool 0.3.0: for etcd, restore a snapshot with that flag",
-        ),
-        response => Ok(response
-            .context("cannot raise the revision")?
-            .get_ref()
-            .revision),
+        .await;
+    let response = match response {
+        Err(status) if status.code() == Code::Unimplemented => {
+            return Err(status).context(
+                "--bump-revision needs kvtool 0.3.0: for etcd, restore a snapshot with that flag",
+            );
+        }
+        response => response.context("cannot raise the revision")?,
+    };
+
+    let revision = response.get_ref().revision;
+    if let Some(warning) = clock_warning(revision, now_ms()) {
+        progress::warn(warning);
     }
+    Ok(revision)
 }
 
 /// Returns whether the marker lease of an earlier run still exists.
@@ -469,24 +492,14 @@ async fn server_state(client: &mut Client) -> Result<ServerState> {
     })
 }
 
-/// Returns the database size after a possibly slow operation. A failure does not undo that
-/// operation, so the error is stored in `size_result` and reported later.
-async fn size_after(
-    dialer: &Dialer,
-    client: &Client,
-    size_result: &mut Result<()>,
-) -> Option<Size> {
+/// Reads the database size after a possibly slow operation, for which it connects again.
+async fn size_after(dialer: &Dialer, client: &Client) -> Result<Size> {
     let queries = async {
         let mut client = dialer.connect_again(client).await?;
         server_state(&mut client).await
     };
-    match queries.await {
-        Ok(state) => Some(state.size),
-        Err(error) => {
-            *size_result = Err(error.context("cannot read the size afterwards"));
-            None
-        }
-    }
+    let state = queries.await.context("cannot read the size afterwards")?;
+    Ok(state.size)
 }
 
 async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<Outcome> {
@@ -507,35 +520,55 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
     }
 }
 
+/// What an endpoint turned out to be. Endpoints are defragmented in the order of these variants.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum EndpointRole {
+    Unreachable,
+    Follower,
+    Leader,
+}
+
 /// Returns the endpoints in defragmentation order, without learners, which reject the request. An
 /// unreachable endpoint comes first and stops the run, because the others may be needed for quorum.
 async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
     let queries = dialer.endpoints().iter().map(async |endpoint| {
         let server = Reached::over(dialer.connect_to(endpoint).await?).await?;
-        anyhow::Ok((server.role() == Role::Leader, server.status.is_learner))
+        if server.status.is_learner {
+            return anyhow::Ok(None);
+        }
+        if server.role() == Role::Leader {
+            return Ok(Some(EndpointRole::Leader));
+        }
+        Ok(Some(EndpointRole::Follower))
     });
 
-    let roles = join_all(queries).await;
-    let mut endpoints: Vec<_> = roles.iter().zip(dialer.endpoints()).collect();
-    endpoints.retain(|(role, _)| match role {
-        Ok((_, is_learner)) => !is_learner,
-        // A learner also rejects logins.
-        Err(error) => !error.downcast_ref::<Status>().is_some_and(is_learner),
-    });
-    // `None` (unreachable) sorts before `Some(false)` (follower) and `Some(true)` (leader).
-    endpoints.sort_by_key(|(role, _)| role.as_ref().ok().map(|(leads, _)| *leads));
+    let responses = join_all(queries).await;
+    let mut endpoints = Vec::new();
+    for (response, endpoint) in responses.into_iter().zip(dialer.endpoints()) {
+        let role = match response {
+            Ok(Some(role)) => role,
+            // The endpoint is a learner. With authentication, it shows that by rejecting the login.
+            Ok(None) => continue,
+            Err(error) if error.downcast_ref::<Status>().is_some_and(is_learner) => continue,
+            Err(_) => EndpointRole::Unreachable,
+        };
+        endpoints.push((role, endpoint));
+    }
+
+    endpoints.sort_by_key(|(role, _)| *role);
     endpoints
         .into_iter()
         .map(|(_, endpoint)| endpoint)
         .collect()
 }
 
+/// Defragments `endpoint`, once the `previous` one has caught up. If only the new size cannot be
+/// read, the endpoint counts as done, and that error is returned beside its report.
 async fn defragment(
     dialer: &Dialer,
     endpoint: &Endpoint,
     previous: Option<&Endpoint>,
-    size_result: &mut Result<()>,
-) -> Result<Defragmented> {
+) -> Result<Reported<Defragmented>> {
     if let Some(previous) = previous {
         steps::wait_for(dialer, previous).await?;
     }
@@ -551,12 +584,16 @@ async fn defragment(
     }
 
     let seconds = steps::defragment(&client, url).await;
-    Ok(Defragmented {
+    let seconds = seconds.with_context(|| format!("cannot defragment {url}"))?;
+
+    let after = size_after(dialer, &client).await;
+    let done = Defragmented {
         endpoint: url.to_owned(),
-        seconds: seconds.with_context(|| format!("cannot defragment {url}"))?,
+        seconds,
         before,
-        after: size_after(dialer, &client, size_result).await,
-    })
+        after: after.as_ref().ok().copied(),
+    };
+    Ok((done, after.map(|_| ())))
 }
 
 fn draw(report: &Report) -> String {
@@ -565,6 +602,7 @@ fn draw(report: &Report) -> String {
         revision, seconds, ..
     } = report;
     let headline = match report.outcome {
+        // Only `--bump-revision` has a target far above the revision at the start.
         Outcome::Compacted if target - revision >= JUMP_MIN => {
             format!(
                 "raised the revision from {revision} to {target}; servers of 0.3.0 or later \

@@ -12,7 +12,7 @@ use crate::client::survey::Reached;
 use crate::output::{bytes, or_dash, table};
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use plan::{Cluster, Member};
+use plan::{Cluster, Member, Step};
 use serde::Serialize;
 use survey::survey;
 
@@ -107,9 +107,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         ..Report::default()
     };
     let mut done = Vec::new();
-    let full_size = cluster.full_size();
+    let size_at_alarm = cluster.size_at_alarm();
+
+    // An error ends only this block, so that the report still shows what was done before it.
     let steps = async {
-        while let Some((member, successor)) = step.take() {
+        while let Some(Step { member, successor }) = step.take() {
             done.push(member.id);
             if args.dry_run {
                 let mut row = Row::new(&member, "planned");
@@ -122,6 +124,8 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
 
             let outcome = defragment(&clients[&member.id], &member, successor, &mut report).await;
             outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
+            // The member has missed writes during its pause. Survey the cluster until it has
+            // caught up and the plan allows another step.
             let check = async || {
                 (cluster, clients) = survey(&dialer).await?;
                 next_step(&cluster, &done)
@@ -132,26 +136,31 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     };
     let mut outcome = steps.await;
 
-    // `cluster` now has the latest survey. Its sizes complete the rows of the defragmented members,
-    // and every other member gets a row that says why it was skipped.
-    for member in &cluster.members {
-        let row = Row::new(member, reason_to_skip(member, outcome.is_ok()));
-        match report.members.iter_mut().find(|listed| listed.id == row.id) {
-            Some(done) => done.after_bytes = done.after_bytes.or(row.before_bytes),
-            None => report.members.push(row),
-        }
-    }
+    complete_rows(&mut report.members, &cluster, outcome.is_ok());
 
     report.nospace = "none";
     if !cluster.alarms.is_empty() {
         report.nospace = "active";
         if outcome.is_ok() && !args.dry_run {
-            outcome = clear_alarms(&dialer, cluster, full_size).await;
+            outcome = clear_alarms(&dialer, cluster, size_at_alarm).await;
             report.nospace = if outcome.is_ok() { "cleared" } else { "active" };
         }
     }
 
     outcome.and(args.common.output.print(&report, draw))
+}
+
+/// Completes the report from the `latest` survey. A defragmented member gets its new size, and every
+/// other member gets a row that says why it was skipped. `is_complete` is false after a failure.
+fn complete_rows(rows: &mut Vec<Row>, latest: &Cluster, is_complete: bool) {
+    for member in &latest.members {
+        let row = Row::new(member, reason_to_skip(member, is_complete));
+        let current_bytes = row.before_bytes;
+        match rows.iter_mut().find(|listed| listed.id == row.id) {
+            Some(done) => done.after_bytes = done.after_bytes.or(current_bytes),
+            None => rows.push(row),
+        }
+    }
 }
 
 fn reason_to_skip(member: &Member, is_complete: bool) -> &'static str {
@@ -182,15 +191,20 @@ async fn defragment(
     Ok(())
 }
 
-/// Clears the NOSPACE alarms if every member has space. `full_size` is the size at which a member
-/// has raised one.
-async fn clear_alarms(dialer: &Dialer, mut cluster: Cluster, full_size: Option<u64>) -> Result<()> {
+/// Clears the NOSPACE alarms if every member has space. `size_at_alarm` is the size that a member
+/// with an alarm had before the defragmentation.
+async fn clear_alarms(
+    dialer: &Dialer,
+    mut cluster: Cluster,
+    size_at_alarm: Option<u64>,
+) -> Result<()> {
     // etcd before 3.6 has its quota only in its metrics, which may be out of reach. The size at
-    // the alarm then stands in for the quota, and a write confirms the estimate below.
+    // the alarm then stands in for the quota: a member that was full at 2,000 MB has space if it
+    // has shrunk to 1,900 MB. If it has not, its quota stays unknown, and so the alarm stays.
     let mut is_estimate = false;
     for member in &mut cluster.members {
         if member.quota.is_none() && member.problem.is_none() {
-            member.quota = full_size.filter(|full| member.size <= full - full / 20);
+            member.quota = size_at_alarm.filter(|full| member.size <= full - full / 20);
             is_estimate = true;
         }
     }
@@ -201,7 +215,8 @@ async fn clear_alarms(dialer: &Dialer, mut cluster: Cluster, full_size: Option<u
 
     alarm::disarm(&dialer.connect().await?, &cluster.alarms).await?;
     if is_estimate {
-        // etcd raises the alarm again if it has no space for a lease.
+        // The estimate may be wrong, so test it with a write. `refresh_sizes` grants a lease, and
+        // etcd raises the alarm again if it has no space for that.
         let written = survey::refresh_sizes(dialer).await;
         written.map_err(|error| {
             refusal(&format!(

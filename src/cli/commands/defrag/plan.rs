@@ -1,4 +1,8 @@
 //! Decides the next step of a defragmentation from what the members report.
+//!
+//! An etcd member pauses while it defragments. If another voter is down at that time, the cluster
+//! may lose its quorum. So the plan has only one step at a time: the caller surveys the members
+//! again after each, and gets the next step, or an `Obstacle` if it is not safe to go on.
 
 use crate::output::bytes;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType};
@@ -11,12 +15,16 @@ pub(super) struct Member {
     pub(super) id: u64,
     pub(super) name: String,
     pub(super) is_learner: bool,
-    /// Whether it is etcd's leader. kvtool's can stay, because it serves while it defragments.
+    /// Whether it leads an etcd cluster, and so must transfer its leadership first. This is false
+    /// for a leader of kvtool, which keeps serving while it defragments.
     pub(super) is_leader: bool,
     /// Why it is not known to be reachable and up to date.
     pub(super) problem: Option<String>,
+    /// The size of its database, in bytes.
     pub(super) size: u64,
+    /// The bytes in use, which is about the size that a defragmentation leaves.
     pub(super) in_use: u64,
+    /// The quota in bytes, if it is known.
     pub(super) quota: Option<u64>,
 }
 
@@ -34,8 +42,12 @@ pub(super) struct Cluster {
     pub(super) alarms: Vec<AlarmMember>,
 }
 
-/// A member to defragment, and the one to which it first transfers the leadership.
-pub(super) type Step = (Member, Option<Member>);
+/// The defragmentation of one member.
+pub(super) struct Step {
+    pub(super) member: Member,
+    /// The member to which it first transfers the leadership, if any.
+    pub(super) successor: Option<Member>,
+}
 
 /// Why it is not safe to go on.
 #[derive(Debug, thiserror::Error)]
@@ -55,7 +67,7 @@ pub(super) enum Obstacle {
 
 impl Cluster {
     /// Returns the smallest size among the members that have raised an alarm.
-    pub(super) fn full_size(&self) -> Option<u64> {
+    pub(super) fn size_at_alarm(&self) -> Option<u64> {
         let alarmed = self
             .members
             .iter()
@@ -63,7 +75,8 @@ impl Cluster {
         alarmed.map(|member| member.size).min()
     }
 
-    /// Returns the step that follows the defragmentation of the members in `done`.
+    /// Returns the step that follows the defragmentation of the members in `done`, or `None` if no
+    /// other member would gain enough. `min_percent` is `--min-gain`, and `is_forced` is `--force`.
     pub(super) fn next(
         &self,
         done: &[u64],
@@ -105,7 +118,10 @@ impl Cluster {
         // The leader comes last, so that the leadership moves only once.
         healthy.sort_by_key(|member| member.is_leader);
         let due = healthy.into_iter().find(is_due);
-        Ok(due.map(|member| (member.clone(), self.successor(member.id))))
+        Ok(due.map(|member| Step {
+            member: member.clone(),
+            successor: self.successor(member.id),
+        }))
     }
 
     /// Returns a healthy voter that can take over from the member `id`, if that is etcd's leader.
@@ -180,7 +196,8 @@ mod tests {
                 (cluster.alarms).extend(random.random_bool(0.03).then_some(fence));
                 let is_up = |id: u64| id < voters && cluster.members[id as usize].problem.is_none();
                 let up = (0..voters).filter(|id| is_up(*id)).count() as u64;
-                let Ok(Some((member, successor))) = cluster.next(&done, 10, is_forced) else {
+                let Ok(Some(Step { member, successor })) = cluster.next(&done, 10, is_forced)
+                else {
                     break;
                 };
                 let leader = successor.map_or(leader, |it| it.id);

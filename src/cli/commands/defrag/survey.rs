@@ -19,7 +19,10 @@ use tokio::time::{sleep, timeout};
 /// Twice the interval at which etcd commits to its database.
 const COMMIT_TIME: Duration = Duration::from_millis(200);
 
-/// Makes two writes that change no key. etcd counts freed pages as in use until a later commit.
+/// Brings the size in use that etcd reports up to date, by granting and revoking a lease.
+///
+/// etcd counts the pages that a compaction has freed as in use until a later commit. An idle
+/// cluster would thus seem to have nothing to gain. The two writes cause commits, and change no key.
 pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     let mut client = dialer.connect().await?;
     let grant = client.request(LeaseGrantRequest { id: 0, ttl: 60 });
@@ -80,7 +83,8 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     Ok((Cluster { members, alarms }, clients))
 }
 
-/// Makes a linearizable read, which returns once the member has caught up, even if it is then denied.
+/// Waits until a member has caught up, by making a linearizable read. The user may lack permission
+/// for the key, but the member checks that only after it has caught up, so a denial counts too.
 pub(super) async fn catch_up(client: &Client) -> Result<()> {
     match header(&mut client.clone(), "health".into()).await {
         Err(error) if is_transient(&error) => Err(error.into()),

@@ -1,4 +1,10 @@
-//! Judges the members. Every symptom is a finding, unless a cause that the facts show explains it.
+//! Turns the facts about the members into findings.
+//!
+//! A *symptom* is what clients notice, such as slow or failing requests. A *cause* is a fault that
+//! the facts prove, such as a slow disk. One slow disk on the leader gives every member symptoms,
+//! and listing them all would hide the disk. So a symptom is reported only if no cause explains it.
+//! An *absence* is a member that is down or has no leader. The *interval* is the time between the
+//! two readings of a member's metrics.
 
 use super::Report;
 use super::agreement::Difference;
@@ -84,7 +90,7 @@ const WAIT: Remedy<'_> = (
 /// - Without a quorum, absences, symptoms and elections are left out.
 pub fn judge(report: &Report) -> Vec<Finding> {
     let members = &report.members;
-    let mut findings = Vec::from_iter(quorum(members));
+    let mut findings = Vec::from_iter(lost_quorum(members));
     let has_quorum = findings.is_empty();
     findings.extend(two_leaders(members).or_else(|| report.difference.as_ref().map(divergence)));
 
@@ -95,8 +101,12 @@ pub fn judge(report: &Report) -> Vec<Finding> {
         findings.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
     }
 
-    let is_steady = members.iter().all(has_steady_pings);
-    let causes = Vec::from_iter(members.iter().map(|member| causes(member, is_steady)));
+    let all_pings_are_steady = members.iter().all(has_steady_pings);
+    let causes = Vec::from_iter(
+        members
+            .iter()
+            .map(|member| causes(member, all_pings_are_steady)),
+    );
     let explains_all = is_corrupt || delays_all_requests(members, &causes);
     let is_explained = |symptom: &Finding| {
         // The revisions of members that differ say nothing about their lag.
@@ -129,23 +139,25 @@ fn has_steady_pings(member: &Member) -> bool {
 /// Returns whether the members that have `causes` delay the requests on the others too. All
 /// requests wait for a quorum and for the leader.
 fn delays_all_requests(members: &[Member], causes: &[Vec<Finding>]) -> bool {
-    let mut sick = Vec::new();
+    let mut with_cause = Vec::new();
     for (member, causes) in members.iter().zip(causes) {
         if !causes.is_empty() {
-            sick.push(member);
+            with_cause.push(member);
         }
     }
-    let every_quorum_is_sick = 2 * sick.len() >= members.len();
+    // With two of three members affected, or two of four, the others cannot form a quorum alone.
+    let affects_every_quorum = 2 * with_cause.len() >= members.len();
 
-    // If several members claim to lead, the sick one may have been replaced without noticing.
+    // If several members claim to lead, the affected one may have been replaced without noticing,
+    // and then no request waits for it.
     let leaders = members.iter().filter(|member| member.kept_leading).count();
-    let leader_is_sick = leaders == 1 && sick.iter().any(|member| member.kept_leading);
-    every_quorum_is_sick || leader_is_sick
+    let affects_leader = leaders == 1 && with_cause.iter().any(|member| member.kept_leading);
+    affects_every_quorum || affects_leader
 }
 
 /// Returns a finding if some members respond, but none has a leader. Servers on FoundationDB need
 /// no quorum of their own.
-fn quorum(members: &[Member]) -> Option<Finding> {
+fn lost_quorum(members: &[Member]) -> Option<Finding> {
     let is_up = |member: &&Member| matches!(member.state, State::Up(_));
     let lacks_quorum =
         |member: &Member| member.state == LEADERLESS && member.probes.foundationdb.is_none();
@@ -162,7 +174,8 @@ fn quorum(members: &[Member]) -> Option<Finding> {
 }
 
 fn two_leaders(members: &[Member]) -> Option<Finding> {
-    // A leader that has been replaced without noticing serves no linearizable read.
+    // A leader that has been replaced may claim to lead until it notices, which is harmless. It
+    // cannot serve a linearizable read, so only leaders that have served such reads count.
     let mut leaders = members
         .iter()
         .filter(|member| member.kept_leading && member.probes.reads.succeed());
@@ -239,12 +252,12 @@ fn reports(member: &Member) -> Vec<Finding> {
     findings
 }
 
-/// Returns the causes of slowness or failures for which a member shows evidence. `is_steady` says
-/// whether all members have [steady pings](has_steady_pings).
-fn causes(member: &Member, is_steady: bool) -> Vec<Finding> {
+/// Returns the causes of slowness or failures for which a member shows evidence. The network is
+/// blamed only if `all_pings_are_steady`, because a lack of CPU time looks the same otherwise.
+fn causes(member: &Member, all_pings_are_steady: bool) -> Vec<Finding> {
     let mut findings = Vec::from_iter(foundationdb_problem(member));
     findings.extend(disk_problem(member));
-    if is_steady {
+    if all_pings_are_steady {
         findings.extend(slow_network(member));
     }
     findings.extend(expensive_lists(member));
@@ -314,7 +327,7 @@ fn expensive_lists(member: &Member) -> Option<Finding> {
     Some(finding(Kind::ExpensiveLists, evidence, FIND_READER))
 }
 
-/// Returns the worst that the clients of a member notice.
+/// Returns the worst symptom of a member. The checks are in order of severity.
 fn symptom(member: &Member) -> Option<Finding> {
     failing_requests(member)
         .or_else(|| not_ready(member))

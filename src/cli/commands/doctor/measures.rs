@@ -10,7 +10,8 @@ use std::time::{Duration, UNIX_EPOCH};
 /// The fewest observations from which a median and a 99th percentile are taken.
 const MEDIAN_COUNT_MIN: f64 = 3.0;
 const P99_COUNT_MIN: f64 = 500.0;
-/// One observation above this is enough, because an interval has time for only a few.
+/// A median above this counts even with fewer than `MEDIAN_COUNT_MIN` observations. A disk that
+/// takes seconds for each sync completes only one or two in an interval, and would be overlooked.
 const STALL_MS: f64 = 256.0;
 /// The gRPC codes with which a server, and not its client, is at fault.
 const FAILURES: [&str; 5] = [
@@ -149,8 +150,10 @@ fn is_log_stuck(all: &Metrics, growth: &Metrics) -> bool {
     const SYNCS: &str = "etcd_disk_wal_fsync_duration_seconds_count";
     let peer_bytes = |direction| growth.sum(&format!("etcd_network_peer_{direction}_bytes_total"));
     let has_work = match peer_bytes("received").zip(peer_bytes("sent")) {
+        // The floor of 50 bytes keeps a stray message from counting when nothing was sent.
         Some((received, sent)) => received > 4.0 * sent.max(50.0),
-        // A single member has given up on a proposal.
+        // A member without peers has no such traffic. A proposal that has failed although the
+        // member leads then shows that its log had work.
         None => {
             all.sum("etcd_server_is_leader") > Some(0.0)
                 && growth.sum("etcd_server_proposals_failed_total") > Some(0.0)
@@ -178,7 +181,8 @@ fn range_bytes(growth: &Metrics) -> f64 {
     let total = |name| growth.sum(name).unwrap_or_default();
     let written = total("etcd_network_client_grpc_received_bytes_total")
         + total("etcd_network_peer_received_bytes_total");
-    // An event can carry the previous value too.
+    // No metric has the size of events either. An event is taken to be twice the average put,
+    // because it can carry the previous value too.
     let event_bytes = 2.0 * written / total("etcd_mvcc_put_total").max(1.0);
     total("etcd_network_client_grpc_sent_bytes_total")
         - event_bytes * total("etcd_debugging_mvcc_events_total")
