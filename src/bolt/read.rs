@@ -34,6 +34,14 @@ pub struct Bucket<'a> {
     root: u64,
 }
 
+/// An element of a leaf page.
+pub(super) struct Record<'a> {
+    /// Whether the value is the header of a nested bucket.
+    pub(super) is_bucket: bool,
+    pub(super) key: &'a [u8],
+    pub(super) value: &'a [u8],
+}
+
 /// A page including its overflow pages.
 pub(super) struct Page {
     pub(super) bytes: Vec<u8>,
@@ -57,8 +65,9 @@ impl Database {
         };
 
         // The first meta page gives the page size, and so the offset of the second. If the first is
-        // corrupt, take the earliest candidate whose offset equals its own page size. Anything else
-        // that looks like a meta page may be part of a value.
+        // corrupt, try each supported page size, from 1 KiB to 64 KiB. A stored value can look like
+        // a meta page, but values come after the real one. So take the earliest candidate whose
+        // offset equals its own page size.
         let first = meta_at(0);
         let second = match first {
             Some(meta) => meta_at(meta.page_bytes),
@@ -209,7 +218,8 @@ impl Page {
             return corrupt("a page is truncated");
         };
         let count = usize::from(count);
-        // The elements of a free list are smaller.
+        // Only branches and leaves have elements of `ELEMENT_BYTES`. A free list holds page IDs of
+        // 8 bytes, so a valid one could fail this check.
         let is_in_tree = flags & (BRANCH | LEAF) != 0;
         if is_in_tree && PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.len() {
             return corrupt("a page's element count exceeds its size");
@@ -228,18 +238,18 @@ impl Page {
         self.bytes.get(start..start.checked_add(length)?)
     }
 
-    /// Returns the flags, key and value of a leaf element.
-    pub(super) fn record(&self, index: usize) -> Option<(u32, &[u8], &[u8])> {
+    /// Returns a leaf element, or `None` if any part of it lies outside the page.
+    pub(super) fn record(&self, index: usize) -> Option<Record<'_>> {
         let at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
         let u32_field = |field| Some(u32_at(&self.bytes, at + field)? as usize);
         let offset = u32_field(4)?;
         let key_bytes = u32_field(8)?;
         let value_bytes = u32_field(12)?;
-        Some((
-            u32_at(&self.bytes, at)?,
-            self.slice(at, offset, key_bytes)?,
-            self.slice(at, offset.checked_add(key_bytes)?, value_bytes)?,
-        ))
+        Some(Record {
+            is_bucket: u32_at(&self.bytes, at)? & IS_BUCKET != 0,
+            key: self.slice(at, offset, key_bytes)?,
+            value: self.slice(at, offset.checked_add(key_bytes)?, value_bytes)?,
+        })
     }
 
     /// Returns the key of a branch element.
@@ -289,7 +299,12 @@ impl Bucket<'_> {
             *next += 1;
 
             if page.flags & LEAF != 0 {
-                let Some((flags, key, value)) = page.record(index) else {
+                let Some(Record {
+                    is_bucket,
+                    key,
+                    value,
+                }) = page.record(index)
+                else {
                     return Err(BoltError::Damaged("a record lies outside its page").into());
                 };
                 if last_key.as_deref().is_some_and(|last_key| last_key >= key) {
@@ -301,34 +316,30 @@ impl Bucket<'_> {
 
                 // `value` is a slice of the page, so the addresses give its offset in the page.
                 let offset = (value.as_ptr().addr() - page.bytes.as_ptr().addr()) as u64;
-                visit(
-                    key,
-                    value,
-                    flags & IS_BUCKET != 0,
-                    page.at.map(|at| at + offset),
-                )?;
+                visit(key, value, is_bucket, page.at.map(|at| at + offset))?;
                 continue;
             }
 
+            // The page is a branch, so descend into its next child.
             let child = page.child(index).unwrap_or_default();
             if path.len() == DEPTH_MAX || visits_left == 0 {
                 return Err(BoltError::Damaged("its page references form a cycle").into());
             }
             visits_left -= 1;
-            path.push((self.checked(self.database.page(child)?)?, 0));
+            path.push((self.expect_tree_page(self.database.page(child)?)?, 0));
         }
         Ok(())
     }
 
     fn root(&self) -> Result<Page> {
-        self.checked(match &self.inline {
+        self.expect_tree_page(match &self.inline {
             Some(bytes) => Page::new(bytes.clone(), None)?,
             None => self.database.page(self.root)?,
         })
     }
 
     /// Returns `page` if it is either a branch or a leaf.
-    fn checked(&self, page: Page) -> Result<Page> {
+    fn expect_tree_page(&self, page: Page) -> Result<Page> {
         match page.flags & (BRANCH | LEAF) {
             BRANCH | LEAF => Ok(page),
             _ => corrupt("a tree page is neither a branch nor a leaf"),

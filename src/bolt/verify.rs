@@ -119,7 +119,7 @@ impl<'a> Pages<'a> {
             if is_branch {
                 page.branch_key(index)
             } else {
-                page.record(index).map(|(_, key, _)| key)
+                page.record(index).map(|record| record.key)
             }
         };
         let keys: Vec<&[u8]> = (0..page.count).map_while(key).collect();
@@ -135,12 +135,14 @@ impl<'a> Pages<'a> {
 
         for (index, key) in keys.iter().enumerate() {
             if is_branch {
+                // A child holds the keys from its own key in the branch up to that of the next
+                // child. The last child inherits the upper limit of the branch.
                 let child = page.child(index).unwrap_or_default();
                 self.verify_tree(child, key, keys.get(index + 1).copied().or(high), depth + 1)?;
-            } else if let Some((flags, _, value)) = page.record(index)
-                && flags & IS_BUCKET != 0
+            } else if let Some(record) = page.record(index)
+                && record.is_bucket
             {
-                self.verify_bucket(value, id, depth + 1)?;
+                self.verify_bucket(record.value, id, depth + 1)?;
             }
         }
         Ok(())
@@ -151,13 +153,17 @@ impl<'a> Pages<'a> {
     /// The header has 16 bytes, and starts with the ID of the bucket's root page. A small bucket is
     /// stored inline instead: that ID is 0, and its only leaf follows the header.
     fn verify_bucket(&mut self, header: &[u8], id: u64, depth: usize) -> Checked {
-        let inline = |bytes: &[u8]| Page::new(bytes.to_vec(), None).ok();
-        match (u64_at(header, 0), header.get(16..).map(inline)) {
-            (Some(root @ 1..), Some(_)) => self.verify_tree(root, &[], None, depth),
-            (_, Some(Some(page))) if page.flags == LEAF => {
-                self.verify_node(&page, id, &[], None, depth)
-            }
-            _ => ensure(false, id, "has an invalid bucket"),
+        let invalid = || ensure(false, id, "has an invalid bucket");
+        let (Some(root), Some(inline)) = (u64_at(header, 0), header.get(16..)) else {
+            return invalid();
+        };
+        if root != 0 {
+            return self.verify_tree(root, &[], None, depth);
+        }
+
+        match Page::new(inline.to_vec(), None) {
+            Ok(page) if page.flags == LEAF => self.verify_node(&page, id, &[], None, depth),
+            _ => invalid(),
         }
     }
 

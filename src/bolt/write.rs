@@ -2,8 +2,8 @@
 //!
 //! Each bucket is a B+ tree that is built from the bottom up. Records fill a leaf, at level 0. When
 //! the leaf is full, it is appended to the file, and its first key and page ID become an element of
-//! the branch at level 1. Branches fill up in the same way. At the end of the bucket, the unfinished
-//! pages are written from the leaf upwards, and the last of them is the root.
+//! the branch at level 1. Branches fill up in the same way. At the end of the bucket, the
+//! unfinished pages are written from the leaf upwards, and the last of them is the root.
 
 use super::*;
 use std::collections::BTreeMap;

@@ -1,4 +1,7 @@
 //! `kvtool force-new-cluster`: recovers a cluster that has lost its quorum.
+//!
+//! Without `--online`, the command rewrites the data directory of a stopped member itself. With it,
+//! the command leaves a request in the directory of a running server, and polls for the response.
 
 use crate::error::UsageError;
 use crate::mvcc::keyspace::bump::clock_warning;
@@ -122,7 +125,7 @@ fn force_online(args: &ForceArgs) -> Result<(Recovered, Vec<Choice>)> {
         even_if_alive: args.even_if_alive,
     };
 
-    let Response { outcome, choices } = ask(&args.data_dir, request)?;
+    let Response { outcome, choices } = send_and_wait(&args.data_dir, request)?;
     match outcome {
         Ok(recovered) => Ok((recovered, choices)),
         Err(reason) => {
@@ -135,6 +138,7 @@ fn force_online(args: &ForceArgs) -> Result<(Recovered, Vec<Choice>)> {
     }
 }
 
+/// Fails unless a server runs in the directory, and can safely act on a request from this user.
 fn check_access(path: &Path) -> Result<()> {
     let shown = path.display();
     ensure!(
@@ -164,12 +168,15 @@ fn check_access(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Waits for the server's response, which takes as long as a restore of the archive.
-fn ask(path: &Path, request: Request) -> Result<Response> {
+/// Sends the request, and waits for the response. The server may have to restore a whole archive,
+/// so there is no deadline as long as it runs and shows progress.
+fn send_and_wait(path: &Path, request: Request) -> Result<Response> {
     let pending = Pending::send(path, request).context("cannot ask the server")?;
     let started = Instant::now();
     let mut noted_after = Duration::ZERO;
     loop {
+        // A running server keeps the directory locked. Check that before the response: in the other
+        // order, a server that responds and exits between the two checks would seem to have failed.
         let is_running = is_locked(path);
         if let Some(response) = pending.response()? {
             return Ok(response);
@@ -199,7 +206,10 @@ fn force_stopped(args: &ForceArgs) -> Result<Recovered> {
 
     let options = Force {
         dry_run: args.dry_run,
-        // Clients may have seen later revisions than a marked member has.
+        // A member without other members normally needs no recovery. But its directory may be
+        // marked as an older copy, or as having a history that differs from the cluster's. Clients
+        // may then have seen later revisions than it has, so its revision must be raised all the
+        // same.
         even_if_alone: marker::is_forked(&args.data_dir) || marker::is_rolled_back(&args.data_dir),
         raise_revision: Some(raise_revision),
         term: recovery_term(),

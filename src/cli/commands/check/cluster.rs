@@ -38,7 +38,8 @@ pub(crate) async fn hash(member: &Reached, revision: i64) -> Result<HashKvRespon
     // There is no timeout, because the member reads all of its data.
     let mut maintenance = member.client.maintenance.clone();
     let response = match maintenance.hash_kv(HashKvRequest { revision }).await {
-        // Some versions of etcd hash the compacted revision only as the latest one.
+        // A member may be compacted at its current revision. Some versions of etcd then reject that
+        // revision by its number, but hash it if they are asked for the latest one, with 0.
         Err(status) if is_compacted(&status) && revision == revision_of(member) => {
             maintenance.hash_kv(HashKvRequest { revision: 0 }).await?
         }
@@ -100,18 +101,7 @@ pub(super) async fn compare_members(
     let lowest_revision = members.iter().copied().map(revision_of).min();
     let revision = revision.or(lowest_revision).unwrap_or_default();
 
-    let mut responses = Vec::new();
-    for _ in 0..HASH_ATTEMPTS {
-        responses = join_all(members.iter().map(|member| hash(member, revision))).await;
-        let compactions = responses
-            .iter()
-            .flatten()
-            .map(|response| response.compact_revision);
-        if compactions.collect::<BTreeSet<_>>().len() <= 1 {
-            break;
-        }
-        tokio::time::sleep(HASH_PAUSE).await;
-    }
+    let responses = hash_all(&members, revision).await;
 
     // The names of the members, by compacted revision and then by hash. Hashes can be compared only
     // among members that are compacted at the same revision.
@@ -154,6 +144,27 @@ pub(super) async fn compare_members(
         );
     }
     Ok(())
+}
+
+/// Returns the response of each member to a request for its hash at `revision`.
+///
+/// A hash covers the history since the member's last compaction. While a compaction has reached
+/// only some members, their hashes differ although nothing is wrong. So the requests are repeated
+/// a few times, until all members report the same compacted revision.
+async fn hash_all(members: &[&Reached], revision: i64) -> Vec<Result<HashKvResponse, Status>> {
+    let mut responses = Vec::new();
+    for _ in 0..HASH_ATTEMPTS {
+        responses = join_all(members.iter().map(|member| hash(member, revision))).await;
+        let compactions = responses
+            .iter()
+            .flatten()
+            .map(|response| response.compact_revision);
+        if compactions.collect::<BTreeSet<_>>().len() <= 1 {
+            break;
+        }
+        tokio::time::sleep(HASH_PAUSE).await;
+    }
+    responses
 }
 
 /// Compares the keys that each lease lists with the keys that have that lease.
@@ -201,7 +212,7 @@ async fn check_lease(
     // while the lease is read again.
     let mut suspects = Vec::new();
     for key in keys_with_lease.symmetric_difference(&listed) {
-        suspects.push((key, lease_of(&mut client, key).await?));
+        suspects.push((key, read_key_state(&mut client, key).await?));
     }
     let mut problems = Vec::new();
     if suspects.is_empty() {
@@ -210,16 +221,18 @@ async fn check_lease(
 
     let listed_now = attached(&client, id).await?;
     for (key, before) in suspects {
-        // This is `None` if the lease does not exist.
-        let is_listed = listed_now.as_ref().map(|keys| keys.contains(key));
-        let (lease_before, _) = before;
-        let problem = match (lease_before == id, is_listed) {
-            (true, None) => "has that lease, which does not exist",
-            (true, Some(false)) => "has that lease, but is not attached to it",
-            (false, Some(true)) => "is attached to that lease, but does not have it",
+        let has_lease = before.lease == id;
+        let problem = match &listed_now {
+            None if has_lease => "has that lease, which does not exist",
+            Some(keys) if has_lease && !keys.contains(key) => {
+                "has that lease, but is not attached to it"
+            }
+            Some(keys) if !has_lease && keys.contains(key) => {
+                "is attached to that lease, but does not have it"
+            }
             _ => continue,
         };
-        if lease_of(&mut client, key).await? == before {
+        if read_key_state(&mut client, key).await? == before {
             problems.push(format!("lease {id:x}: key {} {problem}", quoted(key)));
         }
     }
@@ -233,12 +246,25 @@ async fn attached(client: &Client, id: i64) -> Result<Option<BTreeSet<Box<[u8]>>
     Ok((lease.granted_ttl > 0).then(|| keys.collect()))
 }
 
-/// Returns the lease and the revision of a key, or zeros if it does not exist.
-async fn lease_of(client: &mut Client, key: &[u8]) -> Result<(i64, i64)> {
+/// The lease of a key, and the revision that shows whether the key has been written since. Both are
+/// 0 if the key does not exist.
+#[derive(Default, PartialEq, Eq)]
+struct KeyState {
+    lease: i64,
+    mod_revision: i64,
+}
+
+async fn read_key_state(client: &mut Client, key: &[u8]) -> Result<KeyState> {
     let request = client.request(RangeRequest {
         key: Bytes::copy_from_slice(key),
         ..RangeRequest::default()
     });
     let found = client.kv.range(request).await?.into_inner().kvs.pop();
-    Ok(found.map_or((0, 0), |kv| (kv.lease, kv.mod_revision)))
+    let Some(kv) = found else {
+        return Ok(KeyState::default());
+    };
+    Ok(KeyState {
+        lease: kv.lease,
+        mod_revision: kv.mod_revision,
+    })
 }

@@ -201,6 +201,8 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
         Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),
     }
 
+    // Stored data has been checked completely above. `--rev` also asks for the keys at that
+    // revision to be compared with the history, which is done only if the data is intact.
     if revision.is_some() && report.findings.problem_count == 0 {
         let (revision, _) = replay::check(&source, revision, &mut report.findings).await?;
         report.revision = Some(revision);

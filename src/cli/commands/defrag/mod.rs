@@ -150,8 +150,9 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     outcome.and(args.common.output.print(&report, draw))
 }
 
-/// Completes the report from the `latest` survey. A defragmented member gets its new size, and every
-/// other member gets a row that says why it was skipped. `is_complete` is false after a failure.
+/// Completes the report from the `latest` survey. A defragmented member gets its new size, and
+/// every other member gets a row that says why it was skipped. `is_complete` is false after a
+/// failure.
 fn complete_rows(rows: &mut Vec<Row>, latest: &Cluster, is_complete: bool) {
     for member in &latest.members {
         let row = Row::new(member, reason_to_skip(member, is_complete));

@@ -22,7 +22,8 @@ const COMMIT_TIME: Duration = Duration::from_millis(200);
 /// Brings the size in use that etcd reports up to date, by granting and revoking a lease.
 ///
 /// etcd counts the pages that a compaction has freed as in use until a later commit. An idle
-/// cluster would thus seem to have nothing to gain. The two writes cause commits, and change no key.
+/// cluster would thus seem to have nothing to gain. The two writes cause commits, and change no
+/// key.
 pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     let mut client = dialer.connect().await?;
     let grant = client.request(LeaseGrantRequest { id: 0, ttl: 60 });

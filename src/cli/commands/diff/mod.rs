@@ -93,7 +93,8 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
     let mut is_different = false;
     if let Err(error) = compare(&args, &mut is_different).await {
         match exit_code(&error) {
-            // The reader has closed the pipe.
+            // The reader has closed the pipe, as `head` does. That is no failure, and the exit code
+            // still says whether a difference was found until then.
             0 => {}
             // Exit code 1 means that the sources differ, so an error must get another one.
             EXIT_FAILURE => bail!(UsageError::new(error_message(&error))),
@@ -217,6 +218,7 @@ impl Comparison<'_> {
             return Ok(());
         };
         let is_on_one_side = old.is_none() || new.is_none();
+        // kine keeps keys for its own use, which a correct copy may have or lack.
         let is_internal = self.has_kine && is_on_one_side && kine::is_internal(key);
         if is_internal || !self.namespace.selects(key) {
             return Ok(());

@@ -254,13 +254,17 @@ impl<'a> Usage<'a> {
     fn remedy(&self, kind: Kind, evidence: &mut Vec<String>) -> (&'static str, String) {
         let owned = |(advice, command): Remedy<'_>| (advice, command.to_owned());
 
-        // The history may be the only copy of deleted keys, and nothing shows a lack of space.
+        // This kind means that the database is not near its quota, so nothing is urgent. The
+        // history may be the only copy of keys that were deleted by mistake, so propose no
+        // compaction.
         if kind == Kind::History {
             self.describe_history(evidence);
             return owned(FIND_WRITER);
         }
 
-        // A quarter of the data is enough to get well below the quota without deleting any key.
+        // More than a third of the live data is more than a quarter of the whole. With 1,500 MB
+        // live and over 500 MB to free, a full database drops below 75% of its quota, and keeps all
+        // keys.
         let can_free_enough = self.history + self.reclaimable > self.live / 3;
         let can_compact = self.revision.is_some() && can_free_enough;
         let has_little_history = self.history < self.reclaimable / 4;

@@ -1,4 +1,8 @@
 //! Gathers the facts about the members of a running cluster.
+//!
+//! Each endpoint is sampled for its status and metrics, gets requests for the *interval* of
+//! `--interval`, and is sampled again. Together, these make an `Observation`, which becomes a
+//! `Member` of the report. This module only records facts. `health` draws the conclusions.
 
 use super::measures::{Measures, active_peers, now};
 use super::probe::{Probes, Sample, is_denial, role};
@@ -159,7 +163,7 @@ async fn observe_targets<'a>(
     let states = targets
         .iter()
         .zip(&last)
-        .map(|(target, last)| state(&server.args, &target.endpoint, last));
+        .map(|(target, last)| probe_state(&server.args, &target.endpoint, last));
     let states = join_all(states).await;
 
     let mut observations = Vec::new();
@@ -233,7 +237,7 @@ fn add_members(
             ..Member::default()
         };
         add_certificate(url.to_owned(), observation.certificate_expiry, report);
-        member.fill(&observation.first, &observation.last, report);
+        member.add_samples(&observation.first, &observation.last, report);
 
         if let Ok(server) = &observation.last.server {
             readers.add(&member, server);
@@ -264,7 +268,11 @@ fn is_running(id: u64, observations: &[Observation<'_>]) -> bool {
 ///
 /// A member that reports no status is unresponsive if the request was late or failed on the server,
 /// and a new connection succeeds. Otherwise it is unreachable, unless its certificate has expired.
-async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State, Option<i64>) {
+async fn probe_state(
+    args: &ClientArgs,
+    endpoint: &Endpoint,
+    last: &Sample,
+) -> (State, Option<i64>) {
     let expiry = async |endpoint: &Endpoint| {
         timeout(STEP_TIMEOUT, endpoint.certificate_expiry())
             .await
@@ -282,7 +290,9 @@ async fn state(args: &ClientArgs, endpoint: &Endpoint, last: &Sample) -> (State,
         return (State::Unresponsive, None);
     }
 
-    // This connection ends after its handshake, so the unverified server gets no secret.
+    // An expired certificate fails the handshake, which makes a running member look unreachable. To
+    // read the date, connect once more without verifying the certificate. That connection ends
+    // after its handshake, so the unverified server gets no secret.
     let mut unverified_args = args.clone();
     unverified_args.insecure_skip_tls_verify = true;
     if let Ok(endpoint) = unverified_args.endpoint(endpoint.url())
@@ -303,7 +313,7 @@ impl Member {
     }
 
     /// Adds what the samples show to this member and to the report.
-    fn fill(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
+    fn add_samples(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
         self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
         self.add_read_time(report);
         self.add_measures(first, last, report);
@@ -401,6 +411,8 @@ impl Report {
                 || reported == measured
                 || self.alarms.contains("NOSPACE");
             database.quota_bytes = if is_confirmed { reported } else { None };
+            // The doubt is worth a note only if the default quota would cause a finding, from 80%.
+            // A database that has outgrown the default without an alarm cannot have that quota.
             let is_near_default =
                 (DEFAULT_QUOTA_BYTES / 5 * 4..DEFAULT_QUOTA_BYTES).contains(&used);
             !is_confirmed && is_near_default
@@ -419,6 +431,7 @@ impl Report {
             ));
         }
 
+        // A size in use of 0 means that the server does not report it, and not that all is free.
         if used > 0 {
             database.free_bytes = database.size_bytes.saturating_sub(used);
         }
@@ -430,7 +443,7 @@ impl Report {
 
 fn add_own_certificates(args: &ClientArgs, report: &mut Report) {
     let expiries = |path: &Option<PathBuf>| {
-        // A pipe cannot be read again.
+        // The path may name a pipe, which the client has already emptied. Read only regular files.
         let file = path
             .as_ref()
             .filter(|path| path.is_file())
@@ -440,7 +453,8 @@ fn add_own_certificates(args: &ClientArgs, report: &mut Report) {
             .filter_map(|certificate| tls::expiry(&certificate))
     };
     add_certificate("--cert".to_owned(), expiries(&args.cert).min(), report);
-    // During a rotation, the bundle still has the old CA.
+    // During a rotation, the bundle has both the old and the new CA. The expiry of the old one is
+    // then harmless, so the latest date counts.
     add_certificate("--cacert".to_owned(), expiries(&args.cacert).max(), report);
 }
 

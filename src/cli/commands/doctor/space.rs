@@ -1,4 +1,9 @@
 //! Finds the resources and keys that fill a database, in one pass over its versions.
+//!
+//! A version counts as *live* until the next version of its key, or a deletion, turns it into
+//! *history*. So the pass remembers the size of each key's live version, and moves those bytes from
+//! live to history when it meets that key again. The *writer* of a Kubernetes object is the field
+//! manager that has changed it last.
 
 use super::DoctorArgs;
 use crate::cli::commands::inspect::prefixes::{Naming, size};
@@ -17,11 +22,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::hash::BuildHasher;
 
-/// The number of keys whose versions are matched up. Their table then takes 136 MiB.
+/// The number of keys whose sizes are remembered. Their table then takes 136 MiB.
 const KEYS_MAX: usize = 7_000_000;
 /// The number of resources that are counted separately.
 const RESOURCES_MAX: usize = 10_000;
-/// Decoding is slow, so a resource is sampled whenever it has grown by this fraction of all bytes.
+/// The writer of a row is sampled whenever the row has grown by the bytes read so far, divided by
+/// this. After 640 MB, that is once for every 10 MB.
 const SAMPLE_DIVISOR: u64 = 64;
 /// How keys other than those of Kubernetes are grouped.
 const PREFIXES: Naming = Naming {
@@ -106,6 +112,7 @@ impl Row {
     }
 }
 
+/// Returns the bytes that a version keeps live. A deletion, which has the version 0, keeps none.
 fn live_size(kv: &KeyValue) -> u64 {
     if kv.version == 0 { 0 } else { size(kv) }
 }
@@ -123,11 +130,21 @@ fn writer(value: &[u8]) -> Option<String> {
     ))
 }
 
+/// The bytes of one key so far.
+#[derive(Clone, Copy, Default)]
+struct KeySizes {
+    /// The size of its latest version, or 0 after a deletion.
+    live: u32,
+    /// The size of all its versions and deletions.
+    total: u32,
+}
+
+/// The sums over the versions that have been read so far.
 struct Tally<'a> {
     args: &'a DoctorArgs,
     bytes: u64,
-    /// The live and the total size of each key, by its hash. The keys would take too much memory.
-    sizes: HashMap<u64, (u32, u32)>,
+    /// The sizes of each key, by its hash. The keys themselves would take too much memory.
+    sizes: HashMap<u64, KeySizes>,
     resources: BTreeMap<Vec<u8>, Row>,
     /// The largest keys so far, largest first. A key's total only grows, so none is missed.
     keys: Vec<(Vec<u8>, Row)>,
@@ -139,17 +156,29 @@ impl Tally<'_> {
         self.bytes += size(kv);
         let stride = self.bytes / SAMPLE_DIVISOR;
 
-        let hash = self.sizes.hasher().hash_one(&kv.key);
+        let before = self.update_sizes(kv);
+        self.add_to_resource(kv, u64::from(before.live), stride);
+        self.add_to_largest_keys(kv, before, stride);
+    }
 
+    /// Records a version in the sizes of its key, and returns the sizes before it. A key that the
+    /// full table has no space for seems to be new each time.
+    fn update_sizes(&mut self, kv: &KeyValue) -> KeySizes {
+        let hash = self.sizes.hasher().hash_one(&kv.key);
         let known = self.sizes.get(&hash).copied();
-        let (live, total) = known.unwrap_or_default();
+        let before = known.unwrap_or_default();
         if known.is_some() || self.sizes.len() < KEYS_MAX {
-            let sizes = (live_size(kv) as u32, total.saturating_add(size(kv) as u32));
+            let sizes = KeySizes {
+                live: live_size(kv) as u32,
+                total: before.total.saturating_add(size(kv) as u32),
+            };
             self.sizes.insert(hash, sizes);
         }
-        let live = u64::from(live);
-        let total = u64::from(total);
+        before
+    }
 
+    /// Counts a version for its Kubernetes resource, or else for the first segment of its key.
+    fn add_to_resource(&mut self, kv: &KeyValue, replaced: u64, stride: u64) {
         let mut name = match kubernetes::key::resource(&kv.key, &self.args.etcd_prefix) {
             Some((resource, _)) => resource.into_bytes(),
             None => PREFIXES.group(&kv.key).into(),
@@ -162,7 +191,14 @@ impl Tally<'_> {
         self.resources
             .entry(name)
             .or_default()
-            .add(kv, live, stride);
+            .add(kv, replaced, stride);
+    }
+
+    /// Counts a version for its key, if that is among the `--top` largest or now becomes one of
+    /// them. A key that enters the list starts with the sizes that it had `before` this version.
+    fn add_to_largest_keys(&mut self, kv: &KeyValue, before: KeySizes, stride: u64) {
+        let live = u64::from(before.live);
+        let total = u64::from(before.total);
 
         let top = usize::from(self.args.top);
         if let Some((_, row)) = self.keys.iter_mut().find(|(key, _)| *key == kv.key) {
@@ -272,6 +308,7 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
     let mut records = match (source, client) {
         (Source::Snapshot(snapshot), _) => return tally.read_snapshot(snapshot),
         (_, Some(client)) if known_kind(client).await == Some(ServerKind::Kine) => {
+            // The history of kine cannot be read, so only its live keys are counted.
             source.keys(query).await?
         }
         (_, Some(client)) if client.lacks_kvtool_services().await => {

@@ -113,9 +113,10 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         let history = reader.history(head.revision, |kv| add(&kv.key, version(size(kv))));
         history.await?
     };
-    reader.finish(head.revision)?;
+    reader.write_page(head.revision)?;
 
-    // The retained versions include the live ones.
+    // So far, `history_bytes` has summed all retained versions. Those include the live ones, which
+    // are not history.
     for sums in pairs.values_mut() {
         sums.history_bytes = sums.history_bytes.saturating_sub(sums.bytes);
     }

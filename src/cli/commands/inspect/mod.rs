@@ -242,7 +242,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     } else {
         None
     };
-    reader.finish(head.revision)?;
+    reader.write_page(head.revision)?;
 
     if let (Some(length), Source::Server(server)) = (args.growth, &source) {
         watch(&server.connect().await?, args.range(), length, &mut groups).await?;
@@ -339,8 +339,8 @@ impl Reader<'_> {
         Ok(records.head.compacted)
     }
 
-    /// Writes the page.
-    fn finish(self, revision: i64) -> Result<()> {
+    /// Writes the file of `--html`, if that flag was given.
+    fn write_page(self, revision: i64) -> Result<()> {
         match self.page {
             Some(page) => page.write(&self.source.name(), revision),
             None => Ok(()),

@@ -1,4 +1,9 @@
 //! Key statistics, grouped by prefix.
+//!
+//! A keyspace can have as many prefixes as keys, so not all groups fit in memory. Whenever there
+//! are twice as many as the report shows, the smaller ones are *evicted*: their sums move to a
+//! single group, `other`. The totals thus stay exact, and so do the sums of every group that
+//! remains.
 
 use crate::pb::mvccpb::{Event, KeyValue, event::EventType};
 use serde::Serialize;
@@ -153,7 +158,7 @@ pub struct Groups {
     /// The sum of the evicted groups.
     other: Group,
     /// The number of evicted groups.
-    folded: u64,
+    evicted: u64,
 }
 
 impl Groups {
@@ -164,7 +169,7 @@ impl Groups {
             groups: BTreeMap::new(),
             groups_max,
             other: Group::default(),
-            folded: 0,
+            evicted: 0,
         }
     }
 
@@ -198,8 +203,8 @@ impl Groups {
 
     /// Returns the groups sorted by name, the number of evicted groups, and their sum.
     pub fn finish(mut self) -> (Vec<(Vec<u8>, Group)>, u64, Group) {
-        self.fold(None);
-        (self.groups.into_iter().collect(), self.folded, self.other)
+        self.evict_smallest(None);
+        (self.groups.into_iter().collect(), self.evicted, self.other)
     }
 
     /// Returns the group of a live key. Before a new group exceeds twice the limit, the smaller
@@ -207,7 +212,7 @@ impl Groups {
     fn group_for_live_key(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
         if !self.groups.contains_key(name) && self.groups.len() >= 2 * self.groups_max {
-            self.fold(Some(key));
+            self.evict_smallest(Some(key));
         }
         self.groups.entry(name.to_vec()).or_default()
     }
@@ -217,19 +222,25 @@ impl Groups {
     /// `other`.
     fn group_for_change(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
-        if self.folded == 0 && self.groups.len() < 2 * self.groups_max {
+        if self.evicted == 0 && self.groups.len() < 2 * self.groups_max {
             return self.groups.entry(name.to_vec()).or_default();
         }
         self.groups.get_mut(name).unwrap_or(&mut self.other)
     }
 
-    /// Merges all but the largest groups into `other`. Keys arrive in order, so a group is complete
-    /// unless its name is a prefix of `next_key`.
-    fn fold(&mut self, next_key: Option<&[u8]>) {
+    /// Merges all but the largest groups into `other`. A group that may still grow is kept too.
+    ///
+    /// For example, the keys `p/1`, `p/a/1` and `p/z` arrive in this order, and the first and the
+    /// last belong to the group `p/`. If that were evicted at `p/a/1`, it would return with only
+    /// `p/z`. Because keys arrive in order, a group is complete unless its name is a prefix of
+    /// `next_key`.
+    fn evict_smallest(&mut self, next_key: Option<&[u8]>) {
         if self.groups.len() <= self.groups_max {
             return;
         }
 
+        // Find the size of the smallest group to keep. Several groups may have exactly that size,
+        // and only as many of them stay as the larger ones leave places for.
         let mut sizes: Vec<u64> = self.groups.values().map(Group::total_bytes).collect();
         sizes.sort_unstable_by_key(|size| Reverse(*size));
         let smallest_kept = sizes[self.groups_max - 1];
@@ -250,7 +261,7 @@ impl Groups {
             let is_growing = next_key.is_some_and(|key| key.starts_with(name));
             if !is_growing {
                 self.other.merge(group);
-                self.folded += 1;
+                self.evicted += 1;
             }
             is_growing
         });

@@ -38,24 +38,33 @@ pub(super) struct Common {
 }
 
 impl Common {
-    pub(super) async fn connect(&self) -> Result<Transport> {
-        match &self.control_url {
-            Some(url) if !self.endpoints_flag.0 => self.connect_to_control(url).await,
-            _ if self.client.cert.is_none() => bail!(UsageError::new(
-                "give --control-url, or --endpoints with an operator's --cert and --key"
-            )),
-            _ => Ok(Dialer::new(&self.client)?
-                .for_tenant(None)
-                .connect()
-                .await?
-                .transport),
+    /// Returns the control URL, unless the flag `--endpoints` overrides it.
+    fn chosen_control_url(&self) -> Option<&HostUrl> {
+        if self.endpoints_flag.0 {
+            return None;
         }
+        self.control_url.as_ref()
+    }
+
+    pub(super) async fn connect(&self) -> Result<Transport> {
+        if let Some(url) = self.chosen_control_url() {
+            return self.connect_to_control(url).await;
+        }
+        if self.client.cert.is_none() {
+            bail!(UsageError::new(
+                "give --control-url, or --endpoints with an operator's --cert and --key"
+            ));
+        }
+
+        let dialer = Dialer::new(&self.client)?.for_tenant(None);
+        let client = dialer.connect().await?;
+        Ok(client.transport)
     }
 
     /// Connects to each of `--endpoints` that responds, or to the control port.
     pub(super) async fn connect_all(&self) -> Result<Vec<Transport>> {
-        let is_control = self.control_url.is_some() && !self.endpoints_flag.0;
-        if is_control || self.client.cert.is_none() {
+        // Without a certificate, `connect` returns the error that explains the flags.
+        if self.chosen_control_url().is_some() || self.client.cert.is_none() {
             return Ok(vec![self.connect().await?]);
         }
 

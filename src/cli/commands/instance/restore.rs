@@ -1,4 +1,8 @@
 //! `kvtool instance restore`: uploads a snapshot, or a state of an archive, into a running cluster.
+//!
+//! Every source is first turned into a local snapshot file. The upload is one stream, whose first
+//! message names the instance and has the options, and whose other messages carry the file. A
+//! source that was made with `--all-tenants` has a *manifest*, which lists its tenants.
 
 use super::connection::Common;
 use super::unwrap_response;
@@ -109,7 +113,7 @@ struct Prepared {
     file: File,
     bytes: u64,
     /// The default of `--bump-revision` for this source.
-    bump: i64,
+    default_bump: i64,
 }
 
 #[derive(Debug, Serialize)]
@@ -134,13 +138,14 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
 
     let manifest = source.manifest().await?;
     let transport = args.common.connect().await?;
+    // Restores the instance `name` from the source's tenant `from`, or from its only keyspace.
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
         let prepared = source.prepare(from, args.skip_hash_check).await?;
         let first_message = RestoreTenantRequest {
             name: name.to_owned(),
             may_replace: args.replace,
-            bump: args.bump_revision.unwrap_or(prepared.bump),
+            bump: args.bump_revision.unwrap_or(prepared.default_bump),
             is_default_bump: args.bump_revision.is_none(),
             settings: recorded.map(|recorded| recorded.settings()),
             total_bytes: prepared.bytes,
@@ -253,7 +258,7 @@ impl Source<'_> {
         }
     }
 
-    /// Returns the time to which all tenants are restored.
+    /// Returns the time to which all tenants are restored, or `i64::MAX` for their latest state.
     fn time_ms(&self) -> Result<i64> {
         #[cfg(feature = "backup")]
         if let Self::Archive(_, args) = self {
@@ -268,7 +273,8 @@ impl Source<'_> {
         Ok(i64::MAX)
     }
 
-    /// Returns the snapshot of the source, or that of one `tenant` in it.
+    /// Returns the snapshot of the source, or that of one `tenant` in it. This can take long: a
+    /// state of an archive is first restored into a temporary file.
     async fn prepare(&self, tenant: Option<&str>, skip_hash_check: bool) -> Result<Prepared> {
         match self {
             Self::Snapshot(path) => {
@@ -280,12 +286,12 @@ impl Source<'_> {
                 });
                 let (_, bytes, file) = open_task.await??;
 
-                let bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
+                let default_bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {
                     description,
                     file,
                     bytes,
-                    bump,
+                    default_bump,
                 })
             }
             #[cfg(feature = "backup")]
@@ -302,7 +308,7 @@ impl Source<'_> {
                 Ok(Prepared {
                     description: restored.to_string(),
                     bytes: crate::upstream::snapshot::database(&file)?.1,
-                    bump: restored.bump_revision,
+                    default_bump: restored.bump_revision,
                     file,
                 })
             }
@@ -325,7 +331,8 @@ async fn upload(
     let bar = progress::sized("uploading");
     let chunk_bar = bar.clone();
 
-    // After a failed read, the server refuses the snapshot because it is too short.
+    // The stream of requests cannot carry an error, so a failed read ends it early. The first
+    // message has announced the size, so the server then refuses the snapshot as too short.
     let chunks = (0..bytes)
         .step_by(CHUNK_BYTES as usize)
         .map_while(move |offset| {
