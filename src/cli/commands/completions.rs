@@ -94,7 +94,8 @@ fn man_page(command: Command) -> io::Result<(String, Vec<u8>)> {
     }
     environment.to_writer(&mut page)?;
 
-    // A paragraph without a title would continue the previous section.
+    // A title such as `Examples:` starts its own section. Notes that begin without one would seem
+    // to belong to the previous section, so they get a heading.
     if notes
         .lines()
         .next()

@@ -22,7 +22,8 @@ pub(super) struct DecryptionArgs {
 }
 
 impl DecryptionArgs {
-    /// Reads a file that has a key with which to decrypt.
+    /// Reads the file of the flag, if it is set. Fails if the file has no local key, because then
+    /// nothing could be decrypted.
     pub(super) fn open(&self) -> Result<Decryption, UsageError> {
         self.open_with(|provider| matches!(provider, Provider::Local(_)))
     }

@@ -55,7 +55,10 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
     );
 
     let dialer = Dialer::new(&args.client)?;
-    let report = if request(&dialer, EnableCompressionRequest { dry_run: true }).await? {
+    // A dry run always comes first, so that the user is asked to confirm only a change that is both
+    // needed and possible.
+    let was_enabled = send(&dialer, EnableCompressionRequest { dry_run: true }).await?;
+    let report = if was_enabled {
         Report::AlreadyEnabled
     } else if args.dry_run {
         Report::DryRun
@@ -64,7 +67,7 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
             let action = "change the cluster to a format that kvtool 0.3.0 cannot open";
             confirm(action, "yes", "yes")?;
         }
-        request(&dialer, EnableCompressionRequest { dry_run: false }).await?;
+        send(&dialer, EnableCompressionRequest { dry_run: false }).await?;
         Report::Enabled
     };
 
@@ -77,8 +80,8 @@ pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
     })
 }
 
-/// Returns whether compression was enabled before the request.
-async fn request(dialer: &Dialer, message: EnableCompressionRequest) -> Result<bool> {
+/// Sends the request on a new connection, and returns whether compression was enabled before it.
+async fn send(dialer: &Dialer, message: EnableCompressionRequest) -> Result<bool> {
     let client = dialer.connect().await?;
     let request = client.request(message);
     let mut backend = BackendClient::new(client.transport.clone());

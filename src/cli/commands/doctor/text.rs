@@ -44,7 +44,7 @@ fn draw_members(report: &Report) -> String {
     let columns = ["MEMBER", "ROLE", "SYNC", "ROUND TRIP", "LAG", "ELECTIONS"];
     let mut members = table(&columns, &columns[2..]);
     let latency = |ms: Option<f64>| match ms {
-        // This is the first bucket of the histogram of syncs.
+        // The first bucket of the histogram of syncs ends at 1 ms, so lower values are guesses.
         Some(..1.0) => "<1 ms".to_owned(),
         ms => or_dash(ms.map(|ms| time(ms * 1e3))),
     };

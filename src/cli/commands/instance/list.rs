@@ -57,8 +57,8 @@ struct Merged {
 /// Lists the instances, with the sum of their load on all servers.
 ///
 /// If any server has listed an instance, the failures of the others are only warnings. Otherwise
-/// the first failure decides: an old server is asked in the old way, and any other error is
-/// returned.
+/// the first failure decides: a server before 0.3.0 lacks this call and is asked through the
+/// `Instances` service instead, and any other error is returned.
 pub(super) async fn run(common: &Common) -> Result<()> {
     let servers = common.connect_all().await?;
     let samples = join_all(servers.iter().map(|server| take_sample(common, server))).await;
@@ -75,7 +75,7 @@ pub(super) async fn run(common: &Common) -> Result<()> {
     if merged.tenants.is_empty() && !failures.is_empty() {
         let first = failures.swap_remove(0);
         if first.code() == Code::Unimplemented {
-            return list_of_older(common).await;
+            return list_from_old_server(common).await;
         }
         return Err(first.into());
     }
@@ -151,7 +151,7 @@ fn is_open(tenant: &Tenant) -> bool {
 }
 
 /// Lists the instances of a server that is older than 0.3.0.
-async fn list_of_older(common: &Common) -> Result<()> {
+async fn list_from_old_server(common: &Common) -> Result<()> {
     let mut service = common
         .instances()
         .await?

@@ -179,8 +179,8 @@ struct Deleted {
 pub(crate) async fn run(args: InstanceArgs) -> Result<()> {
     match args.action {
         Action::List { common } => list::run(&common).await,
-        Action::Suspend(args) => suspend(args, true).await,
-        Action::Resume(args) => suspend(args, false).await,
+        Action::Suspend(args) => set_suspended(args, true).await,
+        Action::Resume(args) => set_suspended(args, false).await,
         Action::Restore(args) => restore::run(*args).await,
         Action::Create {
             name,
@@ -300,7 +300,7 @@ async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Re
     })
 }
 
-async fn suspend(NameArgs { name, common }: NameArgs, is_suspended: bool) -> Result<()> {
+async fn set_suspended(NameArgs { name, common }: NameArgs, is_suspended: bool) -> Result<()> {
     let failure_context = format!("{name} was not changed");
     let request = common.request(SuspendTenantRequest { name, is_suspended });
     let changed = tenants_client(common.connect().await?)
