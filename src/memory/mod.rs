@@ -1,7 +1,8 @@
 //! Limits the memory that a server spends on its clients (ADR 59).
 //!
 //! That memory is a pool with four shares. A share may take whatever the others leave, and always an
-//! eighth of the pool, so that one kind of load cannot block the others.
+//! eighth of the pool, so that one kind of load cannot block the others. In a pool of 800 MiB, reads
+//! may hold 500 MiB while the other shares hold 300 MiB, and still 100 MiB if those hold everything.
 //!
 //! | Share | Holds | When it is used up |
 //! |---|---|---|
@@ -92,7 +93,7 @@ impl Memory {
         Arc::new(memory)
     }
 
-    /// Returns a memory that never runs out.
+    /// Returns a pool that never runs out.
     pub(crate) fn unlimited() -> Arc<Self> {
         Self::new(usize::MAX)
     }
@@ -272,7 +273,8 @@ impl Queued {
     pub(crate) fn resize(&mut self, bytes: usize) {
         let before = std::mem::replace(&mut self.bytes, bytes);
         if before != bytes {
-            // The addition wraps, so it also subtracts.
+            // If the size has shrunk, `change` wraps around. The atomic addition wraps too, and so
+            // subtracts the difference.
             let change = bytes.wrapping_sub(before);
             self.memory.tally(Share::Queues).fetch_add(change, Relaxed);
         }

@@ -2,7 +2,11 @@
 //!
 //! A read learns its size only as it proceeds, so it reserves memory in steps. If a step fails, the
 //! read drops what it has, waits for a larger reservation and starts again. No read waits while it
-//! holds memory, so reads cannot block each other.
+//! holds memory, so two reads cannot each wait for the memory that the other holds.
+//!
+//! For example, a read that fails to grow to 3 MiB releases everything and waits in line for 6 MiB.
+//! Asking for twice as much keeps the number of restarts low. When the read has finished, it gives
+//! back what it has not used, and keeps the rest until its response has been sent.
 
 use super::threads::Builders;
 use super::{Memory, Share};
@@ -170,7 +174,7 @@ impl Reservation {
             return Err(Error::ReadTooLarge { max });
         }
 
-        if !self.try_cover() {
+        if !self.try_reserve_needed() {
             return Err(Error::MemoryLimit);
         }
         Ok(())
@@ -205,7 +209,7 @@ impl Reservation {
     }
 
     /// Reserves what the read needs so far, if that is possible without waiting.
-    fn try_cover(&mut self) -> bool {
+    fn try_reserve_needed(&mut self) -> bool {
         let Some(memory) = &self.memory else {
             return true;
         };
@@ -222,8 +226,8 @@ impl Reservation {
 
         let lacking = self.needed_bytes().saturating_sub(self.held_bytes);
         if lacking > 0 {
-            // This read must not overtake those that are already waiting.
             let more = lacking.next_multiple_of(UNIT_BYTES);
+            // This read must not overtake those that are already waiting.
             if memory.reads.has_waiters() || !memory.try_take_for_read(more) {
                 return false;
             }
@@ -247,16 +251,16 @@ impl Reservation {
     pub(crate) async fn wait(&mut self) -> Result<()> {
         let bytes = self.needed_bytes();
         self.restart();
-        self.wait_within(bytes, bytes.saturating_mul(2)).await
+        self.release_and_wait(bytes, bytes.saturating_mul(2)).await
     }
 
     /// Like [`wait`](Self::wait), for a read that knows its size in advance.
     pub(crate) async fn wait_for(&mut self, bytes: usize) -> Result<()> {
-        self.wait_within(0, bytes).await
+        self.release_and_wait(0, bytes).await
     }
 
     /// Releases the memory, and waits for a slot and then for `needed` to `wanted` bytes.
-    async fn wait_within(&mut self, needed: usize, wanted: usize) -> Result<()> {
+    async fn release_and_wait(&mut self, needed: usize, wanted: usize) -> Result<()> {
         self.shrink_to(0);
         let memory = self.memory.as_ref().ok_or(Error::MemoryLimit)?;
         debug_assert_eq!(
@@ -276,7 +280,8 @@ impl Reservation {
         Ok(())
     }
 
-    /// Handles the error of a read that will start again, by waiting if it has lacked memory.
+    /// Handles the `error` of a failed read. If the read has lacked memory, this waits for more, and
+    /// `Ok` means that the read must start again. Any other error is returned as it is.
     pub(crate) async fn wait_after(&mut self, error: Error) -> Result<()> {
         match error {
             Error::MemoryLimit => self.wait().await,

@@ -64,6 +64,9 @@ impl Ranges {
     /// more than `count_max`, neighboring gaps are joined across the ranges between them. The
     /// result then also covers some keys of the set.
     pub fn gaps(&self, count_max: usize) -> Vec<Range> {
+        // `n` ranges have up to `n + 1` gaps around them. If that is too many, only every `step`th
+        // range separates two gaps. With 9 ranges and a `count_max` of 4, the step is 3: the third,
+        // sixth and ninth range are kept, and the others become part of the 4 gaps.
         let step = (self.0.len() + 1).div_ceil(count_max);
         let mut gaps = Vec::new();
         let mut gap_start = Some(Bytes::new());

@@ -1,4 +1,8 @@
-//! The cache's data, accessed under its lock.
+//! The cache's data, accessed under its lock. The parent module defines the terms.
+//!
+//! Segments never overlap, but there may be gaps between them, about which nothing is known. A
+//! range is cached only if each of its segments starts exactly where the previous one ends. The
+//! functions that walk over a range check this with `expected_start`, and give up at the first gap.
 
 use super::segment::{SEGMENT_ITEMS_MAX, Segment, is_long_blob, size_bytes, stored};
 use super::snapshot::{Part, Snapshot};
@@ -36,7 +40,7 @@ pub(super) struct Contents {
     /// The CLOCK hand: the key at which eviction resumes.
     pub hand: Bytes,
     /// The range to read ahead, which follows the last key that missed.
-    pub missed: Option<KeyRange>,
+    pub read_ahead: Option<KeyRange>,
     /// Number of segments evicted for lack of capacity.
     pub evictions: u64,
     pub counts: Counts,
@@ -47,19 +51,34 @@ pub(super) struct FillBuffer {
     pub range: KeyRange,
     /// The cache's revision when the fill began.
     pub since: i64,
-    /// The revision, the key and the new version of each change. `None` is a deletion.
-    pub changes: Vec<(i64, Bytes, Option<Current>)>,
+    pub changes: Vec<BufferedChange>,
     /// The approximate size of `changes`.
     pub bytes: usize,
 }
 
+/// A change to one key during a fill.
+pub(super) struct BufferedChange {
+    /// The revision that the cache reached with the batch of this change.
+    pub revision: i64,
+    pub key: Bytes,
+    /// The new version, or `None` for a deletion.
+    pub current: Option<Current>,
+}
+
 impl FillBuffer {
-    /// Buffers a change if it is in range. Returns `false` if the buffer is over its limits.
-    fn note(&mut self, revision: i64, key: &Bytes, current: Option<&Current>) -> bool {
+    /// Buffers a change if it is in range.
+    fn record(&mut self, revision: i64, key: &Bytes, current: Option<&Current>) {
         if self.range.contains(key) {
             self.bytes += current.map_or(key.len(), |current| size_bytes(key, current));
-            self.changes.push((revision, key.clone(), current.cloned()));
+            self.changes.push(BufferedChange {
+                revision,
+                key: key.clone(),
+                current: current.cloned(),
+            });
         }
+    }
+
+    fn is_within_limits(&self) -> bool {
         self.changes.len() <= FILL_CHANGES_MAX && self.bytes <= FILL_BYTES_MAX
     }
 }
@@ -100,8 +119,11 @@ impl Contents {
                 Some((key, current)) => (key, Some(current)),
                 None => (Bytes::copy_from_slice(&key), None),
             };
-            self.fills
-                .retain(|_, buffer| buffer.note(to, &key, current.as_ref()));
+            // A fill whose buffer overflows is abandoned. Its read goes on, but adds no more keys.
+            self.fills.retain(|_, buffer| {
+                buffer.record(to, &key, current.as_ref());
+                buffer.is_within_limits()
+            });
             if is_kept {
                 self.set(key, current);
             }
@@ -162,7 +184,8 @@ impl Contents {
         None
     }
 
-    /// Returns the number of keys from the bucket boundary `from` up to `end`.
+    /// Returns the number of keys from the bucket boundary `from` up to `end`. Whole buckets
+    /// provide their counts. If `end` lies inside a bucket, the keys of that part must be cached.
     pub fn count(&self, from: &[u8], end: Option<&Bytes>) -> Option<usize> {
         let sum = self.counts.sum(from, end.map(AsRef::as_ref))?;
         let cut = match &sum.cut {
@@ -183,9 +206,9 @@ impl Contents {
         self.counts.count(revision, from, end)
     }
 
-    /// Returns the range from `key` up to the next densely cached range, or `None` if the keys
-    /// directly after `key` are cached.
-    pub fn gap(&self, key: &Bytes) -> Option<KeyRange> {
+    /// Returns the range to read ahead after a miss of `key`, or `None` if the keys directly after
+    /// `key` are cached. The range ends at the next segment that has several keys.
+    pub fn read_ahead_range(&self, key: &Bytes) -> Option<KeyRange> {
         let from = match self.segment_of(key) {
             Some((_, segment)) => segment.end.as_ref()?,
             None => key,
@@ -196,7 +219,8 @@ impl Contents {
 
         let after = (Bound::Excluded(from), Bound::Unbounded);
         let mut after = self.segments.range::<Bytes, _>(after);
-        // Single-key segments are included in the read-ahead.
+        // Writes and reads of single keys leave segments of one key. Stopping at the first of them
+        // would read almost nothing ahead, so the range spans up to `SCATTERED_MAX` of them.
         let next = after
             .by_ref()
             .take(SCATTERED_MAX)
@@ -241,13 +265,15 @@ impl Contents {
         self.blob_bytes = self.blob_bytes + segment.blob_bytes - blobs_before;
         self.bytes = self.bytes + segment.bytes - bytes_before;
 
-        if segment.is_idle() {
+        let is_small = segment.count < SEGMENT_ITEMS_MAX / 4;
+        let has_shrunk = segment.bytes < bytes_before;
+        if segment.changes_without_reads() {
             let start = start.clone();
             self.remove(&start);
         } else if segment.count > SEGMENT_ITEMS_MAX {
             let middle = Bytes::copy_from_slice(&segment.items[segment.count / 2].0);
             self.split_at(&middle);
-        } else if segment.count < SEGMENT_ITEMS_MAX / 4 && segment.bytes < bytes_before {
+        } else if is_small && has_shrunk {
             let start = start.clone();
             self.merge_with_next(&start);
         }
@@ -341,6 +367,7 @@ impl Contents {
 
     /// Replaces what is cached of `range` with `items`, which are all of its live keys.
     pub fn cover(&mut self, range: &KeyRange, items: &[Item]) {
+        // After a split at both bounds, each segment lies wholly inside the range or outside it.
         let (start, end) = bounds(&range.detached());
         self.split_at(&start);
         if let Some(end) = &end {
@@ -429,6 +456,11 @@ impl Contents {
     }
 
     /// Builds a snapshot from the adjacent segments between `start` and `end`.
+    ///
+    /// A list with a limit of 500 over a million keys needs 500 items, but the count of all keys.
+    /// So the walk collects items only until it has `limit` of them. From then on, it looks for a
+    /// bucket boundary from which the buckets can count the rest, which then need not be cached.
+    /// Failing that, it counts segment by segment, and returns `None` if it meets a gap.
     fn span_snapshot(&self, start: &Bytes, end: Option<&Bytes>, limit: usize) -> Option<Snapshot> {
         let mut snapshot = self.empty_snapshot();
         let mut may_use_counts = true;
@@ -466,6 +498,8 @@ impl Contents {
                     snapshot.count += segment.lower_bound(boundary) - from + after_boundary;
                     return Some(snapshot);
                 }
+                // The rest cannot be counted from the buckets. Trying again at each further segment
+                // would sum them over and over.
                 may_use_counts = false;
             }
 
@@ -500,7 +534,8 @@ impl Contents {
     /// Evicts with the CLOCK algorithm until the cache fits its capacity. Blobs go first, because a
     /// key's header is far smaller and is all that most writes need.
     pub fn shrink(&mut self, capacity_bytes: usize) {
-        // The first pass may only clear the `used` flags, and the second may only drop blobs.
+        // The hand may have to visit a segment three times: to clear its `used` flag, to drop its
+        // blobs, and to evict it. So the loop is limited to three rounds.
         let mut steps_left = 3 * self.segments.len() + 1;
         while self.bytes > capacity_bytes && steps_left > 0 {
             steps_left -= 1;

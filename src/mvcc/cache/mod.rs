@@ -5,11 +5,16 @@
 //! applied in revision order, so the cache is never stale, and a read that falls within segments
 //! does not touch the store. Eviction never loses data.
 //!
-//! Store reads fill the cache (see [`Fill`]), and writes add the keys they touch. Over capacity,
-//! the CLOCK algorithm drops the blobs of segments that were not read recently, and then such
-//! segments. A key whose blob was dropped keeps its *header*: its revisions, version, lease and blob
-//! ID. Segments that keep changing without being read are evicted earlier, so a server that only
-//! tails changes pays nothing for the cache. Key counts survive eviction; see [`Counts`].
+//! Writes add the keys they touch, and store reads add what they find through a [`Fill`].
+//!
+//! A *blob* is a value that the store keeps separately from its key's *header*, which holds the
+//! revisions, version, lease and blob ID. Only short blobs are cached. Over capacity, the CLOCK
+//! algorithm visits the segments that were not read recently. It first drops their blobs, keeping
+//! the headers, and then drops whole segments. Segments that keep changing without being read are
+//! evicted earlier, so a server that only tails changes pays nothing for the cache.
+//!
+//! The cache also holds the number of keys in each *bucket* of the keyspace; see [`Counts`].
+//! Buckets are independent of segments, and their counts survive eviction.
 
 mod contents;
 mod group;
@@ -91,8 +96,12 @@ pub struct Coverage {
     pub forgotten: u64,
 }
 
-/// Adds the results of a store read to the cache. A fill must be created before its view is opened,
-/// so that no change is missed between the two.
+/// Adds the results of a store read to the cache.
+///
+/// Writes continue during the read. If it reads at revision 10 and the cache has reached 12 when
+/// the results arrive, adding them as they are would make the cache stale. So the cache buffers the
+/// changes to the range while the fill exists, and replays those of 11 and 12 over the results. A
+/// fill must be created before its view is opened, so that no change is missed between the two.
 pub struct Fill {
     cache: Arc<Cache>,
     /// `None` if the fill updates only the counts.
@@ -116,7 +125,7 @@ impl Cache {
                 fills: HashMap::new(),
                 next_fill: 0,
                 hand: Bytes::new(),
-                missed: None,
+                read_ahead: None,
                 evictions: 0,
                 counts: Counts::new(revision),
             }),
@@ -153,7 +162,8 @@ impl Cache {
         self.capacity_bytes() > 0
     }
 
-    /// Returns whether the cache is so full that reading ahead would evict other keys.
+    /// Returns whether the cache is so full that reading ahead would evict other keys. Blobs do not
+    /// count, because they can be dropped without evicting their keys.
     pub fn is_nearly_full(&self) -> bool {
         let inner = self.inner.read();
         self.is_nearly_filled(inner.bytes - inner.blob_bytes)
@@ -202,6 +212,8 @@ impl Cache {
         }
         inner.revision = to;
 
+        // If the keys of an oversized bucket are cached, it is split here. Otherwise the count
+        // loader has to read them from the store.
         for key in keys_in_large_buckets {
             if !inner.split_bucket(&key) {
                 self.recount_needed.notify_one();
@@ -257,7 +269,7 @@ impl Cache {
     /// Takes the range that follows the last key that missed, if any. A client that reads one key
     /// usually reads its neighbours too.
     pub fn take_read_ahead(&self) -> Option<KeyRange> {
-        self.inner.write().missed.take()
+        self.inner.write().read_ahead.take()
     }
 
     /// Returns the cache's revision and the total number of keys, if known.
@@ -266,7 +278,8 @@ impl Cache {
         (inner.revision, inner.counts.total())
     }
 
-    /// Looks up a key at `revision`. The outer `None` is a cache miss.
+    /// Looks up a key at `revision`. `None` is a cache miss, and `Some(None)` means that the key
+    /// does not exist.
     ///
     /// # Errors
     ///
@@ -284,10 +297,10 @@ impl Cache {
     pub fn newest(&self, key: &[u8]) -> Option<(i64, Option<Current>)> {
         let inner = self.inner.read();
         let version = inner.get(key)?;
-        if version
+        let lacks_value = version
             .as_ref()
-            .is_some_and(|current| current.value.held().is_none())
-        {
+            .is_some_and(|current| current.value.held().is_none());
+        if lacks_value {
             return None;
         }
         self.record_lookups(1, 0);
@@ -364,11 +377,13 @@ impl Cache {
         }
 
         let mut inner = self.inner.write();
+        // A client that has missed one key is likely to read the following ones too, so the count
+        // loader is asked to read them ahead, unless that would evict other keys.
         if let KeyRange::Point(key) = range
             && !self.is_nearly_filled(inner.bytes - inner.blob_bytes)
-            && let Some(gap) = inner.gap(key)
+            && let Some(gap) = inner.read_ahead_range(key)
         {
-            inner.missed = Some(gap);
+            inner.read_ahead = Some(gap);
             self.read_ahead_needed.notify_one();
         }
 
@@ -418,6 +433,8 @@ impl Fill {
             inner.counts.cover(revision, start, end.as_ref(), items);
         }
 
+        // A fill that updates only the counts has no buffer. Any other loses its buffer if that
+        // overflows or the cache is cleared, and then cannot bring its items up to date.
         let Some(buffer) = self.id.and_then(|id| inner.fills.get(&id)) else {
             return;
         };
@@ -429,8 +446,8 @@ impl Fill {
             return;
         }
 
-        // An older view lacks changes that were not buffered. A newer view would mix its data with
-        // the cache's older data.
+        // If the read is older than the fill, the changes between the two were not buffered. If it
+        // is newer than the cache, its items would show changes that the other segments lack.
         if !(buffer.since..=inner.revision).contains(&revision) {
             return;
         }
@@ -439,8 +456,8 @@ impl Fill {
         let later_changes: Vec<_> = buffer
             .changes
             .iter()
-            .filter(|(change_revision, key, _)| *change_revision > revision && range.contains(key))
-            .map(|(_, key, current)| (key.clone(), current.clone()))
+            .filter(|change| change.revision > revision && range.contains(&change.key))
+            .map(|change| (change.key.clone(), change.current.clone()))
             .collect();
         inner.cover(range, items);
         for (key, current) in later_changes {
@@ -449,7 +466,8 @@ impl Fill {
         inner.shrink(capacity_bytes);
     }
 
-    /// Loads the blobs of `items` that the cache has, whatever the revision of `items`.
+    /// Fills in the unloaded blobs of `items` from the cache, which keeps them too. A blob never
+    /// changes, so the revision of `items` does not matter.
     pub fn take_blobs(&self, items: &mut [Item]) {
         let inner = self.cache.inner.read();
         for (key, current) in items.iter_mut() {

@@ -10,7 +10,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// Maximum number of items per segment before it is split. Small segments are cheap to copy on
 /// write while a reader holds them, and large ones keep the segment count low.
 pub(super) const SEGMENT_ITEMS_MAX: usize = 128;
-/// Number of changes without a read after which a segment is evicted: several per item.
+/// Number of changes without a read after which a segment is evicted. For a full segment, that is
+/// eight changes per item.
 pub(super) const UNREAD_CHANGES_MAX: u32 = 8 * SEGMENT_ITEMS_MAX as u32;
 /// Memory per item besides its key and value: handles, numbers, its prefix index entry and
 /// allocator overhead.
@@ -99,8 +100,9 @@ impl Segment {
         }
     }
 
-    /// Returns whether keeping the segment current costs more than reloading it.
-    pub(super) fn is_idle(&self) -> bool {
+    /// Returns whether the segment has changed so often since its last read that keeping it current
+    /// costs more than reloading it.
+    pub(super) fn changes_without_reads(&self) -> bool {
         self.unread_changes > UNREAD_CHANGES_MAX
     }
 
@@ -147,7 +149,9 @@ impl Segment {
             return 0;
         };
         let unloaded = self.items[index].1.value.unloaded();
-        if unloaded.is_none() || unloaded != loaded.blob() {
+        // The key may have been overwritten with another blob since `loaded` was read.
+        let awaits_this_blob = unloaded.is_some() && unloaded == loaded.blob();
+        if !awaits_this_blob {
             return 0;
         }
 

@@ -1,7 +1,13 @@
 //! The registry, kept in the store, of the servers that have an instance open.
 //!
 //! A server writes a record under its member ID when it opens the instance, and removes it on
-//! close. A record may be stale, which shows only when connecting to it.
+//! close. A server that is killed leaves its record behind, so a record does not prove that its
+//! server runs. Running servers therefore renew their records periodically. A record that has not
+//! been renewed for a long time is *stale*: it is left out of member lists, and later removed.
+//!
+//! A server that opens the instance again under the same name writes to the same key. Each open has
+//! its own random token in the record, so that an earlier open that is still running neither renews
+//! nor removes the record of a later one.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Activity, Job, pause_after, with_shutdown_timeout};
@@ -19,8 +25,11 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(300);
 /// Pause before a failed renewal is retried. After a long store outage, the server is missing from
 /// member lists until then.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
-/// Age at which a record is stale: its server was killed, or this store is a copy of the one it
-/// serves. This compares wall clocks, but a wrongly removed record is restored by the next renewal.
+/// Age at which a record is stale, which is three renewal intervals. Either its server was killed,
+/// or the record was copied here with the data of another store.
+///
+/// The age is the difference between the wall clocks of two servers, so clock skew can make the
+/// record of a running server look stale. If it is removed, the next renewal restores it.
 const STALE_AGE_MS: i64 = 900_000;
 /// Attempts to write a record.
 const MAX_ATTEMPTS: u32 = 10;
@@ -41,25 +50,40 @@ pub struct Registration {
     pub record: PeerRecord,
 }
 
+/// Which open of the instance wrote the record that is stored under this server's member ID.
+#[derive(PartialEq, Eq)]
+enum Ownership {
+    /// There is no record.
+    Missing,
+    /// This open wrote the record.
+    Own,
+    /// Another open wrote the record, or it cannot be decoded.
+    Other,
+}
+
 impl Registration {
     fn key(&self) -> Bytes {
         self.job.layout.peer(self.member_id)
     }
 
-    /// Writes the record, replacing any left by an earlier open. `existing` is a result of
-    /// [`stored`], which may be out of date.
+    /// Writes the record, replacing any left by an earlier open.
+    ///
+    /// `existing` is the record that the caller has read with `stored`. If it has changed since,
+    /// the first attempt fails, and the record is read again.
     pub async fn write(&self, mut existing: Option<Bytes>) -> Result<()> {
         let key = self.key();
         for _ in 0..MAX_ATTEMPTS {
             match replace(&self.job, &key, existing, Some(&self.record)).await {
                 Ok(()) => return Ok(()),
-                // The guard prevents a delayed attempt from overwriting a later one.
+                // An attempt with an unknown outcome may still reach the store later. Retrying is
+                // safe, because that attempt's guard fails once the record has changed.
                 Err(ApplyError::Conflict | ApplyError::Unknown) => {}
                 Err(error) => return Err(error.into()),
             }
 
             existing = get(&self.job, &key).await?;
-            if existing.as_ref() == Some(&encode(&self.record)) {
+            let was_applied = existing.as_ref() == Some(&encode(&self.record));
+            if was_applied {
                 return Ok(());
             }
         }
@@ -90,19 +114,23 @@ impl Registration {
     async fn renew(&self) -> Result<()> {
         let key = self.key();
         let existing = get(&self.job, &key).await?;
-        if self.is_own(existing.as_ref()) != Some(false) {
-            replace(&self.job, &key, existing, Some(&self.record)).await?;
+        if self.ownership(existing.as_ref()) == Ownership::Other {
+            return Ok(());
         }
+
+        // A missing record is written again, since it was removed although this server still runs.
+        replace(&self.job, &key, existing, Some(&self.record)).await?;
         Ok(())
     }
 
-    /// Removes the record.
+    /// Removes the record, unless another open has replaced it. Transient errors are retried until
+    /// the shutdown timeout. A record that cannot be removed becomes stale in time.
     pub async fn withdraw(&self) {
-        const RETRY_PAUSE: Duration = Duration::from_millis(10);
+        const REMOVAL_PAUSE: Duration = Duration::from_millis(10);
         let key = self.key();
         let attempt = async || {
             let existing = get(&self.job, &key).await?;
-            if self.is_own(existing.as_ref()) == Some(true) {
+            if self.ownership(existing.as_ref()) == Ownership::Own {
                 replace(&self.job, &key, existing, None).await?;
             }
             Ok::<_, Error>(())
@@ -110,7 +138,7 @@ impl Registration {
         let removal = async {
             loop {
                 match attempt().await {
-                    Err(error) if error.is_transient() => tokio::time::sleep(RETRY_PAUSE).await,
+                    Err(error) if error.is_transient() => tokio::time::sleep(REMOVAL_PAUSE).await,
                     result => return result,
                 }
             }
@@ -122,11 +150,16 @@ impl Registration {
         }
     }
 
-    /// Returns whether `record` was written by this open of the instance, or `None` if there is no
-    /// record.
-    fn is_own(&self, record: Option<&Bytes>) -> Option<bool> {
-        let record = PeerRecord::decode(record?.clone());
-        Some(record.is_ok_and(|record| record.token == self.record.token))
+    /// Finds out from its token which open of the instance wrote the `stored` record.
+    fn ownership(&self, stored: Option<&Bytes>) -> Ownership {
+        let Some(stored) = stored else {
+            return Ownership::Missing;
+        };
+
+        match PeerRecord::decode(stored.clone()) {
+            Ok(record) if record.token == self.record.token => Ownership::Own,
+            _ => Ownership::Other,
+        }
     }
 }
 
@@ -135,6 +168,13 @@ fn encode(record: &PeerRecord) -> Bytes {
     [&record.encode()[..], &VERSION.to_be_bytes()]
         .concat()
         .into()
+}
+
+/// Returns the version that [`encode`] has appended to `record`, given the `stored` bytes from
+/// which it was decoded. Servers that predate this field append nothing.
+fn announced_version(stored: &[u8], record: &PeerRecord) -> u32 {
+    let mut version_bytes = stored.get(record.encode().len()..).unwrap_or_default();
+    version_bytes.try_get_u32().unwrap_or(UNANNOUNCED)
 }
 
 /// Returns the name of a registered server that does not support `version`, if there is one.
@@ -146,8 +186,7 @@ pub async fn server_older_than(
     let now_ms = clock::now_ms();
     for (_, stored) in records(view, layout).await? {
         let record = PeerRecord::decode(stored.clone())?;
-        let mut version_bytes = stored.get(record.encode().len()..).unwrap_or_default();
-        let supported = version_bytes.try_get_u32().unwrap_or(UNANNOUNCED);
+        let supported = announced_version(&stored, &record);
         if supported < version && !is_stale(&record, now_ms) {
             return Ok(Some(record.name));
         }
@@ -233,7 +272,8 @@ async fn get(job: &Job, key: &Bytes) -> Result<Option<Bytes>> {
     Ok(view.get(key).await?)
 }
 
-/// Writes or removes a record, provided that the stored one still equals `expected`.
+/// Writes `record`, or removes the stored one if `record` is `None`. Fails with `Conflict` unless
+/// the stored record still equals `expected`.
 async fn replace(
     job: &Job,
     key: &Bytes,

@@ -1,5 +1,10 @@
 //! The writer record, which lets a writer find out whether its batches were applied.
 //!
+//! A store can fail a commit without saying whether it was applied, for example when a connection
+//! breaks. So a writer includes a *stamp* in its batches: an update of its own record with the
+//! batch's sequence number and the writer's clocks. Reading the record shows which of its batches
+//! was applied last. Other servers read it to resume the clocks from where that writer stopped.
+//!
 //! Each time an instance is opened, it gets a new writer with a random ID, so only that writer
 //! updates the record. The record is created on open. If a writer finds it missing, it was
 //! garbage-collected, and the outcome of that writer's batches can no longer be determined.
@@ -24,11 +29,13 @@ const PAGE: PageLimit = PageLimit {
 
 /// Creates the record of a new writer and returns its random ID.
 pub async fn register(store: &Store, layout: &Layout, now_ms: i64) -> Result<u64> {
-    // The highest IDs are reserved; see `keyspace::partial`.
+    // The shift clears the top bit, because `keyspace::partial` reserves the highest IDs.
     let writer = crate::runtime::random::random::<u64>() >> 1;
     let key = layout.writer(writer);
     let initial_ops = || vec![mark(layout, writer, &initial_stamp(0, now_ms))];
-    // The ID is new, but only a guard keeps a delayed attempt from overwriting a later stamp.
+    // No other writer has this ID, but the write still needs a guard. An attempt with an unknown
+    // outcome may reach the store after this writer's first batches, and would then reset their
+    // stamp. Both calls write only if the record does not exist.
     if !try_create(store, &key, initial_ops()).await? {
         get_or_create(store, &key, initial_ops).await?;
     }
@@ -47,8 +54,11 @@ fn initial_stamp(sequence: u64, now_ms: i64) -> Stamp {
     Stamp { record, lease_ms }
 }
 
-/// Returns the time at which the lease clock of a restored keyspace starts, with the batch
-/// `sequence`. The first caller's `now_ms` is stored, so that all servers get the same result.
+/// Starts the lease clock of a restored keyspace, whose last batch is number `sequence`, and
+/// returns the clock's starting time.
+///
+/// A restored keyspace has no writer from whose stamp the clock could resume. The first server to
+/// call this stores its own `now_ms`, and the others read that, so that all get the same result.
 pub async fn start_clock(
     store: &Store,
     layout: &Layout,
@@ -91,8 +101,10 @@ pub(crate) async fn saved(view: &View, layout: &Layout) -> Result<Option<Stamp>>
 }
 
 /// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
-/// If it has written the newest state that it knows, it passes that as `last`, with the stamp from
-/// which the other servers resume the clocks.
+///
+/// The other servers resume the clocks from the stamp of the last writer, so that stamp must
+/// outlive the record. A writer that wrote the newest state it knows passes that state and its stamp
+/// as `last`, and the same batch saves the stamp in a metadata record.
 pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(State, Stamp)>) {
     let mut batch = Batch {
         id: BatchId {
@@ -106,8 +118,9 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(S
         batch
             .ops
             .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
-        // The guard keeps this stamp from replacing one that a later writer has saved. A conflict
-        // does not prove that there is such a stamp, so the writer record stays in that case too.
+        // Another writer may have committed, shut down and saved a newer stamp in the meantime. The
+        // guard keeps this stamp from replacing that one. If the guard fails, the writer record is
+        // left to garbage collection, because a changed state does not prove that a stamp was saved.
         batch.guard = Some(Guard {
             key: layout.state(),
             expected: Some(state.encode()),

@@ -2,9 +2,12 @@
 //! key.
 //!
 //! Later changes are replayed from the history. If there is no checkpoint, or it is older than the
-//! last compaction, the keys are recounted, which is slower but still correct. Each checkpoint is
-//! written under its own random token and takes effect only when a single record points to it, so
-//! interrupted and concurrent checkpoints are harmless.
+//! last compaction, the keys are recounted, which is slower but still correct.
+//!
+//! A checkpoint can be too large for one batch. It is therefore written as *chunks*, whose keys
+//! contain a random *token*. The last batch writes the *checkpoint record*, which names the token,
+//! and deletes the chunks of all other tokens. Readers follow only that record, so they never see
+//! a checkpoint that was interrupted, or a mix of two that were written concurrently.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::Job;
@@ -12,7 +15,7 @@ use crate::mvcc::keyspace::{CountsChunk, CountsRecord, Layout, State, successor}
 use crate::store::{ApplyError, Batch, Direction, Guard, Op, PageLimit, View};
 use bytes::Bytes;
 
-/// The target size of one record. Even with the longest key added, it is within every store's value
+/// The target size of one chunk. Even with the longest key added, it is within every store's value
 /// limit.
 const CHUNK_BYTES: usize = if cfg!(test) { 200 } else { 32 << 10 };
 /// The maximum size of the records in one batch.
@@ -70,7 +73,8 @@ pub async fn load(view: &View, layout: &Layout, state: &State) -> Result<Option<
     Ok(Some(Checkpoint { revision, buckets }))
 }
 
-/// Replaces the checkpoint seen in `view`. Returns whether the new checkpoint took effect.
+/// Replaces the checkpoint seen in `view`. Returns `false` if another checkpoint has replaced that
+/// one first, or if the outcome of a batch is unknown.
 pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool> {
     let layout = &job.layout;
     let previous_record = view.get(&layout.counts()).await?;
@@ -83,8 +87,11 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
         let bytes: usize = ops.iter().map(Op::size_bytes).sum();
         let is_batch_full =
             bytes + record.len() > BATCH_BYTES.min(job.store.limits().batch_bytes / 2);
-        if is_batch_full && !apply(job, &previous_record, std::mem::take(&mut ops)).await? {
-            return Ok(false);
+        if is_batch_full {
+            let full_batch = std::mem::take(&mut ops);
+            if !apply_if_unchanged(job, &previous_record, full_batch).await? {
+                return Ok(false);
+            }
         }
         ops.push(Op::Set(layout.counts_piece(token, chunks), record));
         chunks += 1;
@@ -101,12 +108,20 @@ pub async fn save(job: &Job, view: &View, checkpoint: Checkpoint) -> Result<bool
     let (own_start, own_end) = layout.counts_pieces(token);
     ops.push(Op::ClearRange(start, own_start));
     ops.push(Op::ClearRange(own_end, end));
-    apply(job, &previous_record, ops).await
+    apply_if_unchanged(job, &previous_record, ops).await
 }
 
-/// Applies `ops` only if the checkpoint record is unchanged, so that a late write leaves no
-/// garbage.
-async fn apply(job: &Job, previous_record: &Option<Bytes>, ops: Vec<Op>) -> Result<bool> {
+/// Applies `ops` only if the checkpoint record still equals `previous_record`. Returns whether they
+/// are known to have been applied.
+///
+/// If another server has completed a checkpoint in the meantime, it has deleted the chunks that
+/// this one has written so far. Further chunks would be garbage, and a record that pointed to them
+/// would name an incomplete checkpoint.
+async fn apply_if_unchanged(
+    job: &Job,
+    previous_record: &Option<Bytes>,
+    ops: Vec<Op>,
+) -> Result<bool> {
     let batch = Batch {
         id: job.batch_id(),
         guard: Some(Guard {

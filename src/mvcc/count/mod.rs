@@ -7,7 +7,13 @@
 //!
 //! If a range bound lies inside a bucket, the bucket must first be split there, which requires
 //! reading its keys before the bound. Oversized buckets are split the same way, and neighbours are
-//! merged when there are too many buckets.
+//! merged when there are too many buckets. A *boundary* is the start key of a bucket. The *grain* is
+//! the size that buckets aim for: neighbours can merge if they have at most one grain of keys
+//! together, and a bucket is oversized if it has more than two.
+//!
+//! For example, take buckets that start at `""`, `"f"` and `"p"`. The range from `"f"` to `"p"` is
+//! counted without a read. The range from `"f"` to `"s"` also needs the keys from `"p"` to `"s"`.
+//! Once those have been read, `"s"` becomes a boundary, and the next such count needs no read.
 //!
 //! Recent creations and deletions are logged so that slightly older revisions can be counted too,
 //! because a reader's view is rarely at the latest revision. `scans` counts at still older ones.
@@ -49,7 +55,7 @@ pub struct Counts {
     /// All key creations and deletions after `since`, in revision order.
     recent: VecDeque<KeyTransition>,
     recent_bytes: usize,
-    /// The oldest revision that `recent` allows to be counted.
+    /// The oldest revision that can be counted, by undoing the later changes in `recent`.
     since: i64,
     /// Neighbours can be merged if they have at most this many keys together.
     grain: usize,
@@ -115,10 +121,13 @@ impl Counts {
         self.keys.iter().copied().sum()
     }
 
-    /// Takes over the buckets of `loaded`, which are complete at a recent revision. Returns `false`
-    /// if that revision is too old.
+    /// Takes over the buckets of `loaded`, in which all counts are known.
+    ///
+    /// Writes continue while counts are loaded, so `loaded` is usually a few revisions behind. The
+    /// logged changes bring it up to date first. Returns `false`, and changes nothing, if the log
+    /// does not cover its revision. After a success, `loaded` must not be used any more.
     pub fn adopt(&mut self, loaded: &mut Self) -> bool {
-        if !(self.since..=self.revision).contains(&loaded.revision) {
+        if !self.can_count_at(loaded.revision) {
             return false;
         }
 
@@ -131,7 +140,7 @@ impl Counts {
         std::mem::swap(&mut self.starts, &mut loaded.starts);
         std::mem::swap(&mut self.keys, &mut loaded.keys);
         self.starts_bytes = self.starts.iter().map(Bytes::len).sum();
-        self.merge();
+        self.merge_if_too_many();
         true
     }
 
@@ -142,7 +151,7 @@ impl Counts {
 
     /// Records a key creation or deletion. Returns whether its bucket should be split.
     pub fn record(&mut self, transition: KeyTransition) -> bool {
-        let bucket = self.bucket(&transition.key);
+        let bucket = self.bucket_index(&transition.key);
         let before = self.keys[bucket];
         let after = match (before, transition.came) {
             (Some(keys), true) => Some(keys + 1),
@@ -155,6 +164,18 @@ impl Counts {
         self.keys[bucket] = after;
 
         let created = transition.came;
+        self.append_to_recent(transition);
+
+        // A split is requested when the bucket exceeds twice the grain, and again after every
+        // `grain` further keys, in case the earlier split did not happen. With a grain of 1,024,
+        // that is at 2,049 keys, at 3,073 keys, and so on.
+        let excess = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
+        created && excess.is_some_and(|excess| excess % self.grain == 0)
+    }
+
+    /// Logs a change, and drops the oldest ones if the log is full. The revisions before a dropped
+    /// change can no longer be counted.
+    fn append_to_recent(&mut self, transition: KeyTransition) {
         self.recent_bytes += transition.key.len();
         while (self.recent.len() >= RECENT_MAX || self.recent_bytes > RECENT_BYTES_MAX)
             && let Some(oldest) = self.recent.pop_front()
@@ -167,11 +188,11 @@ impl Counts {
             key: Bytes::copy_from_slice(&transition.key),
             ..transition
         });
+    }
 
-        // A split is requested when the bucket exceeds twice the grain, and again after every
-        // `grain` further keys, in case the earlier split did not happen.
-        let excess = after.and_then(|keys| keys.checked_sub(2 * self.grain + 1));
-        created && excess.is_some_and(|excess| excess % self.grain == 0)
+    /// Returns whether the log holds every change from `revision` to the latest revision.
+    fn can_count_at(&self, revision: i64) -> bool {
+        (self.since..=self.revision).contains(&revision)
     }
 
     /// Returns the first bucket boundary in `from..=to`.
@@ -182,9 +203,12 @@ impl Counts {
             .filter(|start| start.as_ref() <= to)
     }
 
-    /// Returns a near boundary that has at least `keys` live keys between `from` and itself.
+    /// Returns a boundary that has at least `keys` live keys between `from` and itself, or `None`
+    /// if an unknown count or the end of the keyspace comes first.
+    ///
+    /// The bucket that contains `from` is not counted, because all its keys may lie before `from`.
     pub fn boundary_beyond(&self, from: &[u8], mut keys: usize) -> Option<&Bytes> {
-        let mut bucket = self.bucket(from) + 1;
+        let mut bucket = self.bucket_index(from) + 1;
         while keys > 0 {
             keys = keys.saturating_sub((*self.keys.get(bucket)?)?);
             bucket += 1;
@@ -195,12 +219,12 @@ impl Counts {
     /// Sums the buckets from the boundary `from` up to `end`. Returns `None` if `from` is not a
     /// boundary or a count is unknown.
     pub fn sum(&self, from: &[u8], end: Option<&[u8]>) -> Option<Sum> {
-        let first = self.bucket(from);
+        let first = self.bucket_index(from);
         if self.starts[first] != from {
             return None;
         }
 
-        let (last, cut) = self.last(first, end);
+        let (last, cut) = self.locate_end(first, end);
         let whole = self.keys[first..last]
             .iter()
             .copied()
@@ -214,37 +238,43 @@ impl Counts {
 
     /// Counts the keys from the boundary `from` up to `end` at `revision`.
     pub fn count(&self, revision: i64, from: &Bytes, end: Option<&Bytes>) -> Count {
-        if !(self.since..=self.revision).contains(&revision) {
+        if !self.can_count_at(revision) {
             return Count::Unknowable;
         }
 
         let bound = end.map(AsRef::as_ref);
         match self.sum(from, bound) {
             Some(Sum { whole, cut: None }) => {
+                // The buckets are at the latest revision, so the later changes are undone. If they
+                // hold 100 keys, and 5 were created and 2 deleted since `revision`, it had 97.
                 let at_revision =
                     whole.checked_add_signed(-self.delta_since(revision, from, bound));
                 at_revision.map_or(Count::Unknowable, Count::Known)
             }
-            _ => self.missing(from, end),
+            _ => self.ranges_to_load(from, end),
         }
     }
 
     /// Returns the subranges that must be loaded to count from the boundary `from` up to `end`.
-    fn missing(&self, from: &Bytes, end: Option<&Bytes>) -> Count {
-        let first = self.bucket(from);
-        if self.starts[first] != *from || end.is_some_and(|end| !self.can_begin(end)) {
+    fn ranges_to_load(&self, from: &Bytes, end: Option<&Bytes>) -> Count {
+        let first = self.bucket_index(from);
+        if self.starts[first] != *from || end.is_some_and(|end| !self.can_be_boundary(end)) {
             return Count::Unknowable;
         }
 
-        let (last, cut) = self.last(first, end.map(AsRef::as_ref));
+        let (last, cut) = self.locate_end(first, end.map(AsRef::as_ref));
         let mut ranges: Vec<(Bytes, Option<Bytes>)> = Vec::new();
+        // A range that starts where the previous one ends is joined with it.
         let mut add = |start: Bytes, until: Option<Bytes>| match ranges.last_mut() {
             Some((_, last_end)) if last_end.as_ref() == Some(&start) => *last_end = until,
             _ => ranges.push((start, until)),
         };
         for bucket in first..last {
             if self.keys[bucket].is_none() {
-                add(self.starts[bucket].clone(), self.end(bucket).cloned());
+                add(
+                    self.starts[bucket].clone(),
+                    self.bucket_end(bucket).cloned(),
+                );
             }
         }
         if let Some((start, until)) = cut
@@ -259,32 +289,36 @@ impl Counts {
 
     /// Returns the range of a bucket whose count is unknown.
     pub fn unknown(&self) -> Option<KeyRange> {
-        self.find(Option::is_none)
+        self.first_range_where(Option::is_none)
     }
 
     /// Returns the range of a bucket that has too many keys.
     pub fn large(&self) -> Option<KeyRange> {
-        self.find(|keys| keys.is_some_and(|keys| keys > 2 * self.grain))
+        self.first_range_where(|keys| keys.is_some_and(|keys| keys > 2 * self.grain))
     }
 
-    fn find(&self, is_wanted: impl Fn(&Option<usize>) -> bool) -> Option<KeyRange> {
+    fn first_range_where(&self, is_wanted: impl Fn(&Option<usize>) -> bool) -> Option<KeyRange> {
         let bucket = self.keys.iter().position(is_wanted)?;
         let start = self.starts[bucket].clone();
-        Some(KeyRange::Span(start, self.end(bucket).cloned()))
+        Some(KeyRange::Span(start, self.bucket_end(bucket).cloned()))
     }
 
     /// Returns the start, end and count of the bucket that contains `key`.
     pub fn bucket_of(&self, key: &[u8]) -> (&Bytes, Option<&Bytes>, Option<usize>) {
-        let bucket = self.bucket(key);
-        (&self.starts[bucket], self.end(bucket), self.keys[bucket])
+        let bucket = self.bucket_index(key);
+        (
+            &self.starts[bucket],
+            self.bucket_end(bucket),
+            self.keys[bucket],
+        )
     }
 
     /// Updates the counts from `items`, which are all live keys of a range at `revision`. Splits
     /// buckets at the range bounds where possible.
     pub fn cover(&mut self, revision: i64, start: &Bytes, end: Option<&Bytes>, items: &[Item]) {
-        let is_usable = (self.since..=self.revision).contains(&revision)
-            && self.can_begin(start)
-            && end.is_none_or(|end| end > start && self.can_begin(end));
+        let is_usable = self.can_count_at(revision)
+            && self.can_be_boundary(start)
+            && end.is_none_or(|end| end > start && self.can_be_boundary(end));
         if !is_usable {
             return;
         }
@@ -298,11 +332,13 @@ impl Counts {
             in_items.checked_add_signed(counts.delta_since(revision, from, to))
         };
 
-        // Make `start` a boundary. A bucket with a known count can be split there only if the range
-        // reaches the end of that bucket.
-        let first = self.bucket(start);
+        // Make `start` a boundary. `items` has no keys before `start`, so the lower part of the
+        // bucket can be counted only by subtracting the upper part from the bucket's count. That
+        // needs all keys of the upper part. If the range ends sooner, a split would lose a known
+        // count, so nothing is changed.
+        let first = self.bucket_index(start);
         if self.starts[first] != *start {
-            let bucket_end = self.end(first).cloned();
+            let bucket_end = self.bucket_end(first).cloned();
             let reaches_end = match (&bucket_end, end) {
                 (_, None) => true,
                 (Some(bucket_end), Some(end)) => bucket_end <= end,
@@ -321,18 +357,19 @@ impl Counts {
 
         // Make `end` a boundary.
         if let Some(end) = end {
-            let last = self.bucket(end);
+            let last = self.bucket_index(end);
             if self.starts[last] != *end {
                 let below = count_latest(self, &self.starts[last].clone(), Some(end));
                 self.split(last, end, below);
             }
         }
 
-        // Set the count of each bucket in the range, and split those that are too large.
-        let mut bucket = self.bucket(start);
-        while bucket < end.map_or(self.starts.len(), |end| self.bucket(end)) {
+        // Set the count of each bucket in the range. An oversized bucket is split after its first
+        // `grain` items. The next iteration handles the remainder, and splits it again if necessary.
+        let mut bucket = self.bucket_index(start);
+        while bucket < end.map_or(self.starts.len(), |end| self.bucket_index(end)) {
             let from = self.starts[bucket].clone();
-            let to = self.end(bucket).cloned();
+            let to = self.bucket_end(bucket).cloned();
             let found = count_latest(self, &from, to.as_deref());
             if self.keys[bucket].is_some() && self.keys[bucket] != found {
                 debug_assert_eq!(self.keys[bucket], found, "keys from {from:?} to {to:?}");
@@ -351,15 +388,15 @@ impl Counts {
             }
             bucket += 1;
         }
-        self.merge();
+        self.merge_if_too_many();
     }
 
     /// Splits the bucket that contains `key` at that key. `below` of its keys sort before `key`.
     pub fn split_at(&mut self, key: &[u8], below: usize) {
-        let bucket = self.bucket(key);
+        let bucket = self.bucket_index(key);
         if self.starts[bucket] != key {
             self.split(bucket, key, Some(below));
-            self.merge();
+            self.merge_if_too_many();
         }
     }
 
@@ -386,10 +423,11 @@ impl Counts {
     }
 
     /// Merges neighbouring buckets if there are too many.
-    fn merge(&mut self) {
+    fn merge_if_too_many(&mut self) {
         if self.starts.len() <= BUCKETS_MIN && self.starts_bytes <= STARTS_BYTES_MAX {
             return;
         }
+        // More keys justify more buckets: twice as many as they would fill at one grain each.
         let known_keys: usize = self.keys.iter().flatten().sum();
         let limit = (2 * known_keys / self.grain).clamp(BUCKETS_MIN, BUCKETS_MAX);
         if self.starts.len() <= limit && self.starts_bytes <= STARTS_BYTES_MAX {
@@ -403,7 +441,8 @@ impl Counts {
                 return;
             }
             if self.grain > known_keys {
-                // The known counts are too fragmented to merge, so start over.
+                // A larger grain cannot join any more buckets. Those that remain alternate between
+                // known and unknown counts, which never merge. So all counts are dropped.
                 self.starts = vec![Bytes::new()];
                 self.keys = vec![None];
                 self.starts_bytes = 0;
@@ -419,16 +458,14 @@ impl Counts {
         // The buckets are compacted in place. `last` is the last one that is kept so far.
         let mut last = 0;
         for bucket in 1..self.starts.len() {
-            // `Some` holds the count of the joined bucket, and `None` means that they stay
-            // separate.
-            let joined = match (self.keys[last], self.keys[bucket]) {
-                (Some(one), Some(other)) if one + other <= grain => Some(Some(one + other)),
-                (None, None) => Some(None),
-                _ => None,
-            };
-            match joined {
-                Some(keys) => self.keys[last] = keys,
-                None => {
+            match (self.keys[last], self.keys[bucket]) {
+                (Some(one), Some(other)) if one + other <= grain => {
+                    self.keys[last] = Some(one + other);
+                }
+                // Two unknown buckets join into one that is still unknown.
+                (None, None) => {}
+                // The bucket stays separate.
+                _ => {
                     last += 1;
                     self.starts.swap(last, bucket);
                     self.keys[last] = self.keys[bucket];
@@ -443,8 +480,12 @@ impl Counts {
     /// Returns every bucket's range and count.
     #[cfg(test)]
     pub fn buckets(&self) -> Vec<(KeyRange, Option<usize>)> {
-        let range =
-            |bucket: usize| KeyRange::Span(self.starts[bucket].clone(), self.end(bucket).cloned());
+        let range = |bucket: usize| {
+            KeyRange::Span(
+                self.starts[bucket].clone(),
+                self.bucket_end(bucket).cloned(),
+            )
+        };
         let numbers = 0..self.starts.len();
         numbers
             .map(|bucket| (range(bucket), self.keys[bucket]))
@@ -452,27 +493,30 @@ impl Counts {
     }
 
     /// Returns whether `bound` is, or can become, a bucket boundary.
-    fn can_begin(&self, bound: &[u8]) -> bool {
-        bound.len() <= START_BYTES_MAX || self.starts[self.bucket(bound)] == bound
+    fn can_be_boundary(&self, bound: &[u8]) -> bool {
+        bound.len() <= START_BYTES_MAX || self.starts[self.bucket_index(bound)] == bound
     }
 
     /// Returns the index of the bucket that contains `key`.
-    fn bucket(&self, key: &[u8]) -> usize {
+    fn bucket_index(&self, key: &[u8]) -> usize {
         // The first bucket starts at or before every key.
         self.starts.partition_point(|start| start <= key).max(1) - 1
     }
 
     /// Returns the exclusive end of a bucket, or `None` for the last one.
-    fn end(&self, bucket: usize) -> Option<&Bytes> {
+    fn bucket_end(&self, bucket: usize) -> Option<&Bytes> {
         self.starts.get(bucket + 1)
     }
 
-    /// Returns the first bucket that is not entirely before `end`, and the part of it that is.
-    fn last(&self, first: usize, end: Option<&[u8]>) -> (usize, Option<(Bytes, Bytes)>) {
+    /// Locates the `end` of a range that begins with bucket `first`.
+    ///
+    /// Returns an index `last` such that the buckets `first..last` lie wholly in the range. If `end`
+    /// is inside bucket `last`, it also returns the part of that bucket before `end`.
+    fn locate_end(&self, first: usize, end: Option<&[u8]>) -> (usize, Option<(Bytes, Bytes)>) {
         let Some(end) = end else {
             return (self.starts.len(), None);
         };
-        let last = self.bucket(end);
+        let last = self.bucket_index(end);
         if last < first {
             return (first, None);
         }

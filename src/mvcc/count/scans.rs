@@ -1,7 +1,9 @@
 //! Remembers the scans that have counted a range at a revision too old for [`Counts`](super::Counts).
 //!
-//! Each page of a list reports how many keys are left. One scan keeps evenly spaced keys as samples,
-//! so that the later pages need to read only up to the next sample.
+//! Each page of a paginated list reports how many keys are left in the range. At an old revision,
+//! that takes a scan to the end of the range, and repeating it for every page would take quadratic
+//! time. So the first scan keeps evenly spaced keys as *samples*. The position of each sample in the
+//! range is known, so a later page needs to read only up to the next sample.
 
 use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::keyspace::lookup::Item;
@@ -68,14 +70,17 @@ impl Scan {
         }
     }
 
-    /// Returns the number of keys from the first of `page` on, if the page has a sample.
+    /// Returns the number of keys from the first key of `page` to the end of the range, or `None`
+    /// if the page contains no sample.
     pub(crate) fn count_from(&self, page: &[Item]) -> Option<usize> {
         let (first, _) = page.first()?;
         let index = self.samples.partition_point(|sample| sample < first);
         let sample = self.samples.get(index)?;
         let before_sample = page.binary_search_by_key(&sample, |(key, _)| key).ok()?;
         // The sample is key number `(index + 1) * step` of the range. The result counts the keys of
-        // the page before it, the sample itself, and all keys after it.
+        // the page before it, the sample itself, and all keys after it. For example, with 1,000 keys
+        // and a step of 128, a page that starts at key 251 has 5 keys before the sample at key 256.
+        // So 5 + 1 + (1,000 - 256) = 750 keys are left.
         Some(before_sample + 1 + self.keys - (index + 1) * self.step)
     }
 
@@ -89,7 +94,8 @@ impl Scan {
 pub(crate) struct Scans(Mutex<VecDeque<Arc<Scan>>>);
 
 impl Scans {
-    /// Returns a scan at `revision` whose range ends with `range`.
+    /// Returns a scan at `revision` that has the same end as `range` and starts no later, as the
+    /// scan for an earlier page of the same list does. Marks it as the most recently used.
     pub(crate) fn find(&self, revision: i64, range: &KeyRange) -> Option<Arc<Scan>> {
         let mut scans = self.0.lock();
         let index = scans.iter().position(|scan| {
@@ -102,7 +108,11 @@ impl Scans {
         Some(scan)
     }
 
-    /// Keeps a scan that has reached the end of its range, if it went well beyond the `wanted` keys.
+    /// Keeps a scan that has reached the end of its range, and evicts the least recently used ones
+    /// that no longer fit.
+    ///
+    /// `wanted` is the number of keys that the read asked for. If only a few more follow, counting
+    /// them again is cheap, and the scan is not kept.
     pub(crate) fn insert(&self, scan: Scan, wanted: usize) {
         if scan.keys.saturating_sub(wanted) < 4 * STEP {
             return;

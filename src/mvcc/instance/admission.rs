@@ -1,4 +1,15 @@
 //! Admission control: request validation, rate limits and space quotas.
+//!
+//! The *cost* of a write is the number of bytes that it counts against the limits on space. A write
+//! with a cost must pass three of them:
+//!
+//! - The *size limit* of the instance, which is one of its tenant limits.
+//! - The capacity of the store. A full store rejects writes, but raises no alarm.
+//! - The *quota* on the size of the store.
+//!
+//! Measuring usage is slow, so most writes are admitted from estimates and queued at once. Only a
+//! write that may not fit waits for a measurement. If that confirms that the size limit or the quota
+//! is exceeded, the write is rejected and the NOSPACE alarm is raised.
 
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
@@ -40,7 +51,7 @@ impl Instance {
         // The cost is what the request counts against the quotas. A cost of 0 always fits.
         let cost = call.request.cost();
         let response = match self.check(&call, cost) {
-            Ok(()) if self.standby().is_none() && self.has_space(cost) => {
+            Ok(()) if self.standby().is_none() && self.try_admit_by_estimate(cost) => {
                 Either::Left(self.inner.sequencer.submit(call))
             }
             // Box the slow path, or its state would enlarge the future of every request.
@@ -168,8 +179,9 @@ impl Instance {
         }
     }
 
-    /// Returns whether the write is known to fit without measuring usage.
-    fn has_space(&self, cost: u64) -> bool {
+    /// Admits a write if it is known to fit without measuring usage. `false` does not reject the
+    /// write: [`check_space`](Self::check_space) has to decide.
+    fn try_admit_by_estimate(&self, cost: u64) -> bool {
         if cost == 0 {
             return true;
         }
@@ -241,14 +253,18 @@ impl Instance {
             // Measuring may walk all files, so skip it while the alarm is raised. It resumes once
             // the alarm is cleared.
             Some(quota) if self.state().no_space && quota.refuses(cost) => Err(Error::NoSpace),
-            Some(quota) if !quota.admit(cost) => self.measure(quota, cost).await,
+            Some(quota) if !quota.admit(cost) => self.measure_and_enforce(quota, cost).await,
             _ => Ok(()),
         }
     }
 
-    /// Measures the store's usage and checks it against the quota. If the write does not seem to
-    /// fit, the usage is measured again exactly before the write is rejected.
-    async fn measure(&self, quota: &Quota, cost: u64) -> Result<()> {
+    /// Checks the store's usage against the quota. If `cost` does not fit, this raises the NOSPACE
+    /// alarm and fails with `NoSpace`.
+    ///
+    /// The alarm stops all writes, so it must not rest on an outdated size. The loop therefore runs
+    /// up to twice: first with the usage that the store last measured, and if the write does not
+    /// seem to fit, again after a new, exact measurement.
+    async fn measure_and_enforce(&self, quota: &Quota, cost: u64) -> Result<()> {
         let Inner { store, layout, .. } = &*self.inner;
         quota.prolong();
         let mut is_exact = false;
@@ -286,9 +302,11 @@ impl Instance {
         Ok(())
     }
 
-    /// Returns whether the store's usage is that of a copy which lags behind the cluster. A tenant has
-    /// to use even that usage, because it may be open on no other member. A false alarm does little
-    /// harm there, because a tenant's alarm ends by itself.
+    /// Returns whether this member skips the quota check, and relies on the other members for it.
+    ///
+    /// A member whose copy lags may measure a size that the cluster no longer has, and would raise a
+    /// false alarm for the whole cluster. A tenant is checked even then, because it may be open on
+    /// no other member. A false alarm does little harm there, since a tenant's alarm ends by itself.
     fn leaves_quota_to_peers(&self) -> bool {
         let store = &self.inner.store;
         !self.is_tenant()
@@ -309,7 +327,7 @@ impl Instance {
                 {
                     // Other members do not know this server's quota. Errors are ignored because the
                     // next write repeats the check.
-                    let _ = self.measure(quota, 0).await;
+                    let _ = self.measure_and_enforce(quota, 0).await;
                 }
                 last_revision = revision;
                 sleep(QUOTA_CHECK_INTERVAL).await;

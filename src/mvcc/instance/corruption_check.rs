@@ -92,6 +92,13 @@ impl Comparison {
     }
 }
 
+/// Which members took part in a check. A member is left out if it does not respond, or reports a
+/// hash for another revision or compacted revision.
+enum Participation {
+    AllMembers,
+    SomeMissing,
+}
+
 /// Runs the check while this server is the leader, and raises the CORRUPT alarm on a mismatch.
 pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
     let intervals = [check.every, check.after_compactions];
@@ -123,17 +130,23 @@ pub async fn check_forever(instance: Instance, check: CorruptionCheck) {
         }
 
         // A member may be down or lagging, so the check after a compaction is retried until every
-        // member has taken part (`Ok(true)`), or the attempts are used up.
-        if matches!(outcome, Ok(true)) || attempts >= ATTEMPTS_MAX {
+        // member has taken part, or the attempts are used up.
+        if matches!(outcome, Ok(Participation::AllMembers)) || attempts >= ATTEMPTS_MAX {
             checked_compaction = state.compacted;
             attempts = 0;
         }
     }
 }
 
-/// Compares hashes and raises alarms. Returns whether every member took part.
-async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Result<bool> {
+/// Compares hashes, and raises the alarm for each member that differs twice in a row. Returns which
+/// members took part in the first comparison.
+async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Result<Participation> {
     let first = instance.compare(others).await?;
+    let participation = if first.is_complete {
+        Participation::AllMembers
+    } else {
+        Participation::SomeMissing
+    };
     let outliers = first.outliers();
     tracing::debug!(
         members = first.hashes.len(),
@@ -141,7 +154,7 @@ async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Resu
         "compared member hashes"
     );
     if outliers.is_empty() {
-        return Ok(first.is_complete);
+        return Ok(participation);
     }
 
     tracing::warn!(hashes = ?first.hashes, "member hashes differ; checking again");
@@ -157,7 +170,7 @@ async fn compare_and_raise(instance: &Instance, others: &dyn PeerHashes) -> Resu
         );
         instance.raise_corrupt(id).await?;
     }
-    Ok(first.is_complete)
+    Ok(participation)
 }
 
 #[cfg(test)]

@@ -1,7 +1,9 @@
-//! Knows whether a running server is cut off, which means that it cannot get the newest data.
+//! Detects that a running server is *cut off*, which means that it cannot get the newest data.
 //!
-//! The store usually knows that. But a store whose own copy lags may be in contact with its cluster
-//! and still get no data from it, so the instance then checks that by reading.
+//! There are two signs of this. Usually the store itself reports that it has lost contact with its
+//! cluster. But a store whose local copy lags may be in contact with its cluster and still get no
+//! data from it. So while the copy lags, a background task tries to read the newest state. If that
+//! keeps failing and no newer data arrives either, the server is *stuck*, which is the second sign.
 
 use super::Instance;
 use crate::mvcc::publish::Publisher;
@@ -57,7 +59,7 @@ struct Signs {
 }
 
 impl Signs {
-    /// Completes when `is_wanted` accepts whether the server is cut off.
+    /// Waits until `is_wanted` returns true. Its argument is whether the server is cut off.
     async fn wait_for(&mut self, is_wanted: fn(bool) -> bool) {
         loop {
             let is_store_cut_off = *self.is_store_cut_off.borrow_and_update();
