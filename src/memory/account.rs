@@ -63,7 +63,7 @@ impl Account {
         share: Share,
         bytes: usize,
     ) -> Result<Reserved, Refusal> {
-        self.take(share, bytes)?;
+        self.try_charge(share, bytes)?;
         Ok(Reserved {
             account: self.clone(),
             share,
@@ -72,7 +72,7 @@ impl Account {
     }
 
     /// Counts `bytes` against the connection and the share, and undoes that if a limit is exceeded.
-    fn take(&self, share: Share, bytes: usize) -> Result<(), Refusal> {
+    fn try_charge(&self, share: Share, bytes: usize) -> Result<(), Refusal> {
         let held = self.held_bytes[share as usize].fetch_add(bytes, Relaxed) + bytes;
         let held_in_all: usize = self.held_bytes.iter().map(|held| held.load(Relaxed)).sum();
 
@@ -80,7 +80,7 @@ impl Account {
         // that the share does not limit the size of a request.
         let used_before = self.memory.tally(share).fetch_add(bytes, Relaxed);
         // A large reservation counts the share as fuller than it is, which leaves the last eighth
-        // to the small ones.
+        // to the small ones. With a limit of 80 MiB, a use of 70 MiB already counts as 80 MiB.
         let effective_use = if bytes <= SMALL_BYTES {
             used_before
         } else {
@@ -121,7 +121,7 @@ impl Drop for Account {
 impl Reserved {
     /// Reserves `bytes` more.
     pub(crate) fn grow(&mut self, bytes: usize) -> Result<(), Refusal> {
-        self.account.take(self.share, bytes)?;
+        self.account.try_charge(self.share, bytes)?;
         self.bytes += bytes;
         Ok(())
     }

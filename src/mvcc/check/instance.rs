@@ -3,6 +3,17 @@
 //! Every record is read, which makes the backend verify its checksums. Each record is then compared
 //! with the records that it refers to in the same view. The rules hold in every view, so pages can
 //! use different views, and servers can write and compact during the check.
+//!
+//! Each subspace is named by a letter. These have rules:
+//!
+//! | Letter | Records | Rule |
+//! |---|---|---|
+//! | `a` | Attachments of keys to leases | The key exists and has that lease |
+//! | `b` | Chunks of blobs | A change refers to the blob, unless it is still staged |
+//! | `c` | Current versions of keys | The history has the same version, and its lease lists the key |
+//! | `h` | The history of changes | The blob, index entry and replaced version exist |
+//! | `k` | The index of the history by key | The history has that change |
+//! | `l` | Leases | The lease is scheduled to expire |
 
 use super::{Findings, Kind, quoted};
 use crate::error::{Error, Result};
@@ -21,6 +32,7 @@ const PAGE: PageLimit = PageLimit {
     items: 128,
     bytes: 1 << 20,
 };
+/// The limit of a scan that needs only the first record.
 const ONE: PageLimit = PageLimit {
     items: 1,
     bytes: usize::MAX,
@@ -50,7 +62,7 @@ pub(crate) async fn check(
     let mut subspaces = SUBSPACES.to_vec();
     subspaces.sort_by_key(|(letter, _)| *letter != b'b');
     for (letter, name) in subspaces {
-        if let Err(error) = checker.subspace(letter).await {
+        if let Err(error) = checker.check_subspace(letter).await {
             let what = format!("the subspace {} ({name}) to its end", char::from(letter));
             checker.findings.add_damage(&what, error)?;
             // Without the whole history, blobs that are in use would be reported as orphans.
@@ -60,7 +72,7 @@ pub(crate) async fn check(
         }
     }
 
-    checker.orphans().await?;
+    checker.report_orphans().await?;
     Ok(state.revision)
 }
 
@@ -97,12 +109,16 @@ pub(crate) async fn has_history_up_to_its_revision(reader: &KeyspaceReader) -> R
     if has_changes_after(last_written(&state)).await? {
         return Ok(false);
     }
+    // Revision 1 is the empty keyspace, and compaction may have removed the changes of any revision
+    // up to the compacted one. Any later revision must have a change.
     let needs_no_change = state.revision <= state.compacted.max(1);
     Ok(needs_no_change || has_changes_after(state.revision - 1).await?)
 }
 
-/// Returns the highest revision that has records. The steps of an unfinished transaction follow the
-/// same rules as committed changes.
+/// Returns the highest revision that has records.
+///
+/// A large transaction is written in steps. Until its last step, the state stays at, say, revision
+/// 10, while records of revision 11 exist. Those follow the same rules as committed changes.
 fn last_written(state: &State) -> i64 {
     state.revision + i64::from(state.is_partial())
 }
@@ -124,10 +140,11 @@ enum Found {
 
 impl Checker<'_> {
     /// Checks all records of the subspace with this letter, page by page.
-    async fn subspace(&mut self, letter: u8) -> Result<()> {
+    async fn check_subspace(&mut self, letter: u8) -> Result<()> {
         let (mut from, mut end) = self.reader.layout.subspace(letter);
         if letter == b'h' {
-            // Servers may append to the history faster than it is checked.
+            // Servers may append to the history faster than it is checked, and the check would then
+            // never end. So it stops at the revision that is the newest now.
             let (_, state) = self.reader.view().await?;
             end = changes::after(&self.reader.layout, last_written(&state));
         }
@@ -136,7 +153,7 @@ impl Checker<'_> {
         loop {
             // Large values can make a page outlast its view, so each expiry halves the page size.
             let items = (PAGE.items >> expired_views).max(1);
-            match self.page(letter, &from, &end, items).await {
+            match self.check_page(letter, &from, &end, items).await {
                 Ok(Some(next)) => {
                     from = next;
                     expired_views = 0;
@@ -150,8 +167,8 @@ impl Checker<'_> {
         }
     }
 
-    /// Checks one page, and returns the start of the next.
-    async fn page(
+    /// Checks one page in a new view. Returns the start of the next page, or `None` after the last.
+    async fn check_page(
         &mut self,
         letter: u8,
         from: &Bytes,
@@ -169,7 +186,8 @@ impl Checker<'_> {
             state,
         };
         let records = page.items.iter();
-        let checks = try_join_all(records.map(|(key, value)| rules.record(letter, key, value)));
+        let checks =
+            try_join_all(records.map(|(key, value)| rules.check_record(letter, key, value)));
         for found in checks.await?.into_iter().flatten() {
             match found {
                 Found::Problem(kind, message) => self.findings.add(kind, message),
@@ -200,7 +218,7 @@ impl Checker<'_> {
     }
 
     /// Reports the unused blobs that compaction has not removed since they were listed.
-    async fn orphans(&mut self) -> Result<()> {
+    async fn report_orphans(&mut self) -> Result<()> {
         for id in std::mem::take(&mut self.unused_blobs) {
             let (view, _) = self.reader.view().await?;
             let (start, end) = self.reader.layout.blob_range(id);
@@ -224,15 +242,20 @@ struct Rules<'a> {
 
 impl Rules<'_> {
     /// Checks one record by the rule of its subspace. A corrupt record is reported as a problem.
-    async fn record(&self, letter: u8, store_key: &Bytes, value: &Bytes) -> Result<Vec<Found>> {
+    async fn check_record(
+        &self,
+        letter: u8,
+        store_key: &Bytes,
+        value: &Bytes,
+    ) -> Result<Vec<Found>> {
         let value = value.clone();
         let found = match letter {
-            b'a' => self.attachment(store_key).await,
-            b'b' => self.chunk(store_key).await,
-            b'c' => self.current(store_key, value).await,
-            b'h' => self.change(store_key, value).await,
-            b'k' => self.index_entry(store_key, value).await,
-            b'l' => self.lease(store_key, value).await,
+            b'a' => self.check_attachment(store_key).await,
+            b'b' => self.check_chunk(store_key).await,
+            b'c' => self.check_current(store_key, value).await,
+            b'h' => self.check_change(store_key, value).await,
+            b'k' => self.check_index_entry(store_key, value).await,
+            b'l' => self.check_lease(store_key, value).await,
             _ => Ok(Vec::new()),
         };
         match found {
@@ -260,7 +283,7 @@ impl Rules<'_> {
 
     /// Checks that the current version of a key matches its change in the history, and that it is
     /// attached to its lease.
-    async fn current(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
+    async fn check_current(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let key = self.layout.user_key(store_key);
         let current = Current::decode(value)?;
         let mod_revision = current.mod_revision;
@@ -305,7 +328,7 @@ impl Rules<'_> {
 
     /// Checks a change in the history against its blob, the key's current version, the index and
     /// the version that it replaces.
-    async fn change(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
+    async fn check_change(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let (at, change) = changes::decode(self.layout, store_key, value)?;
         let key = &change.key;
         let blob = change.put.as_ref().and_then(|put| put.value.blob());
@@ -379,7 +402,7 @@ impl Rules<'_> {
     }
 
     /// Checks that the history has the put or deletion that an index entry lists.
-    async fn index_entry(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
+    async fn check_index_entry(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let (key, at) = self.layout.index_entry(store_key)?;
         let is_put = value[..] == [1];
         if at.main <= self.state.compacted {
@@ -401,7 +424,7 @@ impl Rules<'_> {
     }
 
     /// Checks that a key that is attached to a lease exists and has that lease.
-    async fn attachment(&self, store_key: &Bytes) -> Result<Vec<Found>> {
+    async fn check_attachment(&self, store_key: &Bytes) -> Result<Vec<Found>> {
         let mut key = store_key.slice(self.layout.head_bytes()..);
         let lease = key.try_get_i64().map_err(|_| malformed('a'))?;
         let current = lookup::current(self.view, self.layout, &key).await?;
@@ -418,7 +441,7 @@ impl Rules<'_> {
     }
 
     /// Checks that a lease is scheduled to expire.
-    async fn lease(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
+    async fn check_lease(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
         let lease = self.layout.lease_id(store_key)?;
         let due_ms = LeaseRecord::decode(value)?.due_ms;
         if self.has(self.layout.due(Due { due_ms, lease })).await?
@@ -431,7 +454,7 @@ impl Rules<'_> {
     }
 
     /// Reports the blob that a chunk belongs to, so that it can be matched with a reference.
-    async fn chunk(&self, store_key: &Bytes) -> Result<Vec<Found>> {
+    async fn check_chunk(&self, store_key: &Bytes) -> Result<Vec<Found>> {
         let mut name = store_key.slice(self.layout.head_bytes()..);
         let id = name.try_get_u128().map_err(|_| malformed('b'))?;
         // A staged blob is being written, or garbage collection will remove it.

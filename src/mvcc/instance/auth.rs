@@ -1,4 +1,12 @@
 //! Authentication and authorization of callers, and the user and role API.
+//!
+//! An `Instance` is a handle that acts for one *caller*. `admit` turns credentials into such a
+//! handle, and each operation checks the handle's caller against the *rules*: the users, roles and
+//! permissions at one auth revision. An invalid token yields the caller `Stranger`, which is
+//! rejected when the handle is used. `Nobody` sent no credentials, and `Server` is exempt from checks.
+//!
+//! The rules that a server *knows* are those of its published state, which may lag behind the
+//! cluster. The *newest* rules take a linearizable read.
 
 use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
@@ -33,7 +41,7 @@ impl Instance {
     pub async fn admit(&self, credentials: &Credentials) -> Result<Self> {
         Ok(Self {
             inner: self.inner.clone(),
-            caller: self.caller(credentials).await?,
+            caller: self.caller_of(credentials).await?,
             is_counted: false,
             is_for_operators: false,
             remote: None,
@@ -107,14 +115,15 @@ impl Instance {
         let mut handle = self.clone();
         handle.is_counted = true;
         if let Caller::User { revision, .. } = &mut handle.caller {
-            // The caller's auth revision can never be out of date.
+            // A caller that was authenticated at an older auth revision is rejected. No revision is
+            // newer than this one, so later changes to users and roles do not have that effect.
             *revision = u64::MAX;
         }
         handle
     }
 
     /// Returns the caller that `credentials` identify.
-    async fn caller(&self, credentials: &Credentials) -> Result<Caller> {
+    async fn caller_of(&self, credentials: &Credentials) -> Result<Caller> {
         if self.is_for_operators {
             return Ok(Caller::Server);
         }
@@ -152,7 +161,8 @@ impl Instance {
             return Ok(caller);
         }
 
-        // The token may be newer than the rules that this server knows.
+        // The token may be newer than the rules that this server knows, for example if another server
+        // has just issued it. So it is checked against the newest rules before it is called invalid.
         read_index.newest().await?;
         let rules = self.rules().await?;
         let caller = tokens.caller(token, &rules, publisher.clock.now_ms());
@@ -169,7 +179,7 @@ impl Instance {
 
     /// Rejects an unauthenticated caller.
     pub(super) async fn check_known(&self) -> Result<()> {
-        match self.binding_rules(&self.caller).await? {
+        match self.rules_unless_exempt(&self.caller).await? {
             Some(rules) => rules.check_known(&self.caller),
             None => Ok(()),
         }
@@ -177,7 +187,7 @@ impl Instance {
 
     /// Rejects a caller without the root role.
     pub(super) async fn check_admin(&self) -> Result<()> {
-        match self.binding_rules(&self.caller).await? {
+        match self.rules_unless_exempt(&self.caller).await? {
             Some(rules) => rules.check_admin(&self.caller),
             None => Ok(()),
         }
@@ -192,7 +202,7 @@ impl Instance {
     }
 
     /// Returns the latest rules that this server knows, or `None` if the caller is unrestricted.
-    async fn binding_rules(&self, caller: &Caller) -> Result<Option<Arc<Rules>>> {
+    async fn rules_unless_exempt(&self, caller: &Caller) -> Result<Option<Arc<Rules>>> {
         if is_unrestricted(caller, self.inner.publisher.state().auth) {
             return Ok(None);
         }
@@ -277,8 +287,8 @@ impl Instance {
     async fn identify_with_retry(&self, credentials: &Credentials) -> (Caller, Option<Arc<Rules>>) {
         loop {
             let identify = async {
-                let caller = self.caller(credentials).await?;
-                let rules = self.binding_rules(&caller).await?;
+                let caller = self.caller_of(credentials).await?;
+                let rules = self.rules_unless_exempt(&caller).await?;
                 Ok::<_, Error>((caller, rules))
             };
             match identify.await {
@@ -328,7 +338,22 @@ impl Instance {
             self.check_space(added_bytes).await?;
         }
 
-        match &mut change {
+        self.replace_password_with_hash(&mut change).await?;
+
+        match self.submit(Request::Auth(change)).await? {
+            Response::Auth(revision) => {
+                // The leader may have applied the change, and it reports only key changes to this
+                // server. So the size estimate has to be updated here.
+                self.inner.publisher.size.add(NAME_COPIES * added_bytes);
+                Ok(self.header_at(revision))
+            }
+            other => unexpected_response(&other),
+        }
+    }
+
+    /// Removes the plaintext password from a change that has one, and sets its hash instead.
+    async fn replace_password_with_hash(&self, change: &mut Change) -> Result<()> {
+        match change {
             Change::UserAdd(add) => {
                 let password = std::mem::take(&mut add.password);
                 add.hashed_password.clear();
@@ -348,16 +373,7 @@ impl Instance {
             }
             _ => {}
         }
-
-        match self.submit(Request::Auth(change)).await? {
-            Response::Auth(revision) => {
-                // The leader may have applied the change, and it reports only key changes to this
-                // server.
-                self.inner.publisher.size.add(NAME_COPIES * added_bytes);
-                Ok(self.header_at(revision))
-            }
-            other => unexpected_response(&other),
-        }
+        Ok(())
     }
 
     /// Hashes a password. Permissions are checked first, because hashing is expensive.
@@ -366,7 +382,8 @@ impl Instance {
         // As in etcd, an invalid password is reported even to unauthorized callers.
         passwords.check(&password)?;
 
-        // The enclosing change has already passed the rate limit.
+        // `newest_rules` would apply the rate limit again, which the enclosing change has already
+        // passed. So only its token check is repeated here.
         self.check_token()?;
         let (_, rules) = self.newest_rules_unchecked().await?;
         rules.check_admin(&self.caller)?;
@@ -409,12 +426,9 @@ impl Instance {
                 let stored_hash = user.password.clone();
                 // Change the password only if it differs, because a change ends the sessions of all
                 // of root's clients.
-                if !self
-                    .inner
-                    .passwords
-                    .verify(ROOT, truncated, stored_hash)
-                    .await?
-                {
+                let passwords = &self.inner.passwords;
+                let is_unchanged = passwords.verify(ROOT, truncated, stored_hash).await?;
+                if !is_unchanged {
                     let request = AuthUserChangePasswordRequest {
                         name: name.clone(),
                         password,

@@ -1,4 +1,12 @@
 //! The KV API: range, put, delete, transaction and compact.
+//!
+//! Writes pass admission control and go to the sequencer. A range read takes these steps:
+//!
+//! 1. It is *admitted*: validated, rate-limited, and assigned to the cache or the store.
+//! 2. It gets a cursor, once the caller is authorized. If the cache lacks the range, the cursor
+//!    reads from the store after all.
+//! 3. The response is built from the cursor. The read starts again with a new cursor if it has to
+//!    wait for memory, and in some cases if its revision is compacted or its view expires.
 
 use super::{Inner, Instance, unexpected_response};
 use crate::error::{Error, Result};
@@ -32,8 +40,10 @@ const MEASURE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Where an admitted read may be served from.
 enum Admitted {
-    /// The cache, at this state. With `None`, the required state must be looked up first.
-    Cached(Option<State>),
+    /// The cache, which is known to be recent enough at this state.
+    Cached(State),
+    /// The cache, once it has caught up with the state that the read requires.
+    CachedAfterCatchUp,
     /// The store.
     Stored,
     /// Either, once the standby has caught up with its source.
@@ -51,9 +61,12 @@ struct Attempts {
 }
 
 impl Attempts {
-    /// Prepares another attempt after `error`, or returns that error. A read of the current revision
-    /// starts again if it is compacted: etcd reads from one snapshot and never fails such a read.
-    async fn retry(&mut self, error: Error, has_revision: bool) -> Result<()> {
+    /// Prepares another attempt after `error`, which may wait for memory, or returns that error.
+    ///
+    /// `has_revision` says whether the client has named a revision. If it has not, the read uses the
+    /// current one, which a compaction can overtake during a long read. etcd reads from one snapshot
+    /// and never fails such a read, so it starts again at the new current revision.
+    async fn prepare_retry(&mut self, error: Error, has_revision: bool) -> Result<()> {
         match error {
             Error::MemoryLimit => self.memory.wait().await,
             Error::Compacted if !has_revision && self.compacted < RESTARTS_MAX => {
@@ -92,8 +105,8 @@ impl Instance {
     ) -> impl Future<Output = Result<Held<RangeResponse>>> + Send + use<'_> {
         let admitted = self.admit_read(&request);
         let cached_result = admitted.as_ref().ok().and_then(|admitted| match admitted {
-            Admitted::Cached(state) => self.cached_get(&request, state.as_ref()?.auth),
-            Admitted::Stored | Admitted::Standby => None,
+            Admitted::Cached(state) => self.cached_get(&request, state.auth),
+            Admitted::CachedAfterCatchUp | Admitted::Stored | Admitted::Standby => None,
         });
 
         match cached_result {
@@ -102,7 +115,8 @@ impl Instance {
             None => Either::Right(Box::pin(async move {
                 let (cursor, newest) = self.admitted_cursor(admitted?, &request).await?;
                 let is_cached = cursor.cached_snapshot().is_some_and(Snapshot::has_values);
-                if is_cached || !self.inner.store.is_on_disk() {
+                let may_read_from_disk = !is_cached && self.inner.store.is_on_disk();
+                if !may_read_from_disk {
                     return self.read_range(cursor, &request, newest).await;
                 }
 
@@ -126,8 +140,9 @@ impl Instance {
     ///
     /// Fails for the same reasons as [`range`](Self::range).
     pub async fn list(&self, request: RangeRequest) -> Result<RangeOutput> {
-        // The caller cannot wait for blobs, so only those on a local disk can be read later. A member
-        // of a larger cluster may have to read them from a peer.
+        // To save memory, a large list can *defer* its blobs, and read them only while its response
+        // is encoded. This caller encodes without waiting, which works only if the blobs are on a
+        // local disk. A member of a larger cluster may have to read them from a peer.
         let store = &self.inner.store;
         let may_defer = store.is_on_disk() && !store.has_other_members();
         self.list_with(request, None, may_defer).await
@@ -161,10 +176,10 @@ impl Instance {
                 Ok(RangeOutput::Listing(range)) => {
                     return Ok(RangeOutput::Listing(range.holding(attempts.memory)));
                 }
-                Err(error) => attempts.retry(error, request.revision > 0).await?,
+                Err(error) => attempts.prepare_retry(error, request.revision > 0).await?,
                 whole => return whole,
             }
-            admitted = self.source_of(&request);
+            admitted = self.choose_cache_or_store(&request);
         }
     }
 
@@ -198,6 +213,7 @@ impl Instance {
         let mut selection = read::select(&mut cursor, request, newest, memory).await?;
         self.complete(&mut selection.response.header);
 
+        // If the blobs are large, they are read only while the response is encoded.
         let loaded_at_once_bytes_max = resources.memory.pool_bytes() / 24;
         let deferred = deferred::memory_if_worthwhile(&selection.items, loaded_at_once_bytes_max);
         if may_defer && let Some(bytes) = deferred {
@@ -211,6 +227,7 @@ impl Instance {
             return Ok(RangeOutput::Listing(encoded));
         }
 
+        // Otherwise all values are loaded now.
         let unread_bytes = deferred::unread_sizes(&selection.items).sum();
         if unread_bytes > deferred::AHEAD_BYTES {
             memory.add(unread_bytes)?;
@@ -237,9 +254,9 @@ impl Instance {
         let mut response = loop {
             match read::range(cursor, request, newest, &mut attempts.memory).await {
                 Ok(response) => break response,
-                Err(error) => Box::pin(attempts.retry(error, request.revision > 0)).await?,
+                Err(error) => Box::pin(attempts.prepare_retry(error, request.revision > 0)).await?,
             }
-            let next_cursor = self.admitted_cursor(self.source_of(request), request);
+            let next_cursor = self.admitted_cursor(self.choose_cache_or_store(request), request);
             (cursor, newest) = Box::pin(next_cursor).await?;
         };
 
@@ -264,19 +281,22 @@ impl Instance {
         self.check_rate(0)?;
         Ok(match self.standby() {
             Some(_) => Admitted::Standby,
-            None => self.source_of(request),
+            None => self.choose_cache_or_store(request),
         })
     }
 
     /// Decides whether the cache or the store serves a read.
-    fn source_of(&self, request: &RangeRequest) -> Admitted {
+    fn choose_cache_or_store(&self, request: &RangeRequest) -> Admitted {
         // Counts are kept even if the cache holds no items.
         let cache = &self.inner.publisher.cache;
         let is_cached = cache.is_enabled() || read::items_wanted(request) == 0;
-        if is_cached && self.is_newest(request) {
-            Admitted::Cached(self.known_state(consistency_of(request)))
-        } else {
-            Admitted::Stored
+        if !is_cached || !self.is_newest(request) {
+            return Admitted::Stored;
+        }
+
+        match self.known_state(consistency_of(request)) {
+            Some(state) => Admitted::Cached(state),
+            None => Admitted::CachedAfterCatchUp,
         }
     }
 
@@ -288,7 +308,7 @@ impl Instance {
     ) -> Result<(Cursor<'static>, i64)> {
         if let Admitted::Standby = admitted {
             self.wait_for_source(consistency_of(request)).await?;
-            admitted = self.source_of(request);
+            admitted = self.choose_cache_or_store(request);
         }
         let auth_state = self.authorize_cached_read(admitted, request).await?;
         self.cursor(request, auth_state).await
@@ -302,9 +322,9 @@ impl Instance {
         request: &RangeRequest,
     ) -> Result<Option<AuthState>> {
         let state = match admitted {
-            Admitted::Cached(Some(state)) => state,
-            Admitted::Cached(None) if request.serializable => self.catch_up().await?,
-            Admitted::Cached(None) => match self.newest().await? {
+            Admitted::Cached(state) => state,
+            Admitted::CachedAfterCatchUp if request.serializable => self.catch_up().await?,
+            Admitted::CachedAfterCatchUp => match self.catch_up_to_newest().await? {
                 Some(state) => state,
                 None => return Ok(None),
             },
@@ -316,7 +336,7 @@ impl Instance {
 
     /// Brings the cache up to the newest state and returns it. Returns `None` if catching up takes
     /// too long, since the store may still be able to serve the read.
-    async fn newest(&self) -> Result<Option<State>> {
+    async fn catch_up_to_newest(&self) -> Result<Option<State>> {
         match self.inner.read_index.newest().await {
             Err(Error::Store(StoreError::ViewExpired)) => Ok(None),
             newest => newest.map(Some),
@@ -328,14 +348,17 @@ impl Instance {
         request.revision <= 0 || request.revision == self.inner.publisher.state().revision
     }
 
-    /// Returns whether `auth_state` applies to the cache at `revision`. The cache receives a
-    /// batch before its state is published, and that batch may change the rules.
+    /// Returns whether `auth_state` applies to the cache at `revision`.
+    ///
+    /// The cache receives a batch before the batch's state is published. If that batch revokes a
+    /// permission and writes a key, a caller that was authorized under the old rules could read the
+    /// new value. So cached data is used only once its revision is published with the same rules.
     fn rules_apply_at(&self, auth_state: AuthState, revision: i64) -> bool {
         let published = self.inner.publisher.state();
         published.auth == auth_state && published.revision >= revision
     }
 
-    /// Serves a single-key read from the cache, if the key is cached.
+    /// Serves a single-key read from the cache. Returns `None` if the read needs the slow path.
     fn cached_get(
         &self,
         request: &RangeRequest,
@@ -359,7 +382,7 @@ impl Instance {
 
         let mut kvs = Vec::new();
         if let Some(current) = version {
-            // The slow path reports a value that does not expand.
+            // If the value cannot be decompressed, the slow path is left to report the error.
             let value = current.value.expanded()?.ok()?;
             kvs.push(current.to_key_value(request.key.clone(), value));
         }
@@ -419,6 +442,8 @@ impl Instance {
         let Inner {
             layout, publisher, ..
         } = &*self.inner;
+        // Only a read of the newest revision adds to the cache. Its fill must exist before the view
+        // is opened, or it could miss changes.
         let fill = self
             .is_newest(request)
             .then(|| publisher.cache.fill(&range));
@@ -491,7 +516,7 @@ impl Instance {
         self.wait_for_source(consistency_of(&request)).await?;
         memory.wait_for(STREAM_BYTES).await?;
 
-        let admitted = self.source_of(&request);
+        let admitted = self.choose_cache_or_store(&request);
         let (mut cursor, newest) = self.admitted_cursor(admitted, &request).await?;
         cursor.outlast_hung_reads();
         let chunks = RangeChunks::new(cursor, request, self.header_at(newest));
@@ -605,7 +630,7 @@ impl Instance {
         if is_serializable {
             self.catch_up().await?;
         } else if may_use_cache {
-            may_use_cache = self.newest().await?.is_some();
+            may_use_cache = self.catch_up_to_newest().await?.is_some();
         }
 
         let mut attempts = self.attempts(slots);
@@ -634,7 +659,7 @@ impl Instance {
             let base = Base::from_view(view, publisher.clone(), layout.clone(), state);
             let overlay = Overlay::new(base, state);
             match self.run_read_txn(overlay, &request, &mut attempts).await {
-                Err(error) => attempts.retry(error, has_revision).await?,
+                Err(error) => attempts.prepare_retry(error, has_revision).await?,
                 Ok(response) => return Ok(attempts.memory.hold(response)),
             }
         }

@@ -1,4 +1,11 @@
 //! The Lease API.
+//!
+//! Every lease has a stored record with a deadline. Writing each renewal would be expensive, so a
+//! lease can also be kept *in memory*. One server, the *primary*, then renews it and counts it down,
+//! and the stored deadline is only an upper limit. Other servers must ask for its remaining time.
+//!
+//! A *standby* copies the keyspace of another cluster, its *source*. Until the standby is promoted,
+//! leases are renewed at the source, so only the source knows how much time they have left.
 
 use super::{Instance, unexpected_response};
 use crate::error::{Error, Result};
@@ -171,7 +178,7 @@ impl Instance {
                 None
             };
             let mut left_ms = if lease.is_started() {
-                self.left_at(self.lease_times(), primary, request.id, &lease)
+                self.time_left_ms(self.lease_times(), primary, request.id, &lease)
             } else {
                 i64::MAX
             };
@@ -183,27 +190,25 @@ impl Instance {
                     .await?;
             }
 
-            // If another server counts the lease down in its memory, ask the leader. The `ttl` of
-            // its response is in milliseconds: see `report_time_left`.
-            if primary.is_some_and(|id| id != self.inner.publisher.renewals.id()) {
-                let leader_response = self
-                    .inner
-                    .sequencer
-                    .ask_leader(Call::ask_time_left(request.id));
-                if let Some(Response::LeaseGrant(time_left)) = leader_response.await {
-                    left_ms = time_left.ttl;
-                }
+            let is_counted_elsewhere =
+                primary.is_some_and(|id| id != self.inner.publisher.renewals.id());
+            if is_counted_elsewhere
+                && let Some(leader_left_ms) = self.ask_leader_for_time_left(request.id).await
+            {
+                left_ms = leader_left_ms;
             }
 
+            // A proxy has asked its source above. Any other standby asks now.
             if source_response.is_none()
-                && let Some(seconds) = self.left_at_source(request.id).await
+                && let Some(seconds) = self.seconds_left_at_source(request.id).await
             {
                 left_ms = seconds.saturating_mul(1000);
             }
 
             // An overdue lease can still be renewed while expiry is suspended. Only one that is
             // being revoked over several revisions, and so has the deadline 0, has ended for good.
-            if !lease.is_started() || lease.deadline_ms != 0 {
+            let is_being_revoked = lease.is_started() && lease.deadline_ms == 0;
+            if !is_being_revoked {
                 response.ttl = (left_ms / 1000).min(lease.ttl_seconds).max(0);
             }
         }
@@ -213,6 +218,16 @@ impl Instance {
             response.granted_ttl = lease.granted_ttl;
         }
         Ok(response)
+    }
+
+    /// Returns a lease's remaining milliseconds as the leader counts them, if the leader responds.
+    /// [`report_time_left`](Self::report_time_left) is the other side of this call.
+    async fn ask_leader_for_time_left(&self, id: i64) -> Option<i64> {
+        let response = self.inner.sequencer.ask_leader(Call::ask_time_left(id));
+        match response.await {
+            Some(Response::LeaseGrant(time_left)) => Some(time_left.ttl),
+            _ => None,
+        }
     }
 
     /// Returns the keys that are attached to a lease. Fails if the caller may not read all of them.
@@ -269,14 +284,18 @@ impl Instance {
                 } else {
                     view
                 };
-                self.check_attached(&view, &rules).await?;
+                self.check_all_attached_keys(&view, &rules).await?;
             }
         }
 
         let now = self.lease_times();
-        // A follower knows only the bounds of the leases in memory, which show when each was written.
+        // A server that is not the primary takes each lease in memory to have its whole TTL left.
+        // Leases with the same TTL then tie, and are ordered by their stored deadlines.
         leases.sort_by_cached_key(|(id, lease)| {
-            (self.left_at(now, primary, *id, lease), lease.deadline_ms)
+            (
+                self.time_left_ms(now, primary, *id, lease),
+                lease.deadline_ms,
+            )
         });
         let local_leases = || leases.iter().map(|&(id, _)| LeaseStatus { id }).collect();
         Ok(LeaseLeasesResponse {
@@ -290,7 +309,7 @@ impl Instance {
 
     /// Returns a lease's remaining seconds at the source of a standby, if that responds. Otherwise
     /// the whole TTL applies, which a promotion would start.
-    async fn left_at_source(&self, id: i64) -> Option<i64> {
+    async fn seconds_left_at_source(&self, id: i64) -> Option<i64> {
         let source = self.standby().and(self.source().ok())?;
         let response = timeout(SOURCE_TIMEOUT, source.lease(id)).await.ok()?;
         Some(response.ok()?.ttl)
@@ -312,7 +331,13 @@ impl Instance {
 
     /// Returns a lease's remaining milliseconds. If it is in another server's memory, this is its
     /// whole TTL.
-    fn left_at(&self, now: LeaseTimes, primary: Option<u64>, id: i64, lease: &LeaseRecord) -> i64 {
+    fn time_left_ms(
+        &self,
+        now: LeaseTimes,
+        primary: Option<u64>,
+        id: i64,
+        lease: &LeaseRecord,
+    ) -> i64 {
         let stored_ms = lease.deadline_ms.saturating_sub(now.stored_ms);
         let Some(primary) = primary else {
             return stored_ms;
@@ -349,8 +374,11 @@ impl Instance {
         response.transpose()
     }
 
-    /// Opens a view in which no large transaction is partly written. Attachments have no history,
-    /// so a reader could not skip the steps that such a transaction has written so far.
+    /// Opens a view in which no large transaction is partly written, and waits for one if necessary.
+    ///
+    /// A large transaction is written in several steps. Readers of keys hide the unfinished steps by
+    /// using the history. The records that attach keys to leases have no history, so a reader of
+    /// those would see a part of the transaction.
     async fn view_of_attachments(&self) -> Result<(View, State)> {
         let mut states = self.inner.publisher.states();
         loop {
@@ -373,7 +401,7 @@ impl Instance {
 
     /// Rejects a caller that may not read every key attached to any lease. Uses one scan, because a
     /// read per lease could outlast the view.
-    async fn check_attached(&self, view: &View, rules: &Rules) -> Result<()> {
+    async fn check_all_attached_keys(&self, view: &View, rules: &Rules) -> Result<()> {
         let layout = &self.inner.layout;
         let (mut from, end) = layout.subspace(b'a');
         loop {

@@ -41,8 +41,8 @@ impl Instance {
         self.check_rate(0)?;
         let password = Passwords::truncate(request.password);
 
-        // The member's own copy never refuses a login, because the user or the password may be newer
-        // than that copy.
+        // If the member's own copy does not accept the login, the user or the password may just be
+        // newer than that copy. So the login is not refused, but continues as an ordinary one.
         if self.stays_without_leader().await
             && let Some(token) = self.log_in_by_own_copy(&request.name, &password).await?
         {
@@ -70,6 +70,10 @@ impl Instance {
             publisher,
             ..
         } = &*self.inner;
+        // The loop usually runs twice: once to verify the password, and once to issue the token.
+        // Verification is slow, so the rules may change meanwhile, and a JWT issued under outdated
+        // rules would be rejected. The second round therefore reads them again. It repeats the
+        // verification only if the password has changed.
         let mut verified_hash = None;
         loop {
             let (header, rules) = self.newest_rules_unchecked().await?;
@@ -94,8 +98,6 @@ impl Instance {
                 return Err(Error::AuthFailed);
             }
 
-            // Verification is slow, and a JWT issued under outdated rules would be rejected. So
-            // read the rules again, and repeat the verification only if the password has changed.
             verified_hash = Some(hash);
         }
     }

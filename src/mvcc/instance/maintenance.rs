@@ -63,6 +63,13 @@ pub struct SnapshotFile {
     _permits: Vec<OwnedSemaphorePermit>,
 }
 
+/// What a hash covers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum HashScope {
+    Keys,
+    KeysAndLeases,
+}
+
 impl Instance {
     /// Lists, raises or clears alarms.
     ///
@@ -166,7 +173,7 @@ impl Instance {
         self.check_rate(0)?;
         self.check_admin().await?;
         let (view, _) = self.view_of(Replica::Own).await?;
-        let digest = self.hash_at(0, view, true).await?;
+        let digest = self.hash_at(0, view, HashScope::KeysAndLeases).await?;
         Ok(HashResponse {
             header: Some(self.header_at(digest.revision)),
             hash: digest.hash,
@@ -185,8 +192,11 @@ impl Instance {
         self.check_admin().await?;
 
         let (mut view, mut state) = self.view_of(Replica::Own).await?;
-        if (state.revision + 1..=self.state().revision).contains(&request.revision) {
-            // This member has served that revision from a peer, so it is no future one.
+        // A member whose own copy lags serves reads from a peer. A client may thus have seen revision
+        // 100 here while the copy is at 90. That is not a future revision, so wait for the copy.
+        let is_served_but_not_copied =
+            (state.revision + 1..=self.state().revision).contains(&request.revision);
+        if is_served_but_not_copied {
             (view, state) = self.newest_own_view().await?;
         }
 
@@ -199,7 +209,9 @@ impl Instance {
         let digest = match cached {
             Some(digest) => digest,
             None => {
-                let digest = self.hash_at(request.revision, view, false).await?;
+                let digest = self
+                    .hash_at(request.revision, view, HashScope::Keys)
+                    .await?;
                 if digest.revision > state.compacted {
                     hash_cache.lock().insert(digest);
                 }
@@ -221,14 +233,19 @@ impl Instance {
         self.view_in(&store, Consistency::Linearizable).await
     }
 
-    async fn hash_at(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
+    /// Computes a hash on the threads for long work.
+    async fn hash_at(&self, revision: i64, view: View, scope: HashScope) -> Result<KvHash> {
         let instance = self.clone();
-        let task = async move { instance.read_hash(revision, view, with_leases).await };
+        let task = async move { instance.read_hash(revision, view, scope).await };
         self.inner.resources.long.run(task).await
     }
 
-    /// Computes a hash, in as many views as that takes.
-    async fn read_hash(&self, revision: i64, view: View, with_leases: bool) -> Result<KvHash> {
+    /// Computes a hash, starting in `view`.
+    ///
+    /// Hashing a large keyspace can outlast a view. The hasher is therefore kept between attempts,
+    /// and continues in a new view where possible. If memory runs out, the hasher is dropped, and
+    /// the hash starts over once more memory has been reserved.
+    async fn read_hash(&self, revision: i64, view: View, scope: HashScope) -> Result<KvHash> {
         // The hash of another member's copy would hide a corruption of this one.
         let store = &self.inner.store.reading(Replica::Own);
         let layout = &self.inner.layout;
@@ -246,7 +263,7 @@ impl Instance {
                 let mut digest = hasher
                     .resume_within(&views.view, layout, &mut memory)
                     .await?;
-                if with_leases {
+                if scope == HashScope::KeysAndLeases {
                     digest.hash = hash::with_leases(digest.hash, &views.view, layout).await?;
                 }
                 Ok::<_, Error>(digest)
@@ -287,7 +304,7 @@ impl Instance {
         // A linearizable read ensures that this server has everything the requesting member saw
         // committed.
         let (view, _) = self.newest_own_view().await?;
-        self.hash_at(revision, view, false).await
+        self.hash_at(revision, view, HashScope::Keys).await
     }
 
     /// Compares this server's hash with those of the other members.
@@ -466,9 +483,12 @@ impl Instance {
         }
     }
 
-    /// Raises the revision if `force-new-cluster` has run, or FoundationDB was restored, since the
-    /// instance was last open. Clients may have seen further revisions. A standby's revisions are its
-    /// source's, so it leaves this to its promotion.
+    /// Raises the revision to the *floor* in `record`, if it is below that.
+    ///
+    /// `force-new-cluster` and a restore of FoundationDB can lose the latest revisions, which clients
+    /// may already have seen. Using those numbers again for other changes would mislead the clients,
+    /// so the instance skips to a floor above them when it is next opened. A standby must keep the
+    /// revisions of its source, so it leaves this to its promotion.
     pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
         let is_standby =
