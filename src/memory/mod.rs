@@ -1,8 +1,9 @@
 //! Limits the memory that a server spends on its clients (ADR 59).
 //!
-//! That memory is a pool with four shares. A share may take whatever the others leave, and always an
-//! eighth of the pool, so that one kind of load cannot block the others. In a pool of 800 MiB, reads
-//! may hold 500 MiB while the other shares hold 300 MiB, and still 100 MiB if those hold everything.
+//! That memory is a pool with four shares. A share may take whatever the others leave, and always
+//! an eighth of the pool, so that one kind of load cannot block the others. In a pool of 800 MiB,
+//! reads may hold 500 MiB while the other shares hold 300 MiB, and still 100 MiB if those hold
+//! everything.
 //!
 //! | Share | Holds | When it is used up |
 //! |---|---|---|
@@ -178,8 +179,8 @@ impl Memory {
         bytes < self.guaranteed_bytes() || bytes < self.limit_bytes(share)
     }
 
-    /// Returns whether the queues hold half of what they may. Only fast readers then keep their full
-    /// queues.
+    /// Returns whether the queues hold half of what they may. Only fast readers then keep their
+    /// full queues.
     pub(crate) fn is_tight(&self) -> bool {
         !self.fits(Share::Queues, 2 * self.used_bytes(Share::Queues))
     }

@@ -242,8 +242,8 @@ impl Reservation {
         self.cached_bytes = 0;
     }
 
-    /// Gives up the memory, and waits for twice as much as the read has needed so far. The read must
-    /// have dropped its results, and must then start again.
+    /// Gives up the memory, and waits for twice as much as the read has needed so far. The read
+    /// must have dropped its results, and must then start again.
     ///
     /// # Errors
     ///
@@ -280,8 +280,8 @@ impl Reservation {
         Ok(())
     }
 
-    /// Handles the `error` of a failed read. If the read has lacked memory, this waits for more, and
-    /// `Ok` means that the read must start again. Any other error is returned as it is.
+    /// Handles the `error` of a failed read. If the read has lacked memory, this waits for more,
+    /// and `Ok` means that the read must start again. Any other error is returned as it is.
     pub(crate) async fn wait_after(&mut self, error: Error) -> Result<()> {
         match error {
             Error::MemoryLimit => self.wait().await,

@@ -142,7 +142,8 @@ impl Cache {
         self.inner.read().bytes
     }
 
-    /// Changes the capacity of an enabled cache, which stays enabled, and evicts what no longer fits.
+    /// Changes the capacity of an enabled cache, which stays enabled, and evicts what no longer
+    /// fits.
     fn resize(&self, bytes: usize) {
         if self.is_enabled() {
             self.capacity_bytes.store(bytes.max(1), Ordering::Relaxed);

@@ -10,7 +10,7 @@
 //! |---|---|---|
 //! | `a` | Attachments of keys to leases | The key exists and has that lease |
 //! | `b` | Chunks of blobs | A change refers to the blob, unless it is still staged |
-//! | `c` | Current versions of keys | The history has the same version, and its lease lists the key |
+//! | `c` | Current versions of keys | The history has the version, and its lease lists the key |
 //! | `h` | The history of changes | The blob, index entry and replaced version exist |
 //! | `k` | The index of the history by key | The history has that change |
 //! | `l` | Leases | The lease is scheduled to expire |

@@ -103,8 +103,8 @@ pub(crate) async fn saved(view: &View, layout: &Layout) -> Result<Option<Stamp>>
 /// Removes the record of a writer that is shutting down and has no batch with an unknown outcome.
 ///
 /// The other servers resume the clocks from the stamp of the last writer, so that stamp must
-/// outlive the record. A writer that wrote the newest state it knows passes that state and its stamp
-/// as `last`, and the same batch saves the stamp in a metadata record.
+/// outlive the record. A writer that wrote the newest state it knows passes that state and its
+/// stamp as `last`, and the same batch saves the stamp in a metadata record.
 pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(State, Stamp)>) {
     let mut batch = Batch {
         id: BatchId {
@@ -120,7 +120,8 @@ pub async fn forget(store: &Store, layout: &Layout, writer: u64, last: Option<(S
             .push(Op::Set(layout.meta(META_CLOCK), stamp.encode()));
         // Another writer may have committed, shut down and saved a newer stamp in the meantime. The
         // guard keeps this stamp from replacing that one. If the guard fails, the writer record is
-        // left to garbage collection, because a changed state does not prove that a stamp was saved.
+        // left to garbage collection, because a changed state does not prove that a stamp was
+        // saved.
         batch.guard = Some(Guard {
             key: layout.state(),
             expected: Some(state.encode()),

@@ -7,8 +7,8 @@
 //!
 //! If a range bound lies inside a bucket, the bucket must first be split there, which requires
 //! reading its keys before the bound. Oversized buckets are split the same way, and neighbours are
-//! merged when there are too many buckets. A *boundary* is the start key of a bucket. The *grain* is
-//! the size that buckets aim for: neighbours can merge if they have at most one grain of keys
+//! merged when there are too many buckets. A *boundary* is the start key of a bucket. The *grain*
+//! is the size that buckets aim for: neighbours can merge if they have at most one grain of keys
 //! together, and a bucket is oversized if it has more than two.
 //!
 //! For example, take buckets that start at `""`, `"f"` and `"p"`. The range from `"f"` to `"p"` is
@@ -365,7 +365,8 @@ impl Counts {
         }
 
         // Set the count of each bucket in the range. An oversized bucket is split after its first
-        // `grain` items. The next iteration handles the remainder, and splits it again if necessary.
+        // `grain` items. The next iteration handles the remainder, and splits it again if
+        // necessary.
         let mut bucket = self.bucket_index(start);
         while bucket < end.map_or(self.starts.len(), |end| self.bucket_index(end)) {
             let from = self.starts[bucket].clone();
@@ -510,8 +511,8 @@ impl Counts {
 
     /// Locates the `end` of a range that begins with bucket `first`.
     ///
-    /// Returns an index `last` such that the buckets `first..last` lie wholly in the range. If `end`
-    /// is inside bucket `last`, it also returns the part of that bucket before `end`.
+    /// Returns an index `last` such that the buckets `first..last` lie wholly in the range. If
+    /// `end` is inside bucket `last`, it also returns the part of that bucket before `end`.
     fn locate_end(&self, first: usize, end: Option<&[u8]>) -> (usize, Option<(Bytes, Bytes)>) {
         let Some(end) = end else {
             return (self.starts.len(), None);

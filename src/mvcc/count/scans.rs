@@ -1,9 +1,10 @@
-//! Remembers the scans that have counted a range at a revision too old for [`Counts`](super::Counts).
+//! Remembers the scans that have counted a range at a revision too old for
+//! [`Counts`](super::Counts).
 //!
 //! Each page of a paginated list reports how many keys are left in the range. At an old revision,
 //! that takes a scan to the end of the range, and repeating it for every page would take quadratic
-//! time. So the first scan keeps evenly spaced keys as *samples*. The position of each sample in the
-//! range is known, so a later page needs to read only up to the next sample.
+//! time. So the first scan keeps evenly spaced keys as *samples*. The position of each sample in
+//! the range is known, so a later page needs to read only up to the next sample.
 
 use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::keyspace::lookup::Item;
@@ -78,9 +79,9 @@ impl Scan {
         let sample = self.samples.get(index)?;
         let before_sample = page.binary_search_by_key(&sample, |(key, _)| key).ok()?;
         // The sample is key number `(index + 1) * step` of the range. The result counts the keys of
-        // the page before it, the sample itself, and all keys after it. For example, with 1,000 keys
-        // and a step of 128, a page that starts at key 251 has 5 keys before the sample at key 256.
-        // So 5 + 1 + (1,000 - 256) = 750 keys are left.
+        // the page before it, the sample itself, and all keys after it. For example, with 1,000
+        // keys and a step of 128, a page that starts at key 251 has 5 keys before the sample at key
+        // 256. So 5 + 1 + (1,000 - 256) = 750 keys are left.
         Some(before_sample + 1 + self.keys - (index + 1) * self.step)
     }
 

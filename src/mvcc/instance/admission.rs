@@ -8,8 +8,8 @@
 //! - The *quota* on the size of the store.
 //!
 //! Measuring usage is slow, so most writes are admitted from estimates and queued at once. Only a
-//! write that may not fit waits for a measurement. If that confirms that the size limit or the quota
-//! is exceeded, the write is rejected and the NOSPACE alarm is raised.
+//! write that may not fit waits for a measurement. If that confirms that the size limit or the
+//! quota is exceeded, the write is rejected and the NOSPACE alarm is raised.
 
 use super::{Inner, Instance};
 use crate::error::{Error, Result};
@@ -304,9 +304,10 @@ impl Instance {
 
     /// Returns whether this member skips the quota check, and relies on the other members for it.
     ///
-    /// A member whose copy lags may measure a size that the cluster no longer has, and would raise a
-    /// false alarm for the whole cluster. A tenant is checked even then, because it may be open on
-    /// no other member. A false alarm does little harm there, since a tenant's alarm ends by itself.
+    /// A member whose copy lags may measure a size that the cluster no longer has, and would raise
+    /// a false alarm for the whole cluster. A tenant is checked even then, because it may be open
+    /// on no other member. A false alarm does little harm there, since a tenant's alarm ends by
+    /// itself.
     fn leaves_quota_to_peers(&self) -> bool {
         let store = &self.inner.store;
         !self.is_tenant()

@@ -3,7 +3,8 @@
 //! An `Instance` is a handle that acts for one *caller*. `admit` turns credentials into such a
 //! handle, and each operation checks the handle's caller against the *rules*: the users, roles and
 //! permissions at one auth revision. An invalid token yields the caller `Stranger`, which is
-//! rejected when the handle is used. `Nobody` sent no credentials, and `Server` is exempt from checks.
+//! rejected when the handle is used. `Nobody` sent no credentials, and `Server` is exempt from
+//! checks.
 //!
 //! The rules that a server *knows* are those of its published state, which may lag behind the
 //! cluster. The *newest* rules take a linearizable read.
@@ -161,8 +162,9 @@ impl Instance {
             return Ok(caller);
         }
 
-        // The token may be newer than the rules that this server knows, for example if another server
-        // has just issued it. So it is checked against the newest rules before it is called invalid.
+        // The token may be newer than the rules that this server knows, for example if another
+        // server has just issued it. So it is checked against the newest rules before it is called
+        // invalid.
         read_index.newest().await?;
         let rules = self.rules().await?;
         let caller = tokens.caller(token, &rules, publisher.clock.now_ms());
@@ -404,8 +406,8 @@ impl Instance {
         })
     }
 
-    /// Turns authentication on, and makes `password` that of the user root. Other servers may be doing
-    /// the same.
+    /// Turns authentication on, and makes `password` that of the user root. Other servers may be
+    /// doing the same.
     pub(crate) async fn require_root_password(&self, password: &str) -> Result<()> {
         let name = ROOT.to_owned();
         let password = password.to_owned();

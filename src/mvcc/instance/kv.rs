@@ -63,9 +63,9 @@ struct Attempts {
 impl Attempts {
     /// Prepares another attempt after `error`, which may wait for memory, or returns that error.
     ///
-    /// `has_revision` says whether the client has named a revision. If it has not, the read uses the
-    /// current one, which a compaction can overtake during a long read. etcd reads from one snapshot
-    /// and never fails such a read, so it starts again at the new current revision.
+    /// `has_revision` says whether the client has named a revision. If it has not, the read uses
+    /// the current one, which a compaction can overtake during a long read. etcd reads from one
+    /// snapshot and never fails such a read, so it starts again at the new current revision.
     async fn prepare_retry(&mut self, error: Error, has_revision: bool) -> Result<()> {
         match error {
             Error::MemoryLimit => self.memory.wait().await,
@@ -148,8 +148,8 @@ impl Instance {
         self.list_with(request, None, may_defer).await
     }
 
-    /// Like [`list`](Self::list), on the threads for long work, for the connection with `slots`. The
-    /// caller must call [`EncodedRange::poll_ready`] before it encodes a chunk.
+    /// Like [`list`](Self::list), on the threads for long work, for the connection with `slots`.
+    /// The caller must call [`EncodedRange::poll_ready`] before it encodes a chunk.
     pub(crate) async fn list_for(
         self,
         request: RangeRequest,
@@ -183,7 +183,8 @@ impl Instance {
         }
     }
 
-    /// Builds a range response from a cursor, and defers the reading of its blobs if they are large.
+    /// Builds a range response from a cursor, and defers the reading of its blobs if they are
+    /// large.
     async fn list_from(
         &self,
         mut cursor: Cursor<'_>,
@@ -493,7 +494,8 @@ impl Instance {
         Ok(chunks.map_ok(decode_chunk))
     }
 
-    /// Like [`range_stream`](Self::range_stream), with encoded chunks, for the connection with `slots`.
+    /// Like [`range_stream`](Self::range_stream), with encoded chunks, for the connection with
+    /// `slots`.
     pub(crate) async fn range_stream_for(
         &self,
         request: RangeRequest,
@@ -580,7 +582,8 @@ impl Instance {
             .map_ok(|(response, _)| response)
     }
 
-    /// Like [`txn`](Self::txn), for a caller that sends the response on the connection with `slots`.
+    /// Like [`txn`](Self::txn), for a caller that sends the response on the connection with
+    /// `slots`.
     pub(crate) fn held_txn(
         &self,
         request: TxnRequest,

@@ -1,8 +1,9 @@
 //! The Lease API.
 //!
 //! Every lease has a stored record with a deadline. Writing each renewal would be expensive, so a
-//! lease can also be kept *in memory*. One server, the *primary*, then renews it and counts it down,
-//! and the stored deadline is only an upper limit. Other servers must ask for its remaining time.
+//! lease can also be kept *in memory*. One server, the *primary*, then renews it and counts it
+//! down, and the stored deadline is only an upper limit. Other servers must ask for its remaining
+//! time.
 //!
 //! A *standby* copies the keyspace of another cluster, its *source*. Until the standby is promoted,
 //! leases are renewed at the source, so only the source knows how much time they have left.
@@ -67,7 +68,8 @@ impl Instance {
     /// Fails if the ID is in use, the TTL is too large, the request is not admitted or the commit
     /// fails.
     pub async fn lease_grant(&self, mut request: LeaseGrantRequest) -> Result<LeaseGrantResponse> {
-        // Between servers, the TTL `i64::MAX` has another meaning, so a client's TTL stays below it.
+        // Between servers, the TTL `i64::MAX` has another meaning, so a client's TTL stays below
+        // it.
         request.ttl = (request.ttl.max(self.inner.options.min_ttl_seconds)).min(i64::MAX - 1);
         match self.submit(Request::LeaseGrant(request)).await? {
             Response::LeaseGrant(mut response) => {
@@ -374,10 +376,11 @@ impl Instance {
         response.transpose()
     }
 
-    /// Opens a view in which no large transaction is partly written, and waits for one if necessary.
+    /// Opens a view in which no large transaction is partly written, and waits for one if
+    /// necessary.
     ///
-    /// A large transaction is written in several steps. Readers of keys hide the unfinished steps by
-    /// using the history. The records that attach keys to leases have no history, so a reader of
+    /// A large transaction is written in several steps. Readers of keys hide the unfinished steps
+    /// by using the history. The records that attach keys to leases have no history, so a reader of
     /// those would see a part of the transaction.
     async fn view_of_attachments(&self) -> Result<(View, State)> {
         let mut states = self.inner.publisher.states();

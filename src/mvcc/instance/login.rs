@@ -4,8 +4,8 @@
 //! operator needs a member's status and a snapshot most when the quorum is lost. A member without a
 //! leader therefore also accepts an *unconfirmed* login, by its own copy of the users.
 //!
-//! That copy may be outdated, so an unconfirmed login gives only the status and a snapshot, and only
-//! while the member has no leader. Every other use of its token first checks the user and the
+//! That copy may be outdated, so an unconfirmed login gives only the status and a snapshot, and
+//! only while the member has no leader. Every other use of its token first checks the user and the
 //! password against the newest users, as an ordinary login would have done.
 
 use super::{ELECTION_GRACE, Inner, Instance};
@@ -32,8 +32,8 @@ impl Instance {
         self.log_in_with_quorum(&request.name, password).await
     }
 
-    /// Like [`authenticate`](Self::authenticate), but a member without a leader makes an unconfirmed
-    /// login. Its token is valid only on this server.
+    /// Like [`authenticate`](Self::authenticate), but a member without a leader makes an
+    /// unconfirmed login. Its token is valid only on this server.
     pub(crate) async fn authenticate_even_without_leader(
         &self,
         request: AuthenticateRequest,
@@ -154,8 +154,8 @@ impl Instance {
         Ok(owner_of(token, &rules))
     }
 
-    /// Fails if `credentials` are those of an unconfirmed login, and the users in `view` do not make
-    /// its owner an administrator.
+    /// Fails if `credentials` are those of an unconfirmed login, and the users in `view` do not
+    /// make its owner an administrator.
     ///
     /// A snapshot calls this once it has chosen its state. While it waited, the member may have
     /// found a leader and received data that the user must not read.

@@ -192,8 +192,9 @@ impl Instance {
         self.check_admin().await?;
 
         let (mut view, mut state) = self.view_of(Replica::Own).await?;
-        // A member whose own copy lags serves reads from a peer. A client may thus have seen revision
-        // 100 here while the copy is at 90. That is not a future revision, so wait for the copy.
+        // A member whose own copy lags serves reads from a peer. A client may thus have seen
+        // revision 100 here while the copy is at 90. That is not a future revision, so wait for the
+        // copy.
         let is_served_but_not_copied =
             (state.revision + 1..=self.state().revision).contains(&request.revision);
         if is_served_but_not_copied {
@@ -485,10 +486,10 @@ impl Instance {
 
     /// Raises the revision to the *floor* in `record`, if it is below that.
     ///
-    /// `force-new-cluster` and a restore of FoundationDB can lose the latest revisions, which clients
-    /// may already have seen. Using those numbers again for other changes would mislead the clients,
-    /// so the instance skips to a floor above them when it is next opened. A standby must keep the
-    /// revisions of its source, so it leaves this to its promotion.
+    /// `force-new-cluster` and a restore of FoundationDB can lose the latest revisions, which
+    /// clients may already have seen. Using those numbers again for other changes would mislead the
+    /// clients, so the instance skips to a floor above them when it is next opened. A standby must
+    /// keep the revisions of its source, so it leaves this to its promotion.
     pub(super) async fn pass_revision_floor(&self, record: Option<Bytes>) -> Result<()> {
         let inner = &self.inner;
         let is_standby =
