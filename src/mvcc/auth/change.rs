@@ -30,7 +30,7 @@ impl Rules {
                     .ok_or(Error::UserNotFound)?;
             }
             Change::UserChangePassword(request) => {
-                let user = self.user(&request.name)?;
+                let user = self.user_mut(&request.name)?;
                 if !has_no_password(user) {
                     user.password = password::hash_of(&request.hashed_password)?;
                 }
@@ -38,7 +38,7 @@ impl Rules {
             Change::UserGrantRole(request) => return self.grant_role(request),
             Change::UserRevokeRole(request) => {
                 self.protect_root(request.name == ROOT && request.role == ROOT)?;
-                let user = self.user(&request.name)?;
+                let user = self.user_mut(&request.name)?;
                 if !has_role(user, &request.role) {
                     return Err(Error::RoleNotGranted);
                 }
@@ -48,7 +48,7 @@ impl Rules {
             Change::RoleDelete(request) => self.delete_role(request)?,
             Change::RoleGrantPermission(request) => self.grant_permission(request)?,
             Change::RoleRevokePermission(request) => {
-                let role = self.role(&request.role)?;
+                let role = self.role_mut(&request.role)?;
                 let before = role.key_permission.len();
                 let is_other = |existing: &Permission| {
                     existing.key != request.key || existing.range_end != request.range_end
@@ -74,9 +74,11 @@ impl Rules {
             .keys()
             .filter(|name| !self.roles.contains_key(*name));
 
-        // Deleting a user or a role and adding it again revokes much in few changes. All revocations
-        // together therefore count as one change.
         let mut changes = deleted_users.count() + deleted_roles.count();
+
+        // The result must not exceed the real number of changes. A role that has lost 50
+        // permissions may not have had 50 revocations: it may have been deleted and added again. So
+        // all revocations together count as only one change.
         let mut has_revoked = false;
 
         for (name, user) in &self.users {
@@ -147,12 +149,12 @@ impl Rules {
         Ok(())
     }
 
-    fn user(&mut self, name: &str) -> Result<&mut User> {
+    fn user_mut(&mut self, name: &str) -> Result<&mut User> {
         let user = self.users.get_mut(name).ok_or(Error::UserNotFound)?;
         Ok(Arc::make_mut(user))
     }
 
-    fn role(&mut self, name: &str) -> Result<&mut Role> {
+    fn role_mut(&mut self, name: &str) -> Result<&mut Role> {
         let role = self.roles.get_mut(name).ok_or(Error::RoleNotFound)?;
         Ok(Arc::make_mut(role))
     }
@@ -179,7 +181,7 @@ impl Rules {
 
     fn grant_role(&mut self, grant: &AuthUserGrantRoleRequest) -> Result<bool> {
         let role_exists = grant.role == ROOT || self.roles.contains_key(&grant.role);
-        let user = self.user(&grant.user)?;
+        let user = self.user_mut(&grant.user)?;
         if !role_exists {
             return Err(Error::RoleNotFound);
         }
@@ -231,7 +233,7 @@ impl Rules {
             return Err(Error::InvalidAuthMgmt);
         }
 
-        let permissions = &mut self.role(&grant.name)?.key_permission;
+        let permissions = &mut self.role_mut(&grant.name)?.key_permission;
         // As in etcd, only the first of several permissions with the same key is updated in place.
         let index = permissions.partition_point(|existing| existing.key < *key);
         match permissions.get_mut(index) {

@@ -28,6 +28,8 @@ pub(crate) fn check(
             Ok(change) => {
                 progress((change.kv.key.len() + change.kv.value.len()) as u64);
                 let main = change.at.main;
+                // Each revision after the compacted one has a change. If 10 follows 7, then 8 and 9
+                // were lost.
                 if main - 1 > newest {
                     let first = newest + 1;
                     let last = main - 1;
@@ -85,10 +87,13 @@ fn apply_and_verify(
     } else {
         live.insert(Box::from(&kv.key[..]), latest)
     };
-    // A key that did not exist is created by this change, and had version 0.
-    let (created, version) = before.map_or((main, 0), |previous| {
+    // A put keeps the create revision of its key and raises the version by one. A key that did not
+    // exist is created by this change, and had version 0.
+    let (created, previous_version) = before.map_or((main, 0), |previous| {
         (previous.create_revision, previous.version)
     });
+
+    let expected_version = previous_version.saturating_add(1);
 
     let problem = if !change.is_deletion && kv.mod_revision != main {
         format!("claims to be modified at revision {}", kv.mod_revision)
@@ -96,16 +101,14 @@ fn apply_and_verify(
         // Compaction may have removed the previous version, so there is nothing to compare with.
         return None;
     } else if change.is_deletion {
-        if version != 0 {
+        if previous_version != 0 {
             return None;
         }
         "is deleted, but did not exist".to_owned()
-    } else if (kv.create_revision, kv.version) != (created, version.saturating_add(1)) {
+    } else if (kv.create_revision, kv.version) != (created, expected_version) {
         format!(
             "has version {} and create revision {}, but its history implies {} and {created}",
-            kv.version,
-            kv.create_revision,
-            version.saturating_add(1)
+            kv.version, kv.create_revision, expected_version
         )
     } else {
         return None;

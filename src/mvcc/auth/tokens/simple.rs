@@ -32,7 +32,8 @@ pub struct Simple {
 }
 
 /// Recently used tokens in two generations. When `recent` reaches half the limit, it replaces
-/// `older`.
+/// `older`, whose tokens are forgotten. That limits the memory without keeping the tokens in order
+/// of use, so that the usual check needs only a read lock.
 #[derive(Default)]
 struct Remembered {
     recent: HashMap<String, Used>,
