@@ -1,4 +1,8 @@
 //! All users and roles at one auth state, and the permission checks on them.
+//!
+//! `Rules` holds the stored records of users and roles. For fast checks, it derives from them the
+//! merged key ranges that each role may read and write (`Granted`), and the list of those for each
+//! user (`Access`). `RulesCache` keeps the latest rules, so a request need not read the store.
 
 use super::Caller;
 use super::ranges::{Range, Ranges, range};
@@ -356,9 +360,9 @@ type Loading = Shared<BoxFuture<'static, Result<Arc<Rules>>>>;
 #[derive(Debug, Default)]
 pub struct RulesCache {
     newest: RwLock<Arc<Rules>>,
-    /// The load in progress, shared because all requests need the same rules after a change. Any
-    /// waiter can drive it, since the one that started it may be a stream whose client has stopped
-    /// reading.
+    /// The load in progress. After a change, all requests need the same new rules, so they share
+    /// one load. The request that started it may be a stream that is no longer polled because its
+    /// client has stopped reading. It is therefore a shared future, which any waiter can drive.
     loading: Mutex<Option<(AuthState, Loading)>>,
 }
 
@@ -381,25 +385,33 @@ impl RulesCache {
                 return Ok(rules);
             }
 
-            let (loading, was_started_here) = self.loading(state, view, layout);
+            let (loading, was_started_here) = self.join_or_start_load(state, view, layout);
             let loaded = loading.clone().await;
+
+            // A load for another state may have replaced this one in the meantime, and must stay.
             self.loading
                 .lock()
                 .take_if(|(_, current)| current.ptr_eq(&loading));
             match loaded {
                 Ok(rules) => {
-                    self.put(&rules);
+                    self.keep_if_newer(&rules);
                     return Ok(rules);
                 }
                 Err(error) if was_started_here => return Err(error),
-                // The shared load may have used an older view, so retry with this one.
+                // Another request started the load with its own view, which may have expired. That
+                // must not fail this request, so it tries again.
                 Err(_) => {}
             }
         }
     }
 
     /// Returns the shared load for `state` and whether this call started it.
-    fn loading(&self, state: AuthState, view: &View, layout: &Layout) -> (Loading, bool) {
+    fn join_or_start_load(
+        &self,
+        state: AuthState,
+        view: &View,
+        layout: &Layout,
+    ) -> (Loading, bool) {
         let mut slot = self.loading.lock();
         if let Some((loading_state, loading)) = &*slot
             && *loading_state == state
@@ -416,7 +428,7 @@ impl RulesCache {
     }
 
     /// Caches `rules`, unless the cached ones are at least as new.
-    fn put(&self, rules: &Arc<Rules>) {
+    fn keep_if_newer(&self, rules: &Arc<Rules>) {
         let mut newest = self.newest.write();
         if rules.state.is_after(newest.state) {
             *newest = rules.clone();
