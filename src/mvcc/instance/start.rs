@@ -1,4 +1,15 @@
 //! Opens an instance: loads its state, connects its parts and starts its background tasks.
+//!
+//! The steps are:
+//!
+//! 1. Establish the instance's identity, and create its first records if it is new.
+//! 2. Register as a writer, and load the newest state.
+//! 3. Join the election, and announce this server to the others.
+//! 4. Connect the parts (`Inner::new`), and start their tasks (`Inner::start_tasks`).
+//! 5. Pass the *revision floor*, which is the least revision that the instance may serve after a
+//!    recovery. Only then does lease expiry start, because it creates revisions.
+//!
+//! The *host* of a tenant is the server's own instance, whose leader election the tenant shares.
 
 use super::open::{self, Found, Identity};
 use super::options::SNAPSHOTS_MAX;
@@ -165,8 +176,9 @@ impl Instance {
         store.begin_use(layout.prefix());
         let identity = open::establish(&store, name, found, &options.name, &resources).await?;
         let ((), registry_record, (writer, mut loaded)) = try_join!(
-            // Any server may have written the first records after the instance was deleted, and later
-            // writes under that prefix would be lost.
+            // Another server may have deleted the instance while its first records were being
+            // written. Those records then lie under a prefix that is no longer in use, and anything
+            // else written there would be lost.
             catalog::check_not_deleted(&store, name, &layout),
             registry::stored(&store, &layout, identity.member_id),
             load_as_writer(&store, &layout, &options, resources).boxed(),
@@ -486,7 +498,9 @@ async fn load_as_writer(
     let writer = writer_record::register(store, layout, clock::now_ms());
     let loaded = load(store, layout, options, resources);
     if store.is_on_disk() {
-        // The commit waits for any batch that an earlier open has left in the store's queue.
+        // An earlier open of this instance may have left a batch in the store's queue. A state that
+        // is loaded before that batch commits would be stale at once. The commit of the writer's
+        // record waits for the batch, so the state is loaded only afterwards.
         return Ok((writer.await?, loaded.await?));
     }
     try_join!(writer, loaded)
@@ -522,7 +536,8 @@ pub(super) async fn load(
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
     if let Some(stamp) = last_stamp {
         publisher.clock.resume(&stamp.record);
-        // A stamp that was saved before the last batch can be arbitrarily old.
+        // A stamp that was saved before the last batch can be arbitrarily old, so the lease clock
+        // continues only from the stamp of that batch itself.
         if stamp.record.sequence == state.batch.sequence {
             publisher.lease_clock.resume(&stamp);
         }

@@ -1,7 +1,12 @@
-//! The revision with which an instance continues when its clients may have seen another history.
+//! Chooses the revision with which an instance continues after a restore or a recovery.
 //!
-//! Two histories may share nothing but the time, so the revision comes from a clock that counts faster
-//! than an instance writes. A fixed increase would repeat revisions if one backup were restored twice.
+//! Suppose that a backup at revision 500 is restored, and clients have seen revision 800. If the
+//! instance continued at 501, it would reuse their revisions for other changes, and their caches
+//! would be wrong unnoticed. So the revision is raised, which etcd calls a *bump*.
+//!
+//! A fixed increase would repeat revisions if one backup were restored twice. The second restore
+//! may know nothing of the first, so the new revision comes from the wall clock. The *clock's
+//! revision* grows by 100,000 per second, which is faster than an instance writes.
 
 use super::clock;
 use crate::advice::raise_revision;
@@ -21,12 +26,13 @@ const PLAUSIBLE_MS: Range<i64> = EPOCH_MS..EPOCH_MS + LONG_REVISION / REVISIONS_
 /// How far the clocks of two machines may differ without a warning.
 const SKEW_MS: i64 = 60_000;
 
-/// Returns the new revision, if `known` is the highest one that any source shows, and clients may have
-/// seen `bump` more. The caller marks it as compacted. A `bump` of 0 keeps the revision.
+/// Returns the new revision, if `known` is the highest one that any source shows, and clients may
+/// have seen `bump` more. The caller marks it as compacted. A `bump` of 0 keeps the revision.
 ///
-/// The step to the clock's revision replaces the first [`BUMP_MARGIN`] of the bump. Adding that
-/// margin as well would take a recently raised revision beyond the clock. The next restore of older
-/// data would then get a lower revision than clients have seen.
+/// The result is normally the clock's revision, and that step replaces the first [`BUMP_MARGIN`] of
+/// the bump. Suppose that the margin were added as well, to a revision that was raised a minute
+/// ago. The clock needs almost three hours to count a billion revisions. A restore of older data in
+/// that time would get the clock's revision, which is lower than what clients have seen.
 pub(crate) fn revision_after(known: i64, bump: i64, now_ms: i64) -> i64 {
     if bump == 0 {
         return known;
@@ -51,7 +57,8 @@ pub(crate) fn revision_at_least(known: i64, bump: i64, now_ms: i64) -> i64 {
     if revision - known >= bump {
         return revision;
     }
-    // The result still depends on the time, so a repeated restore gets other revisions.
+    // Adding to `revision` instead of `known` keeps the result dependent on the time, so a repeated
+    // restore gets other revisions.
     revision.saturating_add(bump.min(BUMP_MARGIN))
 }
 
@@ -94,15 +101,18 @@ pub(crate) fn clock_revision(revision: i64, time_ms: i64) -> i64 {
         return 0;
     }
     if revision >= LONG_REVISION {
-        // 0.3.0 and 0.4.0 count microseconds, so an instance that they have raised keeps that clock.
+        // Releases 0.3.0 and 0.4.0 took the revision from the microseconds since 1970. An instance
+        // that they have raised is far beyond the formula below, so it keeps using theirs.
         return time_ms.saturating_mul(1000).saturating_add(BUMP_MARGIN);
     }
     (time_ms - EPOCH_MS).saturating_mul(REVISIONS_PER_MS)
 }
 
-/// Returns the least Raft term of a cluster that keeps its ID through a recovery. Clients such as
-/// Patroni ignore a server whose term is below one that they have seen. The lost members' terms are
-/// unknown, so this one counts tenths of a second, which is faster than elections follow each other.
+/// Returns the least Raft term of a cluster that keeps its ID through a recovery.
+///
+/// Clients such as Patroni ignore a server whose term is below one that they have seen. A recovery
+/// replaces members that are gone, and cannot know which terms they reached. So the term is the
+/// number of tenths of a second since [`EPOCH_MS`], which grows faster than elections can raise it.
 pub(crate) fn recovery_term() -> u64 {
     (clock_revision(0, clock::now_ms()) / (100 * REVISIONS_PER_MS)).unsigned_abs()
 }

@@ -83,8 +83,8 @@ impl Clock {
         self.started_ms.load(Ordering::Relaxed)
     }
 
-    /// Resumes from the last writer's clock: equally far behind the wall clock, but never before
-    /// its last batch.
+    /// Resumes from the last writer's clock. If that was 5 seconds behind the writer's wall clock,
+    /// this one starts 5 seconds behind its own, but never before the time of the last batch.
     ///
     /// An offset ahead of the wall clock is not adopted. The last writer's wall clock may have been
     /// wrong, and tokens may expire late but never early.
@@ -112,6 +112,10 @@ impl Clock {
     ///
     /// The clock is moved forward immediately. It is set back only after several consecutive
     /// batches agree, because tokens issued by a slow clock expire early on other servers.
+    ///
+    /// Suppose that the batch was committed between 10,000 and 10,200 on this clock. A timestamp of
+    /// 10,900 shows that this clock is behind. A timestamp of 8,000 shows that it is at least 1,500
+    /// ahead, since the commit is assumed to have taken at most 500 milliseconds.
     pub fn synchronize(&self, time_ms: i64, since_ms: i64, until_ms: i64) {
         let mut ahead_ms = self.ahead_ms.lock();
         ahead_ms.push(since_ms - time_ms - COMMIT_MS);

@@ -17,9 +17,10 @@ use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How far the leader's clock may be ahead of another server's stamp, in milliseconds. A stamp is
-/// older than it seems by the time of its commit. If each one set the clock back, the clock would
-/// stand still while servers take turns to write.
+/// How far a server's clock may be ahead of the stamp of a server that does not lead, in
+/// milliseconds. A stamp is taken before its batch commits, so it is already old when others see
+/// it. If each one set their clocks back, the clock would stand still while servers take turns to
+/// write. In return, a server that does not lead adds this much to the deadlines that it writes.
 pub(crate) const TOLERANCE_MS: i64 = 500;
 /// Minimum length of an outage or of a process stall.
 const MIN_OUTAGE: Duration = Duration::from_secs(2);
@@ -96,10 +97,10 @@ struct Inner {
     confirmed: Instant,
     /// The sequence number of the newest stamp of another server.
     observed: u64,
-    /// The latest time to which that stamp let this clock be ahead, or `None` if the leader has
-    /// changed since.
+    /// The latest time that this clock was allowed to show when it saw that stamp, or `None` if the
+    /// leader has changed since.
     allowed_ms: Option<i64>,
-    /// Whether an older version wrote that stamp.
+    /// Whether that stamp comes from an older version, which has no lease clock.
     follows_older: bool,
     /// When this server last stamped a batch.
     stamped: Instant,
@@ -130,6 +131,7 @@ impl Inner {
         (self.time_us(Instant::now()) / 1000) as i64
     }
 
+    /// Makes the clock show `time_ms` now, and records the step in `adjusted_us`.
     fn set(&mut self, time_ms: i64) {
         let time_us = i128::from(time_ms) * 1000;
         let now = Instant::now();
@@ -139,6 +141,15 @@ impl Inner {
         self.confirmed = now;
         // The deadlines in memory refer to the counted time, which no adjustment may move.
         debug_assert_eq!(self.time_us(now) - self.adjusted_us, counted_us);
+    }
+
+    /// Starts a grace period if a tick is long overdue. The process has then stalled, and the
+    /// keep-alives that clients sent in the meantime are only now being read.
+    fn suspend_expiry_if_stalled(&mut self, now: Instant) {
+        if self.ticked.is_some_and(|at| now - at >= MIN_OUTAGE) {
+            self.ticked = Some(now);
+            self.grace_until = self.grace_until.max(now + STALL_GRACE);
+        }
     }
 }
 
@@ -166,13 +177,16 @@ impl LeaseClock {
         self.0.lock().now_ms()
     }
 
-    /// Returns a time that advances with this clock, but that no other server's stamp adjusts.
+    /// Returns the *counted time*, which advances with this clock but is never adjusted. If a stamp
+    /// sets the clock back from 9,000 to 8,000, the counted time stays where it was. The deadlines
+    /// of leases in memory refer to it, so that an adjustment neither shortens nor extends them.
     pub(crate) fn counted_ms(&self) -> i64 {
         let inner = self.0.lock();
         ((inner.time_us(Instant::now()) - inner.adjusted_us) / 1000) as i64
     }
 
-    /// Asks for a stamp soon, for a server that has started from an old one.
+    /// Asks the leader's lease task to commit a batch soon. A server that has just connected starts
+    /// from the last stored stamp, so its clock is behind until it sees a new one.
     pub(crate) fn want_stamp(&self) {
         self.0.lock().is_stamp_wanted = true;
     }
@@ -181,7 +195,7 @@ impl LeaseClock {
         self.0.lock().is_stamp_wanted
     }
 
-    /// Returns the time for the stamp of a batch.
+    /// Returns the time for the stamp of a batch, and records that this server has stamped one.
     pub fn stamp_ms(&self) -> i64 {
         let mut inner = self.0.lock();
         inner.stamped = Instant::now();
@@ -225,11 +239,14 @@ impl LeaseClock {
         inner.set(stamp.time_ms());
     }
 
-    /// Adjusts the clock to another server's `stamp`. `published` is the sequence number of the newest
-    /// batch that this server has seen.
+    /// Adjusts the clock to another server's `stamp`. `published` is the sequence number of the
+    /// newest batch that this server has seen.
     ///
-    /// The batch may have set deadlines, so a clock that is ahead of it is always set back. It moves
-    /// forward only to a leader's stamp, unless `follows_all` is set.
+    /// Suppose that the leader grants a lease of 5 seconds at time 1,000, so its deadline is 6,000.
+    /// A server whose clock shows 3,000 would end that lease two seconds early. So a clock that is
+    /// ahead is always set back: to the stamp of a leader, or to [`TOLERANCE_MS`] after any other.
+    ///
+    /// A clock that is behind moves forward only to a leader's stamp, unless `follows_all` is set.
     pub fn observe(&self, stamp: &Stamp, published: u64, follows_all: bool) {
         let mut inner = self.0.lock();
         if stamp.record.sequence <= inner.observed {
@@ -241,7 +258,8 @@ impl LeaseClock {
 
         let time_ms = stamp.time_ms();
         let leads = stamp.record.leads;
-        // A leader adds no margin to its deadlines, even if it has been replaced without knowing.
+        // A server that believes that it leads adds no margin to its deadlines, even if it has been
+        // replaced, so its stamp gets no tolerance.
         let mut latest_ms = if leads {
             time_ms
         } else {
@@ -249,9 +267,10 @@ impl LeaseClock {
         };
         let previous_limit_ms = inner.allowed_ms.replace(latest_ms);
         if stamp.record.sequence > published + 1 {
-            // This server has missed batches, and the writer may have used up the tolerance for
-            // their stamps. Those follow the last stamp that this server has seen, so keep to its
-            // limit.
+            // This server has missed batches. The writer has seen them, and its clock may already
+            // be ahead of their stamps by the tolerance. Allowing it again would double it, and
+            // end the leases of those batches early. They came after the last stamp that this
+            // server saw, so the limit from that stamp is safe for them too.
             latest_ms = previous_limit_ms
                 .unwrap_or(time_ms)
                 .clamp(time_ms, latest_ms);
@@ -274,8 +293,8 @@ impl LeaseClock {
     }
 
     /// Returns what a server other than the leader must add to a deadline, in milliseconds, because
-    /// the leader's clock may be ahead. An older version stays on the keyspace clock, which is at
-    /// `keyspace_ms`.
+    /// the leader's clock may be ahead. A leader of an older version expires leases by the keyspace
+    /// clock, which is at `keyspace_ms`, so the margin then also covers the distance to that clock.
     pub fn margin_ms(&self, keyspace_ms: i64) -> i64 {
         let inner = self.0.lock();
         if inner.follows_older {
@@ -290,23 +309,19 @@ impl LeaseClock {
         self.0.lock().grace_until = Instant::now() + time;
     }
 
-    /// Returns whether lease expiry is suspended. Also suspends it after a stall, since keep-alives
-    /// sent during the stall are only now being read.
+    /// Returns whether lease expiry is suspended. If the process has just stalled, this call starts
+    /// the suspension, because it may run before the next tick does.
     pub fn is_expiry_suspended(&self) -> bool {
         let mut inner = self.0.lock();
         let now = Instant::now();
-        if inner.ticked.is_some_and(|at| now - at >= MIN_OUTAGE) {
-            inner.ticked = Some(now);
-            inner.grace_until = inner.grace_until.max(now + STALL_GRACE);
-        }
+        inner.suspend_expiry_if_stalled(now);
         now < inner.grace_until
     }
 
     /// Ticks periodically, so that a stall can be detected.
     pub async fn tick_forever(&self) {
         loop {
-            // This call is made for its side effect: it starts a grace period after a stall.
-            self.is_expiry_suspended();
+            self.0.lock().suspend_expiry_if_stalled(Instant::now());
             self.0.lock().ticked = Some(Instant::now());
             tokio::time::sleep(TICK).await;
         }
@@ -329,7 +344,11 @@ impl LeaseClock {
     }
 
     /// Like [`expiry_time_ms`](Self::expiry_time_ms), for an expiry check that was due at `due_ms`.
-    /// The check stays due however long it takes, although that time may not count.
+    ///
+    /// Suppose that a check is due at 6,000, is submitted then, and waits three seconds for the
+    /// store. The clock counts that outage as 0.1 seconds, so subtracting the wait gives 3,100, and
+    /// the lease would not expire. The result is therefore at least `due_ms`, provided that a lease
+    /// with that deadline may expire now.
     pub fn check_time_ms(&self, at: Instant, due_ms: i64) -> i64 {
         self.expiry_time_ms(at).max(due_ms.min(self.due_until_ms()))
     }

@@ -4,6 +4,10 @@
 //! record of a lease that it [renews in memory](super::LeaseRecord::is_in_memory) has only an upper
 //! bound of the deadline. [`Renewals`] has the real one.
 //!
+//! A lease *leaves* memory when a batch writes its real deadline or revokes it. From the evaluation
+//! of that batch until its outcome is known, the primary must not renew the lease in memory: the
+//! batch could still commit, and end the lease before the TTL that was just acknowledged.
+//!
 //! All times in [`Renewals`] are [`LeaseClock::counted_ms`](super::lease_clock::LeaseClock).
 
 use bytes::{Buf, Bytes};
@@ -51,12 +55,13 @@ pub(crate) struct Renewal {
     ttl_ms: i64,
     /// When the TTL last started.
     renewed_ms: i64,
-    /// How long after that the deadline is written, so that the lease leaves memory.
+    /// How long after that the lease leaves memory, unless it is renewed again.
     stays_ms: i64,
-    /// The first batch whose state shows the outcome of every batch in which this server has
-    /// changed the lease's record. A view of an older state must not be used for a renewal.
+    /// The lowest batch sequence number that a view must have to be used for a renewal. If this
+    /// server changes the lease's record in batch 8, it is 8: a view at batch 7 still shows the old
+    /// record, although batch 8 may commit at any moment.
     min_sequence: u64,
-    /// Whether such a batch takes the lease out of memory.
+    /// Whether the batch at `min_sequence` takes the lease out of memory.
     is_leaving: bool,
 }
 
@@ -102,15 +107,20 @@ pub(crate) enum Checked {
     Leaves(i64),
 }
 
-/// The leases that this server renews in memory. They count only while the [`Primary`] record has
-/// this table's ID.
+/// The leases that this server renews in memory.
+///
+/// They are valid only while the stored [`Primary`] record has this table's ID, because another
+/// primary may have renewed them otherwise. So the methods take `primary`, the ID that the caller
+/// has read from that record, and find no lease if it differs.
 #[derive(Debug)]
 pub(crate) struct Renewals(Mutex<Inner>);
 
 #[derive(Debug)]
 struct Inner {
+    /// The ID with which this server appears in the [`Primary`] record.
     id: u64,
     leases: HashMap<i64, Renewal>,
+    /// Whether the instance is closing, so that grants and renewals must be written.
     is_closed: bool,
 }
 
@@ -246,8 +256,9 @@ impl Renewals {
         }
     }
 
-    /// Checks a lease for a batch that follows batch `base_sequence`. A lease that is due is not
-    /// renewed in memory until the outcome of that batch is known.
+    /// Decides whether a lease leaves memory in the batch that follows batch `base_sequence`. If it
+    /// does, it is marked as leaving, and is not renewed in memory until that batch's outcome is
+    /// known.
     pub(crate) fn check(
         &self,
         primary: u64,

@@ -1,4 +1,11 @@
-//! Records how far compaction has deleted the history, and which revisions long reads have pinned.
+//! Records how far compaction has deleted the history, and lets long reads pause that deletion.
+//!
+//! A compaction first commits the compacted revision, and deletes the older history later, in
+//! batches. Each batch updates the [`Progress`] record.
+//!
+//! A reader that needs the history for longer than one view lasts writes a *hold* record, and
+//! renews it until it is done. Deletion pauses while any hold is active. A hold that is not renewed
+//! expires, so a reader that crashes cannot stop compaction for good.
 
 use super::clock::now_ms;
 use super::{Layout, Revision};
@@ -41,8 +48,9 @@ const HOLD_ATTEMPTS: usize = 100;
 pub(crate) struct Progress {
     /// Compaction is complete up to this revision.
     pub(crate) complete: i64,
-    /// The next change to examine. The next compaction examines this one's last revision again,
-    /// because a tombstone at the compacted revision is kept until then.
+    /// The next change to examine. When a compaction to revision 500 finishes, this moves back to
+    /// the first change of 500. That compaction has kept the tombstones of revision 500, and the
+    /// next one must find them.
     pub(crate) next: Revision,
 }
 
@@ -118,7 +126,8 @@ pub(crate) async fn target(view: &View, layout: &Layout) -> Result<Option<i64>> 
 }
 
 /// Returns whether deletion may have removed a change from `revision` on, or a version that such a
-/// change has replaced.
+/// change has replaced. The target counts as well as the progress, because a batch can look ahead
+/// and delete a version before it reaches the change that replaces it.
 pub(crate) async fn may_have_reached(view: &View, layout: &Layout, revision: i64) -> Result<bool> {
     let (next, target) = tokio::try_join!(next(view, layout), target(view, layout))?;
     Ok(next.main >= revision || target >= Some(revision))
@@ -167,16 +176,26 @@ fn hold_key(layout: &Layout, holder: u64) -> Bytes {
     layout.meta(&format!("{META_HELD}{holder:016x}"))
 }
 
-/// The hold records, each with the time this server first saw its current value. The timestamps in
-/// the records are ignored because they come from other servers' clocks.
+/// The hold records, as pairs of key and value, each with the time this server first saw that pair.
+/// A renewal changes the value, and so counts as a new hold. The timestamps in the values are not
+/// used as times, because they come from other servers' clocks.
 pub(crate) type Holders = HashMap<(Bytes, Bytes), Instant>;
 
-/// Returns the operations that remove expired holds, or `None` if a hold is still active.
-pub(crate) async fn released(
+/// Whether holds prevent the deletion of history.
+pub(crate) enum HoldStatus {
+    /// At least one hold is active.
+    Held,
+    /// No hold is active. `clear_expired` removes the records of those that have expired.
+    Released { clear_expired: Vec<Op> },
+}
+
+/// Reads the hold records into `holders`, which the caller keeps between calls, and returns whether
+/// any hold is active.
+pub(crate) async fn check_holds(
     view: &View,
     layout: &Layout,
     holders: &mut Holders,
-) -> Result<Option<Vec<Op>>> {
+) -> Result<HoldStatus> {
     let start = hold_key(layout, 0);
     let end = hold_key(layout, u64::MAX);
     let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
@@ -190,10 +209,13 @@ pub(crate) async fn released(
         .values()
         .any(|first_seen| first_seen.elapsed() < HOLD_DURATION);
     if is_held {
-        return Ok(None);
+        return Ok(HoldStatus::Held);
     }
+
     let clears = holders.keys().map(|(key, _)| Op::Clear(key.clone()));
-    Ok(Some(clears.collect()))
+    Ok(HoldStatus::Released {
+        clear_expired: clears.collect(),
+    })
 }
 
 /// Returns whether the history from `revision` on is still complete.

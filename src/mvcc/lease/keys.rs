@@ -1,4 +1,8 @@
 //! Deletes the keys of a lease that is being revoked.
+//!
+//! A lease can have more keys than fit in one batch. The overlay then either commits the deletions
+//! in steps, which become visible together, or lets an expired lease lose its keys in *parts*, each
+//! with a revision of its own. A corrupt key is skipped, so that it does not keep the others alive.
 
 use crate::error::{Error, Result};
 use crate::mvcc::overlay::Overlay;
@@ -79,8 +83,10 @@ impl Deletion {
                 }
                 match self.delete_key(overlay, key).await {
                     Ok(()) => {}
-                    // Failing disk reads block all writes, so stop at the deadline. The first
-                    // failure alone may exceed it, so it does not stop the loop.
+                    // A read of a corrupt key can take long, and all other writes wait meanwhile.
+                    // So give up on the remaining keys after the deadline. The first failure alone
+                    // may exceed it, and stopping there would never get past that key. So only a
+                    // later failure ends the loop.
                     Err(_) if self.corruption.is_some() && overlay.check_deadline().is_err() => {
                         self.next = None;
                         return Ok(());

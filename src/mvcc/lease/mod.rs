@@ -125,23 +125,34 @@ pub async fn keep_alive(
     if primary::admit(overlay, request.id, lease.ttl_seconds, Duration::MAX).await? {
         primary::extend(overlay, request.id, lease);
     } else if was_in_memory {
-        // The primary can still renew the lease in memory until this batch is committed, so the
-        // time until then must not count. The batch's stamp sets the other servers' clocks back.
-        let now_ms = overlay.clock().now_ms().saturating_add(TOLERANCE_MS);
-        overlay.tally.set_back_ms.get_or_insert(now_ms);
-        let least_ms = now_ms.saturating_add(lease.ttl_seconds.saturating_mul(1000));
-        lease.deadline_ms = lease.deadline_ms.max(least_ms);
-        reschedule(overlay, request.id, lease);
+        renew_out_of_memory(overlay, request.id, lease);
     } else if !lease.is_started() || lease.deadline_ms < lease.due_ms {
         // The lease has no check yet, or the clock was set back after the check was scheduled.
         reschedule(overlay, request.id, lease);
     } else {
+        // The scheduled check stays, and moves itself to the new deadline when it comes due.
         overlay.set_lease(request.id, Some(lease));
     }
 
     overlay.tally.renewed += 1;
     response.ttl = lease.ttl_seconds;
     Ok(response)
+}
+
+/// Writes the renewal of a lease that a primary has in memory, when this server cannot renew it in
+/// memory itself. The write replaces the stored bound with a real deadline.
+///
+/// Until this batch commits, the primary can acknowledge further renewals. If the commit takes a
+/// second, the last of them may be promised a deadline one second after the one written here. So
+/// the time until the commit must not count. This server sets its clock back after the commit, and
+/// the batch's stamp sets the other servers' clocks back.
+fn renew_out_of_memory(overlay: &mut Overlay, id: i64, mut lease: LeaseRecord) {
+    let now_ms = overlay.clock().now_ms().saturating_add(TOLERANCE_MS);
+    overlay.tally.set_back_ms.get_or_insert(now_ms);
+
+    let least_ms = now_ms.saturating_add(lease.ttl_seconds.saturating_mul(1000));
+    lease.deadline_ms = lease.deadline_ms.max(least_ms);
+    reschedule(overlay, id, lease);
 }
 
 /// Starts the full TTL of a copied lease, unless a keep-alive has done so.
@@ -243,7 +254,8 @@ fn move_entry(overlay: &mut Overlay, id: i64, lease: LeaseRecord, due_ms: i64) -
     moved
 }
 
-/// Returns the time on the lease clock `ttl_seconds` from now, in milliseconds.
+/// Returns the time on the lease clock `ttl_seconds` from now, in milliseconds. On a server that
+/// does not lead, it includes a margin, because the leader's clock may be ahead.
 fn deadline_ms(overlay: &Overlay, ttl_seconds: i64) -> i64 {
     let now_ms = overlay.clock().now_ms();
     let now_ms = now_ms.saturating_add(overlay.options.lease_margin_ms);

@@ -2,6 +2,10 @@
 //!
 //! While a lease is in memory, its stored deadline is only an upper *bound* of the real one, which
 //! the primary alone knows. A renewal needs no write as long as it stays within the bound.
+//!
+//! For example, a lease of 60 seconds that is granted at second 0 gets a bound of 390: its TTL,
+//! plus [`HORIZON`], plus half its TTL. The primary moves the bound before renewals reach it. If
+//! they stop, it writes the real deadline, and the expiry scan then revokes the lease.
 
 use super::{deadline_ms, move_entry, reschedule};
 use crate::error::Result;
@@ -16,6 +20,9 @@ pub(crate) const HORIZON: Duration = Duration::from_secs(300);
 
 /// Starts the TTL of a lease in memory, if this server leads and is the primary. Returns whether it
 /// did. The caller must then write the lease with [`bounded`].
+///
+/// If the keyspace has never had a primary, this makes the leader its first one. `stays` is how
+/// long the lease stays in memory without a renewal, and is limited to the TTL.
 pub(super) async fn admit(
     overlay: &mut Overlay,
     id: i64,
@@ -51,8 +58,9 @@ pub(super) fn bounded(overlay: &Overlay, ttl_seconds: i64) -> LeaseRecord {
     LeaseRecord::in_memory(ttl_seconds, bound_ms)
 }
 
-/// Returns how much of a lease's bound this server may use. Another server's clock can be ahead by
-/// the time since this server's last batch.
+/// Returns the latest deadline that this server may acknowledge from memory. Another server would
+/// end the lease when its own clock reaches the stored bound. That clock can be ahead by the time
+/// since this server's last batch, so that time is subtracted.
 fn usable_bound_ms(overlay: &Overlay, lease: &LeaseRecord) -> i64 {
     lease.deadline_ms - overlay.clock().since_stamp().as_millis() as i64
 }
@@ -93,6 +101,7 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
     let clock = overlay.clock();
     let renewals = overlay.renewals();
     let (Some(lease), Some(primary)) = (lease, primary) else {
+        // The lease is revoked, or its stored deadline is already the real one.
         renewals.leave(id, sequence);
         return Ok(());
     };
@@ -105,7 +114,8 @@ pub(crate) async fn check(overlay: &mut Overlay, id: i64) -> Result<()> {
             }
         }
         Checked::Leaves(left_ms) => {
-            let deadline_ms = deadline_ms(overlay, 0).saturating_add(left_ms.max(0));
+            let now_with_margin_ms = deadline_ms(overlay, 0);
+            let deadline_ms = now_with_margin_ms.saturating_add(left_ms.max(0));
             let exact = LeaseRecord {
                 deadline_ms: deadline_ms.min(lease.deadline_ms),
                 ..lease

@@ -7,11 +7,16 @@
 //! proportional to the number of changes, not to the amount of stored data. On a store that packs
 //! appended records, deletion uses a [`Lookahead`]. Progress is written with each batch, so an
 //! interrupted compaction resumes where it stopped.
+//!
+//! The *target* is the revision to which a compaction compacts. A *tombstone* is a change that
+//! deletes a key. Suppose that a key is put at revisions 3 and 5 and deleted at 8. A compaction to
+//! 8 deletes both puts. It keeps the tombstone, because a watch may still start at revision 8. The
+//! next compaction examines revision 8 again, and deletes the tombstone.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::retention::{
-    self, Holders, META_PROGRESS, META_TARGET, PAGE, Progress, released,
+    self, HoldStatus, Holders, META_PROGRESS, META_TARGET, PAGE, Progress,
 };
 use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, identity, lookup};
 use crate::mvcc::publish::Publisher;
@@ -26,8 +31,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The metadata record that maps times to revisions. Each sample is a keyspace clock time in Unix
-/// milliseconds and the latest revision at that time.
+/// The metadata record that maps times to revisions. It is a sequence of [`Sample`]s.
 const META_SAMPLES: &str = "compaction samples";
 /// The limits of a lookahead. The item limit is small in unit tests so that they reach it.
 const AHEAD: PageLimit = PageLimit {
@@ -79,11 +83,22 @@ pub enum AutoCompaction {
     Revisions(i64),
 }
 
-/// The set of changes that upcoming changes replace. On a store that
-/// [packs](crate::store::Store::packs) records, compaction rewrites every change that it passes and
-/// keeps, so it looks ahead for those it can delete right away.
+/// The latest revision at some time. Periodic compaction finds the age of revisions from these.
+#[derive(Clone, Copy)]
+struct Sample {
+    /// The time on the keyspace clock, in Unix milliseconds.
+    at_ms: i64,
+    revision: i64,
+}
+
+/// The result of reading ahead in the history, to find the changes that later ones replace.
+///
+/// On a store that [packs](crate::store::Store::packs) records, compaction clears each pack that it
+/// passes, and rewrites the changes that it keeps as single records. If a key is put at revisions 3
+/// and 5, it would rewrite the first put only to delete it on reaching the second. With a
+/// lookahead, it already knows at revision 3 that the put is replaced, and deletes it there.
 pub(crate) struct Lookahead {
-    /// Where the scan started. Every change in `from..at` that is in `replaced` was deleted when
+    /// Where the scan started. Every change in `from..at` that is in `obsolete` was deleted when
     /// compaction passed it.
     from: Revision,
     /// The next change that compaction examines.
@@ -91,7 +106,7 @@ pub(crate) struct Lookahead {
     /// The exclusive end of the scanned changes.
     until: Revision,
     /// The changes from `from` on that a scanned change replaces.
-    replaced: HashSet<Revision>,
+    obsolete: HashSet<Revision>,
 }
 
 impl Lookahead {
@@ -101,7 +116,7 @@ impl Lookahead {
             from,
             at: from,
             until: from,
-            replaced: HashSet::new(),
+            obsolete: HashSet::new(),
         };
         let started_at = Instant::now();
         let mut count = 0;
@@ -116,7 +131,7 @@ impl Lookahead {
                 if let Some(replaced) = change.replaced
                     && replaced.revision >= from
                 {
-                    ahead.replaced.insert(replaced.revision);
+                    ahead.obsolete.insert(replaced.revision);
                 }
                 ahead.until = revision.next();
                 if count >= AHEAD.items || bytes >= AHEAD.bytes {
@@ -186,6 +201,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
                 Ok(compacted) => target = *compacted,
                 Err(_) => return,
             }
+
             let earliest = Instant::now() + DELETION_DELAY;
             Box::pin(wait_for_watchers(&job, &hub, target)).await;
             if job.has_peers() {
@@ -196,7 +212,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
         let complete = if job.leads() {
             delete_page(&job, target, &mut ahead, &mut holders).await
         } else {
-            follow(&mut job, target, &mut leader_progress, &mut holders).await
+            wait_for_leader(&mut job, target, &mut leader_progress, &mut holders).await
         };
         match complete {
             Ok(complete) if complete >= target => {
@@ -270,21 +286,15 @@ pub(crate) async fn delete_page(
     if before.next >= Revision::first_of(target + 1) {
         return Ok(target);
     }
-    let Some(expired_holds) = released(&view, layout, holders).await? else {
+    let holds = retention::check_holds(&view, layout, holders).await?;
+    let HoldStatus::Released { clear_expired } = holds else {
         // A reader still holds the history, so nothing may be deleted yet.
         tokio::time::sleep(FOLLOW_INTERVAL).await;
         return Ok(before.complete);
     };
 
-    let target = match retention::target(&view, layout).await? {
-        // A compaction leaves the tombstones at its own revision to the next one, which starts at
-        // that revision. A compaction interrupted within that revision must be finished first.
-        Some(last_target) if last_target == before.next.main && before.next.sub > 0 => last_target,
-        // So must one with a later target, because it has deleted versions that this one would
-        // expect to exist.
-        Some(last_target) if last_target > target => last_target,
-        _ => target,
-    };
+    let last_target = retention::target(&view, layout).await?;
+    let target = choose_target(target, last_target, before.next);
 
     // Discard the lookahead if another server advanced the progress, because it deleted different
     // changes.
@@ -299,7 +309,7 @@ pub(crate) async fn delete_page(
     };
 
     let (mut ops, after) = plan_deletions(&view, layout, before, target, ahead.as_ref()).await?;
-    ops.extend(expired_holds);
+    ops.extend(clear_expired);
     ops.push(after.write(layout));
     let record = Bytes::copy_from_slice(&target.to_be_bytes());
     ops.push(Op::Set(layout.meta(META_TARGET), record));
@@ -326,13 +336,45 @@ pub(crate) async fn delete_page(
     }
 }
 
-/// Waits for the leader to make progress towards `target`, or for the next poll, and returns the
-/// same as [`delete_page`]. `last` is the leader's last observed progress and when it was first
-/// seen.
-async fn follow(
+/// Returns the target of the next deletion batch. That is `requested`, unless an interrupted
+/// compaction must be finished first. `last_target` is the target of the previous batch, and `next`
+/// is the first change that it did not examine.
+fn choose_target(requested: i64, last_target: Option<i64>, next: Revision) -> i64 {
+    let Some(last_target) = last_target else {
+        return requested;
+    };
+
+    // Suppose that a compaction to 500 stopped halfway through the changes of revision 500. It has
+    // kept the tombstones in the first half, and a compaction to 900 that continued from there
+    // would never delete them. Finishing the first one moves `next` back to the start of 500.
+    let stopped_within_target = last_target == next.main && next.sub > 0;
+
+    // Suppose that another server began a compaction to 900, and this one knows only of 500. The
+    // other's lookahead may have deleted a version that was replaced at 700, and so was still
+    // current at 500. Deletion must then continue to 900, where that version is not needed.
+    let had_later_target = last_target > requested;
+
+    if stopped_within_target || had_later_target {
+        last_target
+    } else {
+        requested
+    }
+}
+
+/// The leader's deletion progress, as another server last read it.
+struct LeaderProgress {
+    progress: Progress,
+    /// Since when the leader has made no progress, although no hold has stopped it.
+    unchanged_since: Instant,
+}
+
+/// Waits for the leader to make progress towards `target`, or for the next poll. Returns the
+/// revision up to which deletion was complete before the wait. The caller keeps `last` between
+/// calls, so that a stalled leader is noticed.
+async fn wait_for_leader(
     job: &mut Job,
     target: i64,
-    last: &mut Option<(Progress, Instant)>,
+    last: &mut Option<LeaderProgress>,
     holders: &mut Holders,
 ) -> Result<i64> {
     let previous = last.take();
@@ -346,15 +388,19 @@ async fn follow(
     }
 
     // A leader that waits for a hold has not stalled.
-    let is_held = released(&view, &job.layout, holders).await?.is_none();
+    let holds = retention::check_holds(&view, &job.layout, holders).await?;
+    let is_held = matches!(holds, HoldStatus::Held);
     let unchanged_since = match previous {
-        Some((previous, unchanged_since)) if previous == progress && !is_held => unchanged_since,
+        Some(previous) if previous.progress == progress && !is_held => previous.unchanged_since,
         _ => Instant::now(),
     };
     if unchanged_since.elapsed() >= STALL_TIMEOUT {
         return Err(Error::NotDeleted);
     }
-    *last = Some((progress, unchanged_since));
+    *last = Some(LeaderProgress {
+        progress,
+        unchanged_since,
+    });
 
     tokio::select! {
         () = changed => {}
@@ -365,6 +411,9 @@ async fn follow(
 }
 
 /// Returns the next deletions of a compaction to `target`, and the progress after them.
+///
+/// It examines one page of changes. Each change can make two history records unnecessary: that of
+/// the version it replaces, and its own. Their index entries and blobs are deleted too.
 async fn plan_deletions(
     view: &View,
     layout: &Layout,
@@ -390,37 +439,43 @@ async fn plan_deletions(
     let mut blob_records = view.get_many(&keys).await?.into_iter();
 
     let mut ops = Vec::new();
-    let mut pruned = Vec::new();
+    let mut history_keys = Vec::new();
     let mut blobs = Vec::new();
     let mut large_bytes = 0;
 
     for (store_key, revision, change) in changes {
-        let mut replaced_put = None;
+        // Delete the previous version of the key. `blob_records` has one item for each such version
+        // that is still stored and has a blob, in the order of this loop.
+        let mut previous_put = None;
         if let Some(replaced) = change.replaced {
             if is_still_stored(&replaced, ahead) {
                 if replaced.is_blob
                     && let Some(record) = blob_records.next().flatten()
                 {
-                    replaced_put = Change::decode(replaced.revision, record)?.put;
+                    previous_put = Change::decode(replaced.revision, record)?.put;
                 }
-                pruned.push(layout.history(replaced.revision));
+                history_keys.push(layout.history(replaced.revision));
             }
+            // Only some versions have an index entry, except in the revisions up to `dense_until`.
             if replaced.revision.main <= dense_until || change.may_replace_indexed() {
                 ops.push(Op::Clear(layout.index(&change.key, replaced.revision)));
             }
         }
 
-        let is_replaced = ahead.is_some_and(|ahead| ahead.replaced.contains(&revision));
-        let is_old_deletion = change.put.is_none() && revision.main < target;
-        if is_replaced || is_old_deletion {
-            pruned.push(store_key);
+        // Delete this change itself if a later one replaces it, or if it is a tombstone before the
+        // target.
+        let is_obsolete = ahead.is_some_and(|ahead| ahead.obsolete.contains(&revision));
+        let is_old_tombstone = change.put.is_none() && revision.main < target;
+        if is_obsolete || is_old_tombstone {
+            history_keys.push(store_key);
         }
-        if is_old_deletion {
+        if is_old_tombstone {
             ops.push(Op::Clear(layout.index(&change.key, revision)));
         }
 
-        let superseded_put = if is_replaced { change.put } else { None };
-        let deleted_puts = replaced_put.into_iter().chain(superseded_put);
+        // Delete the blobs of the puts that the two steps above have deleted.
+        let obsolete_put = if is_obsolete { change.put } else { None };
+        let deleted_puts = previous_put.into_iter().chain(obsolete_put);
         for blob in deleted_puts.filter_map(|put| put.value.blob()) {
             match view {
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
@@ -429,6 +484,7 @@ async fn plan_deletions(
             large_bytes += blob.len_bytes;
         }
 
+        // If the batch cannot cover all changes up to `end`, it ends after the last one examined.
         let is_full = large_bytes >= LARGE_VALUES_BYTES;
         if page.more || is_full {
             end = revision.next();
@@ -439,8 +495,11 @@ async fn plan_deletions(
     }
 
     ops.extend(blob::clear_runs(layout, blobs));
-    ops.extend(view.prune(&start, &layout.history(end), pruned).await?);
+    let end_key = layout.history(end);
+    ops.extend(view.prune(&start, &end_key, history_keys).await?);
+
     let progress = if end == target_end {
+        // The next compaction starts at `target` again, to delete the tombstones kept there.
         Progress {
             complete: target,
             next: Revision::first_of(target),
@@ -513,8 +572,11 @@ async fn compact_old(
     let revision = match mode {
         AutoCompaction::Off => return Ok(()),
         AutoCompaction::Revisions(keep) => state.revision - keep,
+        // The tenant has no history to compact, so its samples need not be read.
         AutoCompaction::Periodic(_) if is_tenant && state.revision <= state.compacted => 0,
-        AutoCompaction::Periodic(age) => older_than(job, publisher, age, is_tenant).await?,
+        AutoCompaction::Periodic(age) => {
+            sample_and_find_old_revision(job, publisher, age, is_tenant).await?
+        }
     };
 
     if revision > publisher.state().compacted.max(0) {
@@ -531,7 +593,7 @@ async fn compact_old(
 /// Samples are persisted because a tenant's keyspace may never stay open on one server for the
 /// whole retention period. Other instances ignore samples taken before they were opened, because
 /// the clock may have been different then.
-async fn older_than(
+async fn sample_and_find_old_revision(
     job: &Job,
     publisher: &Publisher,
     age: Duration,
@@ -549,41 +611,53 @@ async fn older_than(
         publisher.clock.started_ms()
     };
 
-    let samples = record.chunks_exact(SAMPLE_BYTES);
-    let samples = samples.map(|mut sample| (sample.get_i64(), sample.get_i64()));
     // Drop samples of compacted revisions, and those of a future time or revision, which come from
     // a wrong clock or from before a restore.
-    let mut samples = Vec::from_iter(samples.filter(|(at_ms, revision)| {
-        *at_ms <= now_ms && (state.compacted + 1..=state.revision).contains(revision)
-    }));
+    let uncompacted = state.compacted + 1..=state.revision;
+    let is_valid =
+        |sample: &Sample| sample.at_ms <= now_ms && uncompacted.contains(&sample.revision);
+    let mut samples = Vec::from_iter(decode_samples(&record).filter(is_valid));
 
-    let is_old = |at_ms: i64| at_ms <= now_ms - age_ms;
-    let usable = &samples[samples.partition_point(|(at_ms, _)| *at_ms < since_ms)..];
-    let old_sample = usable.iter().rfind(|(at_ms, _)| is_old(*at_ms));
-    let old_revision = old_sample.map_or(0, |(_, revision)| *revision);
+    // Suppose that `age` is an hour, it is 12:00, and there are samples from 10:54, 10:58 and
+    // 11:04. The first two are old, and the result is the revision from 10:58.
+    let is_old = |sample: &Sample| sample.at_ms <= now_ms - age_ms;
+    let usable = &samples[samples.partition_point(|sample| sample.at_ms < since_ms)..];
+    let old_sample = usable.iter().copied().rfind(is_old);
+    let old_revision = old_sample.map_or(0, |sample| sample.revision);
 
-    let last_sampled = usable
+    let last_revision = usable
         .last()
-        .map_or(state.compacted, |(_, revision)| *revision);
-    let last_ms = samples.last().map_or(i64::MIN, |(at_ms, _)| *at_ms);
+        .map_or(state.compacted, |sample| sample.revision);
+    let last_ms = samples.last().map_or(i64::MIN, |sample| sample.at_ms);
     let is_sample_due = last_ms <= now_ms - age_ms / SAMPLES_MAX;
-    if state.revision > last_sampled && is_sample_due {
-        // Keep ignored samples for servers that have had the instance open longer. Of the expired
-        // samples, only the newest is needed.
-        let newest_old = samples.iter().rposition(|(at_ms, _)| is_old(*at_ms));
+    if state.revision > last_revision && is_sample_due {
+        // Samples from before `since_ms` stay in the record, because a server that has had the
+        // instance open for longer can use them. Of the old samples, only the newest is needed.
+        let newest_old = samples.iter().rposition(is_old);
         samples.drain(..newest_old.unwrap_or(0));
-        samples.push((now_ms, state.revision));
+        samples.push(Sample {
+            at_ms: now_ms,
+            revision: state.revision,
+        });
         save_samples(job, &view, key, &samples).await?;
     }
     Ok(old_revision)
 }
 
+/// Decodes the record that [`save_samples`] writes.
+fn decode_samples(record: &[u8]) -> impl Iterator<Item = Sample> {
+    record.chunks_exact(SAMPLE_BYTES).map(|mut encoded| Sample {
+        at_ms: encoded.get_i64(),
+        revision: encoded.get_i64(),
+    })
+}
+
 /// Writes the samples to the record at `key`. A failed write is only logged.
-async fn save_samples(job: &Job, view: &View, key: Bytes, samples: &[(i64, i64)]) -> Result<()> {
+async fn save_samples(job: &Job, view: &View, key: Bytes, samples: &[Sample]) -> Result<()> {
     let mut record = BytesMut::with_capacity(samples.len() * SAMPLE_BYTES);
-    for &(at_ms, revision) in samples {
-        record.put_i64(at_ms);
-        record.put_i64(revision);
+    for sample in samples {
+        record.put_i64(sample.at_ms);
+        record.put_i64(sample.revision);
     }
 
     let progress = Progress::load(view, &job.layout).await?;

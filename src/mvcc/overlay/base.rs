@@ -1,4 +1,8 @@
 //! The read-only state beneath an overlay, served from the cache or from a view of the store.
+//!
+//! A base either has a view from the start, or reads from the cache. In the second case, it opens a
+//! view only when a read misses the cache, so a batch whose keys are all cached reads nothing from
+//! the store. The store may have moved on by then, and the read fails with `ViewExpired`.
 
 use super::uncached::{Records, Uncached};
 use crate::error::Result;
@@ -32,7 +36,7 @@ pub struct Base {
     /// The store to read on a cache miss, or `None` if the cache is not used.
     fallback_store: Option<Store>,
     view: OnceCell<View>,
-    /// When the first attempt to open `view` started.
+    /// When the first attempt to open `view` started, or a read without `view` that then failed.
     open_started: OnceLock<Instant>,
     /// How long it took to open `view`.
     open_time: OnceLock<Duration>,
@@ -105,7 +109,8 @@ impl Base {
         self.round_trips.fetch_add(count, Ordering::Relaxed) + count
     }
 
-    /// Returns a view at this state, opening it on first use.
+    /// Returns a view at this state, opening it on first use. Each call counts as a round trip, for
+    /// the read that the caller is about to make.
     pub async fn view(&self) -> Result<&View> {
         let open = || async {
             let Some(store) = &self.fallback_store else {
@@ -126,7 +131,11 @@ impl Base {
         self.view.get_or_try_init(open).await
     }
 
-    /// Reads keys and leases from the store. This takes one round trip, unless the store lags.
+    /// Reads keys and leases from the store.
+    ///
+    /// Opening a view first would cost two more round trips. So if none is open yet, this reads the
+    /// records together with the state record, and uses them if that shows this base's state. If
+    /// the store lags, it opens a view after all.
     pub(super) async fn read(&mut self, uncached: &Uncached) -> Result<Records> {
         if let Some(store) = &self.fallback_store
             && !self.view.initialized()
@@ -136,7 +145,8 @@ impl Base {
             let (state, records) = match uncached.read_with_state(store, &self.layout).await {
                 Ok(read) => read,
                 Err(error) => {
-                    // The store has caused this delay. See `read_until`.
+                    // The store has caused this delay, so `read_until` must not count it against
+                    // the request.
                     let _ = self.open_started.set(started);
                     return Err(error);
                 }
@@ -182,7 +192,8 @@ impl Base {
         }
 
         if self.state.is_partial() {
-            return Box::pin(self.visible(key)).await;
+            // The live record may already hold a change of an unfinished large transaction.
+            return Box::pin(self.current_before_steps(key)).await;
         }
         lookup::current(self.view().await?, &self.layout, key).await
     }
@@ -202,8 +213,9 @@ impl Base {
         Some(change.and_then(|change| change.put))
     }
 
-    /// Returns the version of a key at this state's revision, ignoring any later changes.
-    async fn visible(&self, key: &[u8]) -> Result<Option<Current>> {
+    /// Returns the version of a key at this state's revision, ignoring the changes that the steps
+    /// of a large transaction have written since.
+    async fn current_before_steps(&self, key: &[u8]) -> Result<Option<Current>> {
         let mut cursor = self.cursor(KeyRange::Point(key.to_vec().into()), 0).await?;
         while let Some(mut page) = cursor.next_page().await? {
             if let Some((_, current)) = page.pop() {

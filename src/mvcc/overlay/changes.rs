@@ -46,7 +46,7 @@ impl Overlay {
             self.events.push(event);
         }
 
-        self.record(revision, key, Some(put), before.as_ref());
+        self.record_change(revision, key, Some(put), before.as_ref());
         Ok(before)
     }
 
@@ -55,6 +55,8 @@ impl Overlay {
         // Copy the key: the batch retains it, and a slice would keep the whole page it was read
         // from alive.
         let key = Bytes::copy_from_slice(&key);
+        // Deletions use memory until their batch is applied. Writing in steps and expiring a lease
+        // in parts already limit the size of each batch, so only other deletions are counted.
         if self.steps.is_none() && !self.options.expires_in_parts {
             self.deleted_bytes += DELETION_BYTES + KEY_COPIES * key.len();
         }
@@ -74,7 +76,7 @@ impl Overlay {
         }
 
         self.leases.move_key(&key, before.lease, 0);
-        self.record(revision, key, None, Some(before));
+        self.record_change(revision, key, None, Some(before));
     }
 
     /// Ends the current transaction. The revision advances only if it changed something.
@@ -106,7 +108,7 @@ impl Overlay {
     }
 
     /// Builds the history of one change, and makes the change visible to later reads.
-    fn record(
+    fn record_change(
         &mut self,
         revision: Revision,
         key: Bytes,
@@ -146,8 +148,8 @@ impl Overlay {
         self.keys.changed.insert(change.key, change.put);
     }
 
-    /// Builds the ops for the live versions and attachments of the changed keys, and returns the
-    /// changes.
+    /// Moves the batch's pending changes of keys and attachments into its ops, and returns the
+    /// changes of keys. A key that changed several times gets one op, for its last version.
     pub(super) fn push_live_records(&mut self) -> Vec<(Bytes, Option<Current>)> {
         let changes: Vec<_> = std::mem::take(&mut self.keys.changed).into_iter().collect();
         for (key, change) in &changes {

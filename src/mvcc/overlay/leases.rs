@@ -34,6 +34,24 @@ const ATTACHED_BYTES_MAX: usize = 16 << 20;
 /// Attached keys in ascending order, and the key from which the lease may have further ones.
 type Page = (Vec<Bytes>, Option<Bytes>);
 
+/// What the cached pages say about the first attached key in a range.
+enum CachedKey {
+    /// This is the first key.
+    Found(Bytes),
+    /// The lease has no key in the range.
+    Absent,
+    /// The pages do not cover the range, so the store must be read.
+    Unknown,
+}
+
+/// A page of attached keys to prefetch.
+struct WantedPage {
+    /// The exclusive end of the keys. `None` is unbounded.
+    until: Option<Bytes>,
+    /// Whether the lease is about to be revoked, so that its keys are about to be deleted.
+    is_revoked: bool,
+}
+
 /// Returns whether `key` precedes the end of a range. `None` is unbounded.
 fn is_before(key: &Bytes, until: Option<&Bytes>) -> bool {
     until.is_none_or(|until| key < until)
@@ -53,7 +71,8 @@ pub struct Leases {
     pages_bytes: usize,
     /// Whether prefetching the keys of a revoked lease hit corrupt data.
     has_corrupt_keys: bool,
-    /// The record of the primary, once the batch has read it.
+    /// The record of the primary, once the batch has read it. `Some(None)` means that the keyspace
+    /// has no such record.
     primary: Option<Option<Primary>>,
 }
 
@@ -77,13 +96,15 @@ impl Leases {
         self.pages_bytes = 0;
     }
 
-    /// Returns the first attached key from `at`, a lease and a key, up to `until`. The outer `None`
-    /// is a cache miss, and an inner `None` means that there is no such key.
-    fn next_cached(&self, at: &(i64, Bytes), until: Option<&Bytes>) -> Option<Option<Bytes>> {
+    /// Looks in the cached pages for the first attached key from `at`, a lease and a key, up to
+    /// `until`.
+    fn next_cached(&self, at: &(i64, Bytes), until: Option<&Bytes>) -> CachedKey {
         let (lease, from) = at;
-        let ((page_lease, _), (keys, page_end)) = self.pages.range(..=at).next_back()?;
+        let Some(((page_lease, _), (keys, page_end))) = self.pages.range(..=at).next_back() else {
+            return CachedKey::Unknown;
+        };
         if page_lease != lease {
-            return None;
+            return CachedKey::Unknown;
         }
 
         let next = keys.get(keys.partition_point(|key| key < from));
@@ -93,9 +114,13 @@ impl Leases {
                 .as_ref()
                 .is_some_and(|page_end| is_before(page_end, until))
         {
-            return None;
+            return CachedKey::Unknown;
         }
-        Some(next.filter(|key| is_before(key, until)).cloned())
+
+        match next {
+            Some(key) if is_before(key, until) => CachedKey::Found(key.clone()),
+            _ => CachedKey::Absent,
+        }
     }
 
     /// Keeps the page that starts at `at`, if it fits within [`ATTACHED_BYTES_MAX`].
@@ -243,8 +268,10 @@ impl Overlay {
             return Ok(None);
         }
         let at = (lease, from);
-        if let Some(next) = self.leases.next_cached(&at, until) {
-            return Ok(next);
+        match self.leases.next_cached(&at, until) {
+            CachedKey::Found(key) => return Ok(Some(key)),
+            CachedKey::Absent => return Ok(None),
+            CachedKey::Unknown => {}
         }
 
         self.check_deadline()?;
@@ -269,14 +296,20 @@ impl Overlay {
         revoked: &HashSet<i64>,
     ) -> Result<()> {
         let now_ms = self.clock().now_ms();
-        // For the start of each page, its end and whether the lease is about to be revoked.
+
+        // A caller may use a lease only if it may write all of its keys. So the permission check
+        // looks for attached keys in the ranges that the caller may not write.
         let mut wanted = BTreeMap::new();
         for (id, caller) in to_authorize {
             let rules = self.rules().await?;
             let exists = matches!(self.leases.records.get(id), Some(Some(_)));
             if exists && rules.check_admin(caller).is_err() {
                 for (from, until) in rules.write_gaps(caller) {
-                    wanted.insert((*id, from), (until, false));
+                    let page = WantedPage {
+                        until,
+                        is_revoked: false,
+                    };
+                    wanted.insert((*id, from), page);
                 }
             }
         }
@@ -286,7 +319,11 @@ impl Overlay {
             // An expired lease with corrupt keys may have been rescheduled for later.
             let is_expired = lease.is_started() && lease.deadline_ms.max(lease.due_ms) <= now_ms;
             if is_expired || revoked.contains(id) {
-                wanted.insert((*id, Bytes::new()), (None, true));
+                let page = WantedPage {
+                    until: None,
+                    is_revoked: true,
+                };
+                wanted.insert((*id, Bytes::new()), page);
             }
         }
 
@@ -297,14 +334,14 @@ impl Overlay {
 
         let view = self.base.view().await?;
         let layout = &self.layout;
-        let pages = wanted.iter().map(|((id, from), (until, _))| {
-            first_attached(view, layout, *id, from, until.as_ref(), PREFETCH_PAGE)
+        let pages = wanted.iter().map(|((id, from), page)| {
+            first_attached(view, layout, *id, from, page.until.as_ref(), PREFETCH_PAGE)
         });
         let pages = try_join_all(pages).await?;
 
         let mut revoked_keys = Vec::new();
-        for ((page_start, (_, is_revoked)), (keys, page_end)) in wanted.into_iter().zip(pages) {
-            if is_revoked {
+        for ((page_start, page), (keys, page_end)) in wanted.into_iter().zip(pages) {
+            if page.is_revoked {
                 let remaining = MAX_PREFETCH_KEYS - revoked_keys.len();
                 revoked_keys.extend(keys.iter().take(remaining).cloned());
             }

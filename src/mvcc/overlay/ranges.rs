@@ -56,10 +56,11 @@ impl Overlay {
         let response = read.await;
         self.memory = memory;
 
+        let is_write = self.memory.is_none();
         let response = match response {
             // The request may already have written, so the whole batch must be discarded. Counting
             // more than the limit makes `is_too_large` report that.
-            Err(Error::ReadTooLarge { .. }) if self.memory.is_none() => {
+            Err(Error::ReadTooLarge { .. }) if is_write => {
                 self.response_bytes += bytes_left + 1;
                 RangeResponse::default()
             }
@@ -76,6 +77,9 @@ impl Overlay {
     ) -> Result<RangeResponse> {
         let range = KeyRange::new(request.key.clone(), request.range_end.clone());
         let revision = request.revision;
+
+        // A response reports the number of all keys in the range, even if it has a limit. If that
+        // number is known in advance, the scan can stop at the limit.
         let wanted = read::items_wanted(request);
         let count = match range {
             KeyRange::Span(..) if wanted < usize::MAX => {
@@ -87,7 +91,8 @@ impl Overlay {
         let changed = &self.keys.changed;
         let cursor = match count {
             Some(count) => {
-                // Each change in the range can hide one committed key.
+                // Each change in the range can hide one committed key. With a limit of 10 and three
+                // uncommitted deletions, the result may need 13 committed keys.
                 let tail = changed.range::<Bytes, _>(range.start()..);
                 let changes = tail.take_while(|(key, _)| range.contains(key)).count();
                 let needed = if wanted == 0 { 0 } else { wanted + changes };
@@ -124,13 +129,14 @@ impl Overlay {
             committed => committed?,
         };
 
+        // An explicit revision is at most the base's here, so it precedes the batch's changes.
+        let is_latest = revision <= 0;
         let transitions = self.keys.transitions.iter();
-        let transitions =
-            transitions.filter(|transition| revision <= 0 && range.contains(&transition.key));
-        let change = transitions
+        let created_minus_deleted = transitions
+            .filter(|transition| is_latest && range.contains(&transition.key))
             .map(|transition| if transition.came { 1 } else { -1 })
             .sum();
-        Ok(committed.map(|count| count.saturating_add_signed(change)))
+        Ok(committed.map(|count| count.saturating_add_signed(created_minus_deleted)))
     }
 
     /// Like [`count`](Self::count), without the batch's changes.
@@ -155,7 +161,7 @@ impl Overlay {
     }
 
     /// Returns a snapshot of a single-key range, if the key and its value are loaded.
-    fn point(&self, range: &KeyRange) -> Option<Snapshot> {
+    fn loaded_point(&self, range: &KeyRange) -> Option<Snapshot> {
         let KeyRange::Point(key) = range else {
             return None;
         };
@@ -168,7 +174,9 @@ impl Overlay {
     }
 
     /// Returns a cursor that can yield the first `wanted` committed items of `range`, with `overlay`
-    /// applied to them.
+    /// applied to them. It uses the cheapest source that has them: the keys that the batch has
+    /// loaded, then the cache, then the store. The first two serve only the latest revision, which
+    /// a `revision` of 0 or less asks for.
     async fn cursor<'a>(
         &self,
         overlay: &'a KeyOverlay,
@@ -178,7 +186,7 @@ impl Overlay {
     ) -> Result<Cursor<'a>> {
         let layout = self.layout.clone();
         if revision <= 0
-            && let Some(snapshot) = self.point(&range)
+            && let Some(snapshot) = self.loaded_point(&range)
         {
             return Ok(Cursor::cached(layout, snapshot, None, range));
         }
@@ -197,6 +205,8 @@ impl Overlay {
 
         let view = self.base.view().await?.clone();
         if let Some(store) = self.options.resume_from.clone() {
+            // The request is read-only, so there are no changes to apply, and its cursor can
+            // continue in a new view if this one expires.
             let state = &self.state;
             return Ok(Cursor::open(store, layout, view, state, range, revision));
         }

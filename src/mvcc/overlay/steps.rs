@@ -1,4 +1,10 @@
 //! Commits the changes of a large transaction in steps, which readers do not see (ADR 4).
+//!
+//! Suppose that a request at revision 10 deletes more keys than fit in one batch. Each *step* is a
+//! batch that writes some of the changes of revision 11, but leaves the state at revision 10 and
+//! marks it as *partial*. Readers therefore keep seeing revision 10. The last batch advances the
+//! revision, which makes all changes visible at once. If the server stops before that, the next
+//! writer undoes the steps.
 
 use super::{MAX_READ_TIME, Overlay};
 use crate::error::{Error, Result};
@@ -91,6 +97,8 @@ impl Steps {
         let is_leader = self.job.leadership.borrow().is_leader;
         let stamp = self.publisher.stamp(id.sequence, is_leader);
 
+        // A partial state names the writer of its steps. Once this batch takes the chain over or
+        // ends it, that writer's record is no longer needed.
         if before.is_partial() && before.batch.writer != id.writer {
             ops.push(Op::Clear(layout.writer(before.batch.writer)));
         }
@@ -205,7 +213,8 @@ impl Overlay {
         for (key, _) in self.push_live_records() {
             self.keys.known.remove(&key);
         }
-        // The last batch resets the cache and its counts.
+        // The last batch resets the cache and its key counts, so it needs no list of the keys that
+        // were created or deleted.
         self.keys.transitions.clear();
         self.leases.clear_pages();
 
@@ -214,6 +223,8 @@ impl Overlay {
             steps.failures = 0;
         }
 
+        // `steps` goes back into the overlay even if the commit fails, so the error is returned
+        // only afterwards.
         let step = Box::pin(async {
             steps.commit(ops).await?;
             steps.view().await
@@ -226,8 +237,9 @@ impl Overlay {
         Ok(())
     }
 
-    /// Continues in a new view after a read has failed with `error`. Returns the error unless it is
-    /// transient and the overlay writes in steps, which would be expensive to start again.
+    /// Continues in a new view after a read has failed with `error`, and commits the changes so far
+    /// as a step. This spares a transaction that writes in steps an expensive new start. Returns
+    /// the error if it is not transient, keeps recurring, or the overlay does not write in steps.
     pub async fn resume_after(&mut self, error: Error) -> Result<()> {
         // A timeout means that a step has failed, after which no other one may be written.
         let may_resume = error.is_transient() && error != Error::Timeout;

@@ -1,4 +1,12 @@
 //! The leader's scan that revokes expired leases, and records the lease clock.
+//!
+//! The *schedule* is subspace `d`, which has an entry for each lease, ordered by the time at which
+//! the lease must be checked. The leader reads it page by page, and submits an expiry check for
+//! each entry that is due. A scan normally starts shortly before the current time, because the
+//! store can be slow to skip the entries that were deleted earlier.
+//!
+//! While nothing is due, the leader commits an empty batch now and then. That stores the time of
+//! the lease clock, from which the servers continue after a crash.
 
 use super::POLL_INTERVAL;
 use super::primary::Duties;
@@ -32,6 +40,15 @@ const OUTAGE_MIN: Duration = Duration::from_secs(2);
 /// The shortest interval at which an otherwise idle leader records the lease clock.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The result of a scan that found nothing due. It holds until the next batch or deadline.
+#[derive(Clone, Copy)]
+struct IdleScan {
+    /// The newest batch when the scan began.
+    batch: BatchId,
+    /// The next written deadline, if there is one.
+    next_ms: Option<i64>,
+}
+
 /// The state of the periodic scan for expired leases.
 pub(super) struct Expiry<'a> {
     job: &'a Job,
@@ -41,9 +58,8 @@ pub(super) struct Expiry<'a> {
     duties: Duties,
     /// When the instance was opened, or the leader last changed.
     began: Instant,
-    /// The result of the last scan that found nothing due: the newest batch at that time, and when
-    /// the next written deadline is.
-    scanned: Option<(BatchId, Option<i64>)>,
+    /// The last scan, if it found nothing due.
+    idle_scan: Option<IdleScan>,
     /// Where the next scan starts.
     from: Due,
     /// When a scan last started at the very first entry.
@@ -62,7 +78,7 @@ impl<'a> Expiry<'a> {
             writer,
             duties: Duties::new(),
             began: Instant::now(),
-            scanned: None,
+            idle_scan: None,
             from: shortly_before(0),
             last_full_scan: Instant::now(),
             outage: None,
@@ -77,15 +93,19 @@ impl<'a> Expiry<'a> {
                 self.last_full_scan = Instant::now();
             }
 
-            let pause = self.duties.write(&mut self.writer).await.min(POLL_INTERVAL);
+            let until_next_write = self
+                .duties
+                .write_deadlines_and_bounds(&mut self.writer)
+                .await;
+            let pause = until_next_write.min(POLL_INTERVAL);
             let started_at = Instant::now();
-            let pause = match self.check().await {
+            let pause = match self.scan_if_needed().await {
                 Ok(until_due) => until_due.min(pause),
                 Err(Error::Stopped) => return,
                 Err(error) => {
                     let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
                     // The server's own instance reports an outage for all tenants.
-                    if !is_outage || self.writer.host.is_none() {
+                    if !is_outage || !self.is_tenant() {
                         tracing::warn!(%error, "could not scan for expired leases");
                     }
                     if is_outage {
@@ -98,6 +118,11 @@ impl<'a> Expiry<'a> {
             };
             tokio::time::sleep(pause).await;
         }
+    }
+
+    /// Returns whether the instance is a tenant's, and not the server's own.
+    fn is_tenant(&self) -> bool {
+        self.writer.host.is_some()
     }
 
     /// Runs the lease clock until this server leads. Returns `false` if the store was dropped.
@@ -121,20 +146,22 @@ impl<'a> Expiry<'a> {
         }
     }
 
-    /// Like [`scan`](Self::scan), but a tenant does not read a schedule that it already knows.
-    async fn check(&mut self) -> Result<Duration> {
+    /// Like [`scan`](Self::scan), but spares an idle tenant the read. If no batch was committed and
+    /// no deadline was reached since the last scan, another one would find the same. The tenant
+    /// then only asks the server's own instance whether the store is available.
+    async fn scan_if_needed(&mut self) -> Result<Duration> {
         let batch = self.publisher.state().batch;
         let now_ms = self.clock.now_ms();
-        if let (Some(host), Some((scanned_batch, next_ms))) = (self.writer.host, self.scanned)
-            && scanned_batch == batch
-            && next_ms.is_none_or(|next_ms| next_ms > now_ms)
+        if let (Some(host), Some(idle)) = (self.writer.host, self.idle_scan)
+            && idle.batch == batch
+            && idle.next_ms.is_none_or(|next_ms| next_ms > now_ms)
         {
             host.check_available(&self.job.store).await?;
             self.confirm();
-            return Ok(self.record_clock(next_ms).await);
+            return Ok(self.record_clock(idle.next_ms).await);
         }
 
-        self.scanned = None;
+        self.idle_scan = None;
         self.scan(batch).await
     }
 
@@ -154,8 +181,13 @@ impl<'a> Expiry<'a> {
         };
 
         let left_ms = u64::try_from(next_ms - self.clock.now_ms()).unwrap_or(0);
-        // Many tenants open together, so they do not begin with short intervals.
-        let age = self.writer.host.is_none().then(|| self.began.elapsed());
+        // A new leader begins with short intervals. Tenants do not, because many of them open
+        // together, and would all write at once.
+        let age = if self.is_tenant() {
+            None
+        } else {
+            Some(self.began.elapsed())
+        };
         let interval = if self.clock.is_stamp_wanted() {
             Duration::ZERO
         } else {
@@ -216,7 +248,11 @@ impl<'a> Expiry<'a> {
             return Ok(POLL_INTERVAL);
         }
         let until_next_read = match primary.map(Primary::decode) {
-            Some(primary) => self.duties.follow(&mut self.writer, primary).await?,
+            Some(primary) => {
+                self.duties
+                    .take_over_if_needed(&mut self.writer, primary)
+                    .await?
+            }
             None => None,
         };
 
@@ -226,7 +262,7 @@ impl<'a> Expiry<'a> {
                 if let Some(pause) = until_next_read {
                     return Ok(pause);
                 }
-                self.scanned = Some((batch, next_ms));
+                self.idle_scan = Some(IdleScan { batch, next_ms });
             }
             // Leases are due, but expiry is suspended.
             Some(first) if first.due_ms > until_ms => next_ms = Some(first.due_ms),
@@ -289,9 +325,12 @@ fn shortly_before(time_ms: i64) -> Due {
 /// Returns the interval at which an idle leader records the lease clock. If all servers crash, a
 /// lease gains at most that much.
 ///
-/// The interval is a quarter of the time until the next deadline. It is at most half of the
-/// leader's `age`, so that half of every term counts however often the servers restart. A slow disk
-/// spends at most a tenth of its time on these writes.
+/// The interval is a quarter of `left_ms`, the time until the next deadline. It is at most half of
+/// `age`, the time since this leader began, so that half of every term counts however often the
+/// servers restart. With 60 seconds left, that gives 15 seconds, or 2 if the term began 4 ago.
+///
+/// Two minimums take precedence: [`CHECKPOINT_INTERVAL`], and ten times the duration of the last
+/// write, so that a slow disk spends at most a tenth of its time on these writes.
 fn checkpoint_interval(left_ms: u64, age: Option<Duration>, write_time: Duration) -> Duration {
     let interval = Duration::from_millis(left_ms / 4);
     let interval = age.map_or(interval, |age| interval.min(age / 2));

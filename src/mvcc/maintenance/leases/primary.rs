@@ -54,8 +54,11 @@ struct Facts {
     now_ms: i64,
 }
 
-/// Decides whether to take over. Only a tenant asks without leading, because the leader may not
-/// have it open. A server that takes over without leading writes all deadlines at once.
+/// Decides whether to take over as the primary.
+///
+/// Normally only the leader calls this. But the leader may not have a tenant's instance open, so
+/// the other servers call it for tenants too. Such a server replaces only a primary of an earlier
+/// term. It cannot renew in memory, so it writes all deadlines at once.
 fn decide(facts: &Facts) -> Decision {
     let primary = facts.primary;
     let term = facts.leadership.term;
@@ -75,6 +78,8 @@ fn decide(facts: &Facts) -> Decision {
         return Decision::Keep;
     }
 
+    // A takeover gives each lease in memory a new TTL. If every short-lived leader then waited for
+    // renewals, none might write a deadline, and each would extend the leases of dead clients.
     let was_stable = facts.now_ms.saturating_sub(primary.since_ms) >= STABLE_MS;
     if was_stable {
         Decision::TakeOver(LEADER_CHANGE_GRACE)
@@ -108,9 +113,10 @@ impl Duties {
         }
     }
 
-    /// Acts on the stored record. Returns the time after which the record must be read again,
-    /// even if the keyspace does not change.
-    pub(super) async fn follow(
+    /// Takes the next step towards being the primary, given the stored record: first it replaces
+    /// the record, and once that names this server, it adopts the leases. Returns the time after
+    /// which the record must be read again even if the keyspace does not change, if there is one.
+    pub(super) async fn take_over_if_needed(
         &mut self,
         writer: &mut Writer<'_>,
         primary: Primary,
@@ -177,7 +183,7 @@ impl Duties {
     }
 
     /// Writes some of the deadlines and bounds that are due. Returns the time until the next call.
-    pub(super) async fn write(&mut self, writer: &mut Writer<'_>) -> Duration {
+    pub(super) async fn write_deadlines_and_bounds(&mut self, writer: &mut Writer<'_>) -> Duration {
         let pause = write_due(writer).await;
         if self.to_extend.is_empty() && self.extended.elapsed() >= EXTENSION_INTERVAL {
             self.extended = Instant::now();
@@ -189,7 +195,7 @@ impl Duties {
 
         let deferred_count = self.to_extend.len().saturating_sub(CHECKS_MAX);
         // If this check fails, the lease's next renewal is written once its bound is near.
-        check(writer, &self.to_extend.split_off(deferred_count)).await;
+        commit_checks(writer, &self.to_extend.split_off(deferred_count)).await;
         Duration::ZERO
     }
 }
@@ -200,7 +206,7 @@ pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
     let publisher = writer.publisher;
     let clock = &publisher.lease_clock;
     let (due, next_ms) = publisher.renewals.due(clock.counted_ms(), CHECKS_MAX);
-    if !due.is_empty() && !check(writer, &due).await {
+    if !due.is_empty() && !commit_checks(writer, &due).await {
         return POLL_INTERVAL;
     }
 
@@ -214,8 +220,9 @@ pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
     PAUSE_MIN.max(Duration::from_millis(left_ms as u64))
 }
 
-/// Checks leases in memory. Returns whether all checks were committed.
-async fn check(writer: &mut Writer<'_>, leases: &[i64]) -> bool {
+/// Submits a check for each lease, which writes its real deadline or moves its bound, and forgets
+/// the leases that have left memory. Returns whether all checks were committed.
+async fn commit_checks(writer: &mut Writer<'_>, leases: &[i64]) -> bool {
     let sequencer = writer.sequencer;
     let submit = |id: &i64| sequencer.submit_internal(Internal::CheckLease(*id));
     let writes = leases.iter().map(submit).collect();

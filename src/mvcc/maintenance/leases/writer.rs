@@ -45,6 +45,9 @@ impl<'a> Writer<'a> {
     }
 
     /// Waits for writes that are submitted together, and returns their outcomes.
+    ///
+    /// A write can take seconds on a slow disk. Without a confirmation, the lease clock would treat
+    /// that time as an outage, so this confirms it meanwhile, unless the last write timed out.
     pub(super) async fn wait_for_all(
         &mut self,
         writes: Vec<impl Future<Output = Result<Response>>>,
@@ -67,7 +70,8 @@ impl<'a> Writer<'a> {
         self.wait_for(self.sequencer.submit(Call::no_op())).await
     }
 
-    /// Waits for a write that reads no keys, so that it times out only if the store does.
+    /// Waits for a write that reads no keys, so that it times out only if the store does. Suspends
+    /// lease expiry if it times out.
     pub(super) async fn wait_for(
         &mut self,
         write: impl Future<Output = Result<Response>>,
