@@ -3,7 +3,7 @@
 use super::Instance;
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::registry;
-use crate::mvcc::keyspace::clock;
+use crate::mvcc::keyspace::{PeerRecord, clock};
 use crate::pb::etcdserverpb::Member;
 use crate::store::raft::{self, Change, Raft};
 use crate::store::{Consistency, Store};
@@ -109,7 +109,7 @@ impl Instance {
             peers.insert(index, (own_id, self.inner.registration.record.clone()));
         }
 
-        let to_member = |(id, peer): (u64, crate::mvcc::keyspace::PeerRecord)| Member {
+        let to_member = |(id, peer): (u64, PeerRecord)| Member {
             id,
             name: peer.name,
             peer_ur_ls: peer.peer_urls,
@@ -146,7 +146,8 @@ impl Instance {
         let this_member = raft.members().borrow().members.get(&raft.id()).cloned();
         let is_local_only =
             this_member.is_some_and(|this_member| are_local(&this_member.peer_urls));
-        // An unreachable voter would count against the quorum, but a learner does not.
+        // A member on another machine cannot reach one that has only loopback URLs. As a voter, it
+        // would still count towards the quorum, and could stop the cluster. A learner does not.
         let is_remote_voter = !is_learner && !are_local(&peer_urls);
         let has_no_peer_urls = self.inner.options.advertised.peer_urls.is_empty();
         if has_no_peer_urls || (is_local_only && is_remote_voter) {
@@ -173,20 +174,28 @@ impl Instance {
         self.check_operator().await?;
         let inner = &self.inner;
         if inner.store.is_shared() && inner.store.member().is_none() {
-            // Without the leader's record, no server could forward its writes.
-            if id == inner.member_id || inner.leadership.borrow().leader == Some(id) {
-                return Err(Error::Unsupported(
-                    "this server is running or still leads; stop it, and it leaves the member list",
-                ));
-            }
-
-            let mut job = inner.registration.job.clone();
-            if let Some(host) = &inner.resources.host {
-                job.layout = host.layout.clone();
-            }
-            return registry::remove(&job, id).await;
+            return self.remove_server_record(id).await;
         }
         Ok(self.raft()?.change(Change::Remove(id)).await?)
+    }
+
+    /// Removes a dead server from the registry, which is the member list of a shared store without
+    /// Raft.
+    async fn remove_server_record(&self, id: u64) -> Result<()> {
+        let inner = &self.inner;
+        // Without the leader's record, no server could forward its writes.
+        if id == inner.member_id || inner.leadership.borrow().leader == Some(id) {
+            return Err(Error::Unsupported(
+                "this server is running or still leads; stop it, and it leaves the member list",
+            ));
+        }
+
+        // A tenant lists the servers of its host, so the record is removed there.
+        let mut job = inner.registration.job.clone();
+        if let Some(host) = &inner.resources.host {
+            job.layout = host.layout.clone();
+        }
+        registry::remove(&job, id).await
     }
 
     /// Changes a member's peer URLs.

@@ -1,4 +1,11 @@
 //! An instance: one etcd keyspace, with the operations that the API layer calls.
+//!
+//! This file has the handle, the views that reads use, the entry points for watches and forwarded
+//! requests, and shutdown. `start` opens an instance, and the other files add its operations.
+//!
+//! A server knows two states. The *published* state is the one that its cache and watchers have
+//! reached. The *newest seen* state can be ahead of that, for example when the leader has responded
+//! to a forwarded write whose changes have not yet arrived here.
 
 mod admission;
 pub(crate) mod audit;
@@ -159,10 +166,11 @@ impl Instance {
     }
 
     /// Waits until this server has seen the writes that it forwarded to the leader, and returns its
-    /// state.
+    /// state. Otherwise a client could put a key at revision 10, and then get a serializable read
+    /// at revision 9 from the same server.
     ///
-    /// A Raft member that has lost its quorum may never receive them. If there is no leader for too
-    /// long, it continues with the state it has.
+    /// A Raft member that has lost its quorum may never receive those writes. If there is no leader
+    /// for too long, it forgets them and continues with the state it has.
     async fn catch_up(&self) -> Result<State> {
         if let Some(state) = self.known_state(Consistency::Serializable) {
             return Ok(state);
@@ -226,6 +234,8 @@ impl Instance {
         self.view_in(&store, Consistency::Serializable).await
     }
 
+    /// Opens a view of `store`, and records its state as seen, so that later responses of this
+    /// server do not report an older one.
     async fn view_in(&self, store: &Store, consistency: Consistency) -> Result<(View, State)> {
         if consistency == Consistency::Serializable {
             self.catch_up().await?;
@@ -402,7 +412,8 @@ impl Instance {
             .is_some_and(|forwarded_at| forwarded_at.elapsed() < time)
     }
 
-    /// Records that another server has connected. It may have started from an old stamp.
+    /// Records that another server has connected. Its lease clock starts from the last stored time,
+    /// which may be old, so this server will soon store a new one.
     pub(crate) fn note_follower(&self) {
         self.inner.publisher.lease_clock.want_stamp();
     }
@@ -512,20 +523,7 @@ impl Instance {
         self.inner.closing.send_replace(true);
         self.inner.hub.close(self.end_of_watches());
 
-        let mut tasks = std::mem::take(&mut *self.inner.tasks.lock()).into_iter();
-        if let Some(mut sequencer) = tasks.next() {
-            match tokio::time::timeout(LAST_BATCH_TIMEOUT, &mut sequencer).await {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::error!(%error, "the sequencer task failed"),
-                Err(_elapsed) => {
-                    tracing::debug!("timed out waiting for the last batch to commit");
-                    sequencer.abort();
-                }
-            }
-        }
-        for task in tasks {
-            task.abort();
-        }
+        self.stop_background_tasks().await;
 
         // Free the cache now, because an idle connection can keep the instance alive indefinitely.
         publisher.cache.clear_items();
@@ -545,6 +543,25 @@ impl Instance {
 
         if self.inner.store.is_shared() {
             self.inner.registration.withdraw().await;
+        }
+    }
+
+    /// Gives the sequencer a moment to commit its last batch, and then aborts all tasks.
+    async fn stop_background_tasks(&self) {
+        let mut tasks = std::mem::take(&mut *self.inner.tasks.lock()).into_iter();
+        if let Some(mut sequencer) = tasks.next() {
+            match tokio::time::timeout(LAST_BATCH_TIMEOUT, &mut sequencer).await {
+                Ok(Ok(())) => {}
+                Ok(Err(error)) => tracing::error!(%error, "the sequencer task failed"),
+                Err(_elapsed) => {
+                    tracing::debug!("timed out waiting for the last batch to commit");
+                    sequencer.abort();
+                }
+            }
+        }
+
+        for task in tasks {
+            task.abort();
         }
     }
 }

@@ -97,16 +97,12 @@ pub(super) async fn establish(
 
     let layout = &found.layout.clone();
     if found.format.is_none() {
-        // A tenant follows its host. With `None`, the other instances decide: see `create`.
-        let compresses = match &resources.host {
-            Some(host) => Some(host.compresses()),
-            None if resources.compresses => None,
-            None => Some(false),
-        };
-        create(store, name, layout, compresses).await?;
+        create(store, name, layout, initial_compression(resources)).await?;
         found = Found::read(store, layout).await?;
     }
 
+    // Each round prepares the keyspace by one step. Another server may be doing the same, so the
+    // format is read again to see what is left to do.
     for _ in 0..MAX_ATTEMPTS {
         match found.format()? {
             RESTORED => initialize_restored(store, layout).await?,
@@ -134,13 +130,23 @@ pub(super) async fn establish(
         cluster_id: fixed(cluster_id, "cluster id").map(u64::from_be_bytes)?,
         member_id: match &resources.host {
             Some(host) => host.member_id,
-            None => member_id(store, layout, member_name).await?,
+            None => get_or_create_member_id(store, layout, member_name).await?,
         },
     })
 }
 
+/// Returns whether a new instance starts with compressed values, or `None` if that depends on the
+/// other instances of the store. A tenant follows its host, which is the server's own instance.
+fn initial_compression(resources: &Resources) -> Option<bool> {
+    match &resources.host {
+        Some(host) => Some(host.compresses()),
+        None if resources.compresses => None,
+        None => Some(false),
+    }
+}
+
 /// Returns the stored ID of the server `member`, which is generated on first use.
-async fn member_id(store: &Store, layout: &Layout, member: &str) -> Result<u64> {
+async fn get_or_create_member_id(store: &Store, layout: &Layout, member: &str) -> Result<u64> {
     let key = layout.member(member);
     let first_record = || vec![Op::Set(key.clone(), random_id())];
     let (_, id) = get_or_create(store, &key, first_record).await?;
@@ -186,6 +192,8 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
 async fn upgrade(store: &Store, layout: &Layout, old_format: u32) -> Result<()> {
     let mut ops = vec![format(layout, newest_format(store))];
     if old_format == DENSE_FORMAT {
+        // This format has an index record for every version, and later ones have fewer. Compaction
+        // needs to know up to which revision it must delete an index record with each version.
         let (_, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
         let until = Bytes::copy_from_slice(&state.revision.to_be_bytes());
         ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));

@@ -38,8 +38,8 @@ const ORPHAN_AGE: Duration = Duration::from_secs(1800);
 /// epoch.
 const ID_TIME_BITS: u32 = 48;
 
-/// Number of those bits that select a range in a partitioned store. The time needs them only after
-/// the year 2109.
+/// In a partitioned store, this many of the highest bits of an ID are random, which spreads new
+/// blobs over 64 ranges. The creation time leaves those bits zero until the year 2109.
 const RANGE_BITS: u32 = 6;
 
 /// Attempts to stage a value, each under a new ID.
@@ -221,8 +221,9 @@ pub fn loaded_at_once<'a>(values: impl IntoIterator<Item = Option<&'a Value>>) -
 
 /// Writes a value's chunks and its marker, in as many batches as needed.
 ///
-/// After an unknown outcome, it starts over with a new ID. Otherwise a delayed write could restore
-/// the marker after the value became visible, and the value would be garbage-collected.
+/// A batch with an unknown outcome may still commit much later. If it were repeated under the same
+/// ID, the first attempt could restore the marker after the value became visible, and garbage
+/// collection would delete a live value. So each attempt uses a new ID.
 pub async fn stage(
     store: &Store,
     layout: &Layout,
@@ -283,8 +284,9 @@ pub type Marks = HashMap<u128, Instant>;
 /// removed.
 ///
 /// A marker's timestamp comes from the clock of another server, which may be about to commit the
-/// blob. So it is only trusted once it is older than [`STALE_AGE_MS`], which covers keyspaces that
-/// no server keeps open for long.
+/// blob. If that clock is an hour behind, a new marker looks an hour old. So this server measures
+/// the age itself, in `marks`. That never suffices for a keyspace that no server keeps open for
+/// long, so a marker whose timestamp is older than [`STALE_AGE_MS`] is removed as well.
 pub async fn collect_orphans(job: &Job, marks: &mut Marks, now_ms: i64) -> Result<usize> {
     let layout = &job.layout;
     let (mut from, end) = layout.subspace(b's');

@@ -11,7 +11,8 @@ use zstd::zstd_safe::{
     CCtx, CParameter, DCtx, DDict, ResetDirective, WriteBuf, get_frame_content_size,
 };
 
-/// What Kubernetes' objects have in common. It is part of format 6, so it must never change.
+/// A zstd dictionary of what Kubernetes' objects have in common. Stored chunks cannot be expanded
+/// without it, so it is part of format 6 and must never change.
 const DICTIONARY: &[u8] = include_bytes!("dictionary.zstd");
 /// Level 5 would save a twelfth more, in over twice the time. zstd copies its tables for each chunk
 /// above 16 KiB, so they are set smaller than the level's default. That does not worsen the ratio.
@@ -62,27 +63,36 @@ pub(crate) fn compress(chunk: Bytes) -> Bytes {
     let bytes_max = chunk.len() - chunk.len().div_ceil(SAVING_PART_MIN);
     let mut frame = Vec::with_capacity(bytes_max);
     let written = COMPRESSOR.with_borrow_mut(|context| {
-        // A frame that did not fit has left the context in the middle of its work.
+        // If the previous frame on this thread did not fit in its buffer, the context is still in
+        // the middle of it.
         context.reset(ResetDirective::SessionOnly)?;
         context.compress2(&mut frame, &chunk)
     });
 
-    let padding = (chunk.len() / RATIO_MAX).saturating_sub(frame.len());
-    if padding > SKIPPABLE_HEADER_BYTES {
-        frame.put_u32_le(SKIPPABLE_FRAME);
-        frame.put_u32_le((padding - SKIPPABLE_HEADER_BYTES) as u32);
-        // The padding is random, because the storage engine would compress zeros in some of its
-        // files and not in others.
-        let start = frame.len();
-        frame.put_bytes(0, padding - SKIPPABLE_HEADER_BYTES);
-        rand::fill(&mut frame[start..]);
-    }
+    pad(&mut frame, chunk.len() / RATIO_MAX);
 
     if written.is_err() || frame.len() > bytes_max {
         return chunk;
     }
     // A copy does not keep the unused capacity alive.
     Bytes::copy_from_slice(&frame)
+}
+
+/// Extends `frame` to `bytes_min` with a frame that zstd skips, unless so little is missing that
+/// the header of that frame would fill it.
+fn pad(frame: &mut Vec<u8>, bytes_min: usize) {
+    let padding = bytes_min.saturating_sub(frame.len());
+    if padding <= SKIPPABLE_HEADER_BYTES {
+        return;
+    }
+
+    frame.put_u32_le(SKIPPABLE_FRAME);
+    frame.put_u32_le((padding - SKIPPABLE_HEADER_BYTES) as u32);
+    // The padding is random, because the storage engine would compress zeros in some of its files
+    // and not in others.
+    let start = frame.len();
+    frame.put_bytes(0, padding - SKIPPABLE_HEADER_BYTES);
+    rand::fill(&mut frame[start..]);
 }
 
 /// Recognizes encrypted and compressed data in far less time than zstd would.

@@ -45,8 +45,11 @@ pub(crate) fn newest_format(store: &Store) -> u32 {
     if store.packs() { PACKED_FORMAT } else { FORMAT }
 }
 
-/// Returns whether a keyspace that is created as `name` belongs to a new cluster, and so has compressed
-/// values. It does not if another keyspace has none, because older servers may then use the store.
+/// Returns whether a keyspace that is created as `name` starts with compressed values.
+///
+/// Older servers cannot read compressed values. If another keyspace of the store has none, such
+/// servers may still use the store, so the new keyspace starts without them too. Otherwise, as in a
+/// new cluster, it is compressed from the start.
 pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool> {
     let mut others = store.instances().await?;
     others.retain(|(other, _)| other != name);
@@ -67,11 +70,9 @@ pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool>
 
 /// Returns the ops that create a keyspace's format, cluster ID and `state` records.
 pub fn first_records(store: &Store, layout: &Layout, state: &State) -> Vec<Op> {
+    let format_number = state.fenced_format().unwrap_or(newest_format(store));
     vec![
-        format(
-            layout,
-            state.fenced_format().unwrap_or(newest_format(store)),
-        ),
+        format(layout, format_number),
         Op::Set(layout.meta("cluster"), random_id()),
         Op::Set(layout.state(), state.encode()),
     ]

@@ -1,4 +1,8 @@
 //! Encoding of the values of an instance's records.
+//!
+//! The comments name subspaces by their letters, which the table in the parent module lists. The
+//! main ones are `c`, with the live version of each key ([`Current`]), and `h`, with the history of
+//! all puts and deletes ([`Change`]). `layout` builds the keys of the records.
 
 use super::{BLOB_CHUNK_BYTES, Revision, compression, fence, truncated};
 use crate::error::{Error, Result};
@@ -378,7 +382,9 @@ impl Change {
         }
     }
 
-    /// Returns whether the replaced version may be in the index.
+    /// Returns whether the replaced version may be in the index. A put of version 9 replaces
+    /// version 8, which is indexed. A delete does not record the version that it replaces, so that
+    /// may be any.
     pub fn may_replace_indexed(&self) -> bool {
         let follows_indexed = |put: &Current| (put.version - 1) % INDEX_STRIDE == 0;
         self.put.as_ref().is_none_or(follows_indexed)
@@ -513,9 +519,12 @@ impl State {
         self.batch != other.batch && !is_later
     }
 
-    /// Encodes the record for subspace `m`. The auth revision is appended only once auth is in use,
-    /// so a build that would not enforce auth can read the record until then, but not afterwards.
-    /// A fenced format is appended for the same reason.
+    /// Encodes the record for subspace `m`.
+    ///
+    /// Older builds reject a record of an unexpected length, and the optional fields rely on that.
+    /// The auth revision is appended only once auth is in use, so a build that would not enforce
+    /// auth can read the record until then, but not afterwards. Likewise, the format number is
+    /// appended once the keyspace has a format that older servers must not use.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(STATE_BYTES + 12);
         out.put_i64(self.revision);

@@ -1,4 +1,9 @@
 //! The metadata record of a keyspace that is or was a standby (ADR 62).
+//!
+//! A standby is *following* while it copies another cluster, its *source*. A planned promotion is a
+//! *switch*: the standby raises an alarm on the source, so that the source rejects writes, and then
+//! copies the last changes. The switch ends with the promotion, or is aborted, after which the
+//! standby follows again. The alarm is called the *fence*, and so is the number that identifies it.
 
 use super::{Layout, State, clock};
 use crate::error::{Error, Result};
@@ -82,7 +87,7 @@ impl StandbyRecord {
             >= timers::SWITCH_TIMEOUT.get()
     }
 
-    /// Takes a step in a keyspace that is at `revision` and has not been promoted.
+    /// Applies a step to the record of a keyspace that is at `revision` and has not been promoted.
     pub(crate) fn take(&mut self, step: Step, revision: i64) {
         let is_current = |fence| self.is_switching() && fence == self.fence;
         let is_intact = self.mismatch() == Mismatch::None;
@@ -94,6 +99,8 @@ impl StandbyRecord {
             Step::Promote { fence } if is_current(fence) && is_intact && !self.is_expired() => {
                 self.promote(revision, FormerSource::Fenced);
             }
+            // A promotion that comes too late, or finds that the copy differs from the source,
+            // aborts the switch as well. The next switch gets a new fence.
             Step::Abort { fence } | Step::Promote { fence } if is_current(fence) => {
                 self.set_phase(Phase::Following);
                 self.fence += 1;
@@ -147,7 +154,8 @@ impl StandbyRecord {
 
     /// Returns whether this record was written after `other`.
     pub(crate) fn is_after(&self, other: &Self) -> bool {
-        // The version alone is not enough, because a leader that runs 0.2.0 drops it.
+        // The version alone is not enough. Release 0.2.0 does not know that field, so a leader that
+        // runs it writes the record back without a version. The other fields are compared first.
         let order = |record: &Self| {
             (
                 record.fence,

@@ -478,6 +478,7 @@ async fn plan_deletions(
         let deleted_puts = previous_put.into_iter().chain(obsolete_put);
         for blob in deleted_puts.filter_map(|put| put.value.blob()) {
             match view {
+                // A local store would read the chunks to clear a range, and they may be corrupt.
                 View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
                 _ => blobs.push(blob),
             }

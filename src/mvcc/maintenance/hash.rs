@@ -54,21 +54,35 @@ impl HashCache {
     }
 }
 
+/// When a change up to the compacted revision was replaced by a later change of its key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Replacement {
+    /// At or before the compacted revision, so compaction deletes the change.
+    UpToCompacted,
+    /// After the compacted revision, so compaction keeps the change.
+    AfterCompacted,
+}
+
 /// A resumable computation of etcd's keyspace hash at a revision.
 ///
 /// The hash covers the changes up to that revision in etcd's storage encoding. Changes up to the
 /// compacted revision count only if they are still live at the revision. If no key is live there,
 /// etcd instead counts all changes that the compaction kept.
+///
+/// Suppose that a key is put at revisions 2, 4 and 8, and the keyspace is compacted to 5. The hash
+/// at revision 9 covers only the put at 8. If the key was deleted at 9 and there is no other, it
+/// covers the puts at 4 and 8 and the deletion. Which case applies is known only at the end, so
+/// both hashes are computed.
 pub struct KvHasher {
     revision: i64,
     compacted: i64,
     /// Where the first pass resumes. It finds the changes that replace others.
     first_pass: Option<Bytes>,
-    /// The replaced changes up to `compacted`, each with whether its replacement is also up to
-    /// `compacted`.
-    replaced: HashMap<Revision, bool>,
-    /// The number of live keys at the revision, once hashing is complete. Versions after the
-    /// compacted revision are never deleted, so each replacement of one subtracts one.
+    /// The changes up to `compacted` that a change up to `revision` replaces.
+    replaced: HashMap<Revision, Replacement>,
+    /// The number of live keys at the revision, once hashing is complete. The second pass adds one
+    /// for each put that is not in `replaced`. That includes replaced puts after `compacted`, so
+    /// the first pass subtracts one for each of those.
     live: i64,
     /// Where the second pass resumes. It hashes the changes.
     second_pass: Option<Bytes>,
@@ -119,7 +133,12 @@ impl KvHasher {
                 };
                 if replaced.main <= self.compacted {
                     memory.add(REPLACED_BYTES)?;
-                    self.replaced.insert(replaced, at.main <= self.compacted);
+                    let replacement = if at.main <= self.compacted {
+                        Replacement::UpToCompacted
+                    } else {
+                        Replacement::AfterCompacted
+                    };
+                    self.replaced.insert(replaced, replacement);
                 } else {
                     self.live -= 1;
                 }
@@ -161,10 +180,10 @@ impl KvHasher {
     ) -> Result<()> {
         // A deletion at the compacted revision is not part of etcd's hash.
         let is_old_deletion = at.main <= self.compacted && change.put.is_none();
-        let replaced = self.replaced.get(&at);
-        let is_in_normal_hash = replaced.is_none();
-        let is_kept_by_compaction = replaced != Some(&true);
-        if is_old_deletion || !is_kept_by_compaction {
+        let replacement = self.replaced.get(&at).copied();
+        let is_in_normal_hash = replacement.is_none();
+        let is_compacted_away = replacement == Some(Replacement::UpToCompacted);
+        if is_old_deletion || is_compacted_away {
             return Ok(());
         }
 

@@ -7,6 +7,9 @@ use bytes::Bytes;
 use foldhash::HashMap;
 
 /// Collects either all events of a batch or none.
+///
+/// Watchers can always read a batch's events from the store, so collecting them only saves that
+/// read. If the events grow too large, all are dropped, because watchers could not use a part.
 #[derive(Default)]
 pub struct Events {
     is_collecting: bool,
@@ -55,6 +58,7 @@ impl Events {
             return;
         }
 
+        // Once `first_prev_kv` has built the index, it must cover the later events too.
         if !self.first_events.is_empty()
             && let Some(kv) = &event.kv
         {

@@ -61,6 +61,7 @@ impl Overlay {
     }
 
     /// Drops keys that were read but not changed, to free their values. They can be read again.
+    /// Entries for absent keys stay, because the batch may have deleted those keys.
     pub fn forget_unchanged(&mut self) {
         let is_changed = |current: &Current| current.mod_revision > self.base_revision;
         self.keys

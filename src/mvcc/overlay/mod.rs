@@ -54,6 +54,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use steps::Steps;
 use tokio::time::Instant;
+use values::StagedEntry;
 
 /// How long one request may keep reading, and so block all others, before the sequencer defers it.
 ///
@@ -101,8 +102,8 @@ pub struct Overlay {
     ops: Ops,
     /// The auth rules, if the batch has changed them.
     rules: Option<Arc<Rules>>,
-    /// Staged values, and whether a put has used each.
-    staged: Vec<(Staged, bool)>,
+    /// The values whose chunks are already in the store.
+    staged: Vec<StagedEntry>,
     /// The compressed values of the current request.
     pub(crate) compressed: Compressed,
     /// The last blob that the batch has created.
@@ -292,9 +293,9 @@ impl Overlay {
     pub fn finish(mut self) -> Outcome {
         let changes = self.push_live_records();
         self.push_sessions();
-        for (staged, used) in std::mem::take(&mut self.staged) {
+        for StagedEntry { staged, is_used } in std::mem::take(&mut self.staged) {
             self.ops.push(Op::Clear(self.layout.staged(staged.blob.id)));
-            if !used {
+            if !is_used {
                 self.ops.push(blob::clear(&self.layout, &staged.blob));
             }
         }

@@ -1,4 +1,9 @@
 //! Stores and reads the values of an overlay's keys.
+//!
+//! A small value is stored inline, in the records of its key. A larger one is a *blob*, which is
+//! stored once, in chunks. To spare the sequencer work, a request's values may have been compressed
+//! ([`Compressed`]) or even written ([`Staged`]) before it was queued. Both share their buffers
+//! with the request, so a put finds them by the address of its value, without comparing any bytes.
 
 use super::Overlay;
 use crate::error::Result;
@@ -16,6 +21,13 @@ pub struct Staged {
     pub value: Bytes,
     /// The location of the chunks.
     pub blob: BlobRef,
+}
+
+/// A staged value in an overlay.
+pub(super) struct StagedEntry {
+    pub(super) staged: Staged,
+    /// Whether a put has used the value. If none does, the batch deletes its chunks.
+    pub(super) is_used: bool,
 }
 
 /// The stored chunks of a request's values, which were compressed before it was queued.
@@ -48,8 +60,11 @@ impl Compressed {
 impl Overlay {
     /// Registers values whose chunks are already in the store.
     pub fn add_staged(&mut self, staged: impl IntoIterator<Item = Staged>) {
-        self.staged
-            .extend(staged.into_iter().map(|staged| (staged, false)));
+        let entries = staged.into_iter().map(|staged| StagedEntry {
+            staged,
+            is_used: false,
+        });
+        self.staged.extend(entries);
     }
 
     /// Returns the bytes of a value, reading its chunks if necessary.
@@ -114,15 +129,21 @@ impl Overlay {
         }
 
         // A staged value shares its buffer with the request, so its address identifies it.
-        let staged = self.staged.iter_mut().find(|(staged, used)| {
-            !used && staged.value.as_ptr() == value.as_ptr() && staged.value.len() == value.len()
+        let entry = self.staged.iter_mut().find(|entry| {
+            let staged = &entry.staged.value;
+            !entry.is_used && staged.as_ptr() == value.as_ptr() && staged.len() == value.len()
         });
-        if let Some((staged, used)) = staged {
-            *used = true;
+        if let Some(entry) = entry {
+            entry.is_used = true;
             self.ops.added_bytes += value.len() as u64;
-            return Value::Fresh(Box::new((staged.blob, value.clone())));
+            return Value::Fresh(Box::new((entry.staged.blob, value.clone())));
         }
 
+        self.write_blob(value, compressed)
+    }
+
+    /// Adds the chunks of a new blob to the batch, and returns the value that refers to it.
+    fn write_blob(&mut self, value: &Bytes, compressed: Vec<Bytes>) -> Value {
         let blob = match self.last_blob {
             Some(last) => blob::next_ref(last, value),
             None => blob::new_ref_in(self.options.is_partitioned, value),

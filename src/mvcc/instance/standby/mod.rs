@@ -94,7 +94,8 @@ pub(super) struct Standby {
     is_promoted: AtomicBool,
     /// When the last successful read of the record began.
     read_at: Mutex<Instant>,
-    /// The newest revision that this server has passed from the source to a client.
+    /// The newest revision that this server has passed from the source to a client. Serializable
+    /// reads wait briefly for the copy to reach it, so that the client sees its own write.
     shown: AtomicI64,
 }
 
@@ -195,7 +196,8 @@ impl Instance {
         Ok(source)
     }
 
-    /// Reads the record linearizably.
+    /// Reads the record linearizably, and updates this server's copy of it. Reads can finish out of
+    /// order, so the copy is replaced only by a newer record. Returns the copy.
     pub(crate) async fn read_standby_record(&self) -> Result<StandbyRecord> {
         let Inner { store, layout, .. } = &*self.inner;
         let standby = self.inner.standby.as_ref().ok_or(Error::NotStandby)?;
@@ -310,6 +312,7 @@ impl Instance {
         loop {
             states.mark_unchanged();
             let result = match self.read_standby_record().await {
+                // The promotion is complete, and nothing is left to do about the former source.
                 Ok(record) if record.leases_started && !record.guards_source() => return,
                 // The record changes rarely from now on, and no write waits for it.
                 Ok(record) if record.leases_started => {

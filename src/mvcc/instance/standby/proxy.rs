@@ -1,5 +1,8 @@
 //! Serves a standby's clients as a Raft follower would: the source executes the writes, and a
 //! linearizable read waits until the copy has the source's revision.
+//!
+//! Only a *proxy*, a standby with `--follow-proxy`, sends writes to the source. Any other standby
+//! rejects them. The parent module defines the terms *switch*, *fence* and *record*.
 
 use super::{Access, Instance, Position, Source, Standby};
 use crate::error::{Error, Result};
@@ -47,12 +50,16 @@ impl Instance {
             };
             let is_serializable = consistency == Consistency::Serializable;
             let is_proxy = self.proxy().is_some();
-            // A standby stays ready when its source is lost, unless it is a proxy.
+            // The server's own reads, such as those of health probes, do not wait for the source,
+            // so a standby stays ready when its source is lost. A proxy cannot serve without its
+            // source, so its linearizable reads do wait.
             if self.caller == Caller::Server && (is_serializable || !is_proxy) {
                 return Ok(());
             }
 
             if is_serializable {
+                // A client that has written through this server expects to read its own write. If
+                // the copy takes too long to get there, a stale result is still allowed.
                 let shown = standby.shown.load(Ordering::Acquire);
                 let copied = self.wait_for_copy(standby, |state| state.revision >= shown);
                 let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
@@ -74,7 +81,8 @@ impl Instance {
         })
     }
 
-    /// Fails the linearizable read of a probe if this server is a proxy whose writes meet a fence.
+    /// Fails the linearizable read of a health probe if this server is a proxy, and a switch has
+    /// left its fence on the source, so that every write is rejected.
     /// Probes of liveness read serializably and still pass, because a restart would not help.
     fn check_probe(&self) -> Result<()> {
         let is_fenced = self.proxy().is_some_and(|source| source.is_left_fenced());
@@ -142,7 +150,9 @@ impl Instance {
                 self.newest_record().await
             };
 
-            // The fence does not stop changes to users.
+            // During a switch, a write waits if the fence has rejected it. It also waits if the
+            // fence would not stop it, because the source could then execute it after the last
+            // change was copied. That applies to changes to users, and to a source without a fence.
             let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
             if record.is_switching() && (rejected_at.is_some() || passes_fence) {
                 // The switch explains the rejection, so it does not count towards `ALARM_TIMEOUT`.
@@ -152,7 +162,9 @@ impl Instance {
                 sleep(RETRY_PAUSE).await;
             }
 
-            // A compaction must not remove revisions that the copy lacks.
+            // With its own credentials, the standby acts for the client, so it must first authorize
+            // the client by the source's current rules. A compaction waits for the copy too,
+            // because it must not remove revisions that the copy lacks.
             if access == Access::Own || matches!(call.request, Request::Compact(_)) {
                 self.synchronize(standby, access).await?;
                 self.authorize(call).await?;
@@ -178,13 +190,17 @@ impl Instance {
             match response {
                 Err(Error::InvalidAuthToken) if access == Access::Anonymous => access = Access::Own,
                 Err(Error::SourceUnreachable) if self.standby().is_none() => return Ok(None),
-                response => return self.confirm(standby, call, response?).await,
+                response => return self.confirm_write(standby, call, response?).await,
             }
         }
     }
 
     /// Returns the source's response, or `None` if a promotion has made the write ineffective.
-    async fn confirm(
+    ///
+    /// Suppose that the source executes a write just after the switch has copied its last change.
+    /// The promoted standby lacks that write, so the client must not be told that it succeeded. The
+    /// fence prevents this for most writes. For the others, this waits until the outcome is known.
+    async fn confirm_write(
         &self,
         standby: &Standby,
         call: &Call,
@@ -194,7 +210,8 @@ impl Instance {
         standby.shown.fetch_max(revision, Ordering::AcqRel);
 
         let is_effective = match call.request {
-            // The fence does not stop keep-alives.
+            // The fence does not stop keep-alives. If the standby was promoted meanwhile, the lease
+            // must be renewed here instead.
             Request::LeaseKeepAlive(_) => !self.newest_record().await.is_promoted(),
             Request::Auth(_) => {
                 // This fails if the change has locked out the standby's own user.
@@ -206,12 +223,15 @@ impl Instance {
                 }
                 true
             }
-            // kine may ignore the request, and no read shows a compaction at revision 1.
+            // Wait until the copy shows the compaction. That may never happen with a source without
+            // a fence, such as kine, which may ignore the request. Nor does it for a compaction at
+            // revision 1, which no read of the source reveals.
             Request::Compact(compacted @ 2..) if standby.record().can_fence() => {
                 self.wait_for_copy(standby, |state| state.compacted >= compacted)
                     .await;
                 true
             }
+            // Without a fence, the write counts only if it was copied before any promotion.
             _ if !standby.record().can_fence() => {
                 self.wait_for_copy(standby, |state| state.revision >= revision)
                     .await;
