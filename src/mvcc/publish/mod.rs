@@ -101,6 +101,9 @@ impl Publisher {
 
     /// Publishes a batch only if `known` is still the latest published state. Returns whether the
     /// batch was published.
+    ///
+    /// The tailer builds its batch from the changes after `known`. If another task has published
+    /// some of those in the meantime, the cache and the watchers would get them twice.
     pub fn publish_after(&self, known: &State, batch: Committed) -> bool {
         let _order = self.order.lock();
         let is_last = self.state() == *known;

@@ -3,6 +3,13 @@
 //!
 //! Relaying is only an optimization. A server that misses a batch or connects later reads the batch
 //! from the store.
+//!
+//! A batch is sent in one of three forms:
+//!
+//! - in full, with its changes and their short blobs;
+//! - as a *summary*, to a server without readers, which only keeps its key counts and size current;
+//! - as the new state alone, if the batch is too large or its changes are not at hand. The receiver
+//!   then reads them from the store.
 
 use crate::error::{Error, Result};
 use crate::mvcc::commit::{Committed, NO_REVISION};
@@ -187,7 +194,8 @@ impl LazyMessage {
         }
     }
 
-    /// Encodes both parts, which then read as one message.
+    /// Encodes both parts as one message. Protocol Buffers treats concatenated messages as one with
+    /// the fields of both, and a receiver skips the fields that it does not know.
     fn encode(&self) -> Bytes {
         let mut encoded = self.extension.encode_to_vec();
         encoded.reserve_exact(self.batch.encoded_len());
@@ -209,8 +217,10 @@ fn history_records(layout: &Layout, ops: &[Op]) -> Vec<v1::Record> {
     ops.iter().filter_map(record).collect()
 }
 
-/// Returns the first chunks of the blobs that `ops` write, unless they are full. A receiver uses those
-/// of short blobs.
+/// Returns the values of the short blobs that `ops` write, so that a receiver need not read them.
+///
+/// A blob is stored in chunks, whose keys end with their number. This selects each chunk 0 that is
+/// not full. The receiver ignores any that turns out to belong to a longer blob.
 fn short_blobs(layout: &Layout, ops: &[Op]) -> Vec<v1::Chunk> {
     let (blobs, _) = layout.subspace(b'b');
     let is_first = |key: &Bytes| key.starts_with(&blobs) && key.ends_with(&0_u32.to_be_bytes());

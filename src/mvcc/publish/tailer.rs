@@ -1,4 +1,16 @@
 //! Tails the writes of other servers and publishes them locally.
+//!
+//! When several servers share a store, each must pass the batches of the others to its own cache
+//! and watchers. A batch arrives in one of two ways:
+//!
+//! - The leader *relays* it: it sends the batch to this server after the commit. This saves reading
+//!   the store, but works only if the batch directly follows the published state.
+//! - The tailer *pulls* it: it reads the changes between the published revision and that of the
+//!   store, and publishes them as one batch. If they are too many or have been compacted, it
+//!   publishes only the new state. The cache is then reset, and watchers read the store themselves.
+//!
+//! A *writer* is the ID that a server puts into its batches. Each batch also has a *sequence
+//! number*, which orders the states even if the revision stays the same, as after a lease grant.
 
 use super::Publisher;
 use super::relay::{Payload, Relay, Relayed};
@@ -49,16 +61,22 @@ const CHANGE_MEMORY_BYTES: usize = 512;
 /// Time limit for reading the changes. A read that outlasts its view would fail and be retried forever.
 const PULL_TIME: Duration = Duration::from_secs(2);
 
+/// A view of another Raft member's store, whose task is waiting to pull from it.
+struct WaitingView {
+    view: View,
+    /// The state that `view` shows.
+    state: State,
+}
+
 /// Keeps the published state up to date with the store.
 pub struct Tailer {
     job: Job,
     pub(crate) publisher: Arc<Publisher>,
     relay: Relay,
-    /// Lets one task at a time *pull*, which is to read new changes from the store and publish
-    /// them.
+    /// Lets one task at a time pull.
     pulling: tokio::sync::Mutex<()>,
-    /// The newest view of another Raft member that waits for `pulling`, with its state.
-    newest_waiting: Mutex<Weak<(View, State)>>,
+    /// The newest of the views whose tasks wait for `pulling`.
+    newest_waiting: Mutex<Weak<WaitingView>>,
     /// The log index at which this server became the only member, as recorded when the tailer last
     /// caught up with the store, or [`NEVER`].
     alone_since: AtomicU64,
@@ -208,8 +226,9 @@ impl Tailer {
 
     /// Reads the store's state and publishes at least up to it.
     async fn poll_store(&self, consistency: Consistency) -> Result<State> {
-        // The published state is durable, so a read that starts now sees it. Only a Raft member can
-        // lag.
+        // Every published state has been committed, so a read that starts afterwards must show it.
+        // If it does not, the store has been restored to older data. A Raft member is exempt,
+        // because its own store may simply lag behind what it has published.
         let last_published = self.publisher.state();
         let state_key = self.job.layout.state();
         let (view, record) = self.job.store.view_and_get(&state_key, consistency).await?;
@@ -266,8 +285,10 @@ impl Tailer {
             return;
         }
 
-        // A former leader may still be relaying. A leader reads those batches from the store, because
-        // releases up to 0.6.0 relay no stamp.
+        // Fall back to the store in two cases. If the batch does not start at the published
+        // revision, an earlier one was missed. If this server is now the leader, the batch comes
+        // from its predecessor. A leader needs the batch's stamp to adjust its clocks, and releases
+        // up to 0.6.0 do not relay that.
         let is_leader = self.job.leadership.borrow().is_leader;
         if is_leader || batch.from != self.publisher.state().revision {
             self.end_relay();
@@ -313,26 +334,30 @@ impl Tailer {
         let _offer = view.remote().is_some().then(|| self.offer(view, state));
         let _guard = self.pulling.lock().await;
 
-        // A pull from another member takes round trips, so pull up to the newest waiting view,
-        // which serves all waiting tasks. An error is ignored here, because the task that owns that
-        // view gets it when it holds the lock.
+        // A Raft member whose disk lags pulls from another member, which takes round trips. If
+        // three tasks wait with views at revisions 10, 11 and 12, one pull up to 12 serves them
+        // all. An error is ignored here, because the task that owns that view will repeat the pull
+        // when it holds the lock.
         let newest = self.newest_waiting.lock().upgrade();
-        if let Some((newer_view, newer)) = newest.as_deref()
-            && newer.batch.sequence > state.batch.sequence
+        if let Some(newer) = newest.as_deref()
+            && newer.state.batch.sequence > state.batch.sequence
             && !self.has_published(state)
         {
-            let _ = Box::pin(self.pull(newer_view, newer)).await;
+            let _ = Box::pin(self.pull(&newer.view, &newer.state)).await;
         }
         self.pull(view, state).await
     }
 
     /// Lets the holder of `pulling` use `view` until the result is dropped.
-    fn offer(&self, view: &View, state: &State) -> Arc<(View, State)> {
-        let offer = Arc::new((view.clone(), *state));
+    fn offer(&self, view: &View, state: &State) -> Arc<WaitingView> {
+        let offer = Arc::new(WaitingView {
+            view: view.clone(),
+            state: *state,
+        });
         let mut newest = self.newest_waiting.lock();
         if newest
             .upgrade()
-            .is_none_or(|other| other.1.batch.sequence < state.batch.sequence)
+            .is_none_or(|other| other.state.batch.sequence < state.batch.sequence)
         {
             *newest = Arc::downgrade(&offer);
         }
@@ -351,8 +376,8 @@ impl Tailer {
             let rollback_check = self.check_not_rolled_back(view, state, &known);
             let pull = self.read_changes(view, known.revision, state);
             let pull = tokio::time::timeout(PULL_TIME, pull);
-            let last = writer_record::last(view, &self.job.layout, state.batch.writer);
-            let (rollback_check, pulled, last) = tokio::join!(rollback_check, pull, last);
+            let stamp = writer_record::last(view, &self.job.layout, state.batch.writer);
+            let (rollback_check, pulled, stamp) = tokio::join!(rollback_check, pull, stamp);
             rollback_check?;
 
             if state.auth.enabled && view.remote().is_some() {
@@ -362,7 +387,7 @@ impl Tailer {
                 rules.load(state.auth, view, &self.job.layout).await?;
             }
             if state.batch.writer != self.job.writer {
-                self.adjust_clocks(view, state, last?).await?;
+                self.adjust_clocks(view, state, stamp?).await?;
             }
 
             // If the changes were too many or took too long to read, publish the state without
@@ -400,8 +425,10 @@ impl Tailer {
     /// Fails if the store was rolled back to before `known`, even if other servers have since
     /// written past it.
     async fn check_not_rolled_back(&self, view: &View, state: &State, known: &State) -> Result<()> {
-        // If one writer wrote both states, its writer record names the batch of `state` and reveals
-        // nothing about `known`.
+        // Each writer keeps a record of its last batch. Suppose that `known` is batch 50 of writer
+        // A, the store is rolled back to batch 40, and writer B continues to batch 60. The state
+        // looks newer, but A's record is below 50, which reveals the rollback. This cannot work if
+        // A also wrote `state`, because it has then overwritten its record.
         if state.batch.writer == known.batch.writer {
             return Ok(());
         }
@@ -421,8 +448,9 @@ impl Tailer {
     /// Fails if the store cannot be read or was rolled back to an older state.
     pub async fn publish_up_to(&self, view: &View, state: &State) -> Result<()> {
         if state.lacks(&self.publisher.state()) {
-            // Either the view lags and the guard will fail, or the store was rolled back and the
-            // guard would wrongly pass.
+            // The view lacks a batch that this server has published. If the view merely lags, the
+            // write's guard will fail, which is harmless. If the store was rolled back, the guard
+            // would pass although the cache holds undone writes. A fresh read detects that case.
             self.catch_up().await?;
         }
         self.advance(view, state).await
@@ -430,7 +458,8 @@ impl Tailer {
 
     /// Builds the batch to publish for the changes between revision `from` and `state`.
     fn committed(&self, from: i64, state: State, changes: Vec<(Revision, Change)>) -> Committed {
-        // For users and roles, only the number of changes is known.
+        // Changes to users and roles are not in the history. Each raises the auth revision, so
+        // their size is estimated from how far that has moved.
         let published_auth_revision = self.publisher.state().auth.revision;
         let auth_changes = state.auth.revision.saturating_sub(published_auth_revision);
         let added = changes
@@ -489,8 +518,9 @@ impl Tailer {
         if state.revision - from > PULL_CHANGES_MAX as i64 {
             return Ok(None);
         }
-        // Compaction deletes superseded versions, including those of revisions that can still be
-        // watched and of the last revision it processed.
+        // A compaction has passed `from`, but it deletes the history in the background, so the
+        // changes may all still be there. If any may be gone, applying the rest would leave the
+        // cache with wrong values.
         if from < state.compacted && !retention::is_complete_from(view, layout, from).await? {
             return Ok(None);
         }
@@ -498,11 +528,13 @@ impl Tailer {
         let mut next = Some(changes::after(layout, from));
         let mut pulled = Vec::new();
         let mut bytes = 0;
-        // Only its chunk shows the stored size of a compressed value.
+        // Large values are stored apart from their changes, and are read here for two purposes:
+        // watch events carry them, and the size of the instance on a local disk counts their
+        // compressed length, which the change does not record. Otherwise they are left out, and
+        // readers load the ones that they ask for.
         let counts_size = self.publisher.size.estimate().is_some() && self.job.store.is_on_disk();
         let needs_values = self.publisher.is_watched() || (counts_size && state.compresses());
         while let Some(start) = next {
-            // Readers load the values that they ask for.
             let (page, next_start) = if needs_values {
                 changes::page_with_values(view, layout, &start, state.revision).await?
             } else {

@@ -1,4 +1,13 @@
 //! Loads missing items and key counts from the store into the cache.
+//!
+//! A range response reports how many keys the whole range has, even if it returns only a few. To
+//! avoid a scan for each request, the cache divides the keyspace into *buckets* and keeps the
+//! number of keys in each. A bucket has to be scanned once, either for a request that needs it or
+//! by the background task, which also warms the cache.
+//!
+//! Scanning all keys after every start would be slow, so the leader regularly stores its counts as
+//! a *checkpoint*. A server that lacks counts loads the checkpoint and replays the history after
+//! it.
 
 use crate::error::{Error, Result};
 use crate::mvcc::cache::{Cache, Fill};
@@ -79,7 +88,7 @@ impl CountLoader {
         from: &Bytes,
         end: Option<&Bytes>,
     ) -> Result<Option<usize>> {
-        if !self.reach(revision).await {
+        if !self.wait_for_revision(revision).await {
             return Ok(None);
         }
 
@@ -95,7 +104,7 @@ impl CountLoader {
                 }
                 Count::Missing(ranges) => {
                     for range in ranges {
-                        match self.read(range).await {
+                        match self.load_counts(range).await {
                             Err(Error::Store(
                                 StoreError::ViewExpired | StoreError::Unavailable(_),
                             )) => return Ok(None),
@@ -114,8 +123,8 @@ impl CountLoader {
         let mut cold = Some(KeyRange::Span(Bytes::new(), None));
         loop {
             let round = async {
-                self.work(&mut cold).await?;
-                self.idle().await
+                self.warm_cache_and_count(&mut cold).await?;
+                self.read_ahead_until_work_is_due().await
             };
             match round.await {
                 Ok(()) => {}
@@ -132,7 +141,7 @@ impl CountLoader {
     }
 
     /// Waits until there may be work to do, and reads ahead after cache misses in the meantime.
-    async fn idle(&self) -> Result<()> {
+    async fn read_ahead_until_work_is_due(&self) -> Result<()> {
         let mut interval = pin!(tokio::time::sleep(INTERVAL));
         loop {
             tokio::select! {
@@ -154,10 +163,11 @@ impl CountLoader {
         Ok(())
     }
 
-    /// Performs pending work. `cold` is the range not yet loaded into the cache.
-    async fn work(&self, cold: &mut Option<KeyRange>) -> Result<()> {
+    /// Runs one round of the background task: warms the cache, completes the counts and writes a
+    /// checkpoint if one is due. `cold` is the range not yet loaded into the cache, and shrinks.
+    async fn warm_cache_and_count(&self, cold: &mut Option<KeyRange>) -> Result<()> {
         if self.cache().unknown().is_some() {
-            self.restore().await?;
+            self.restore_checkpoint().await?;
         }
 
         while let Some(range) = cold.clone()
@@ -172,28 +182,37 @@ impl CountLoader {
             *cold = self.read_some(range, fill, PAGES).await?;
         }
 
-        // Only the leader counts. The other servers read its checkpoint.
+        // Only the leader scans the uncounted buckets. The other servers read its checkpoint.
         while let Some(range) = self.cache().unknown()
             && self.job.leads()
         {
-            self.read(range).await?;
+            self.load_counts(range).await?;
         }
+        // Scanning a bucket that has grown too large splits it.
         while let Some(range) = self.cache().large() {
-            self.read(range).await?;
+            self.load_counts(range).await?;
         }
 
-        let (revision, keys) = self.cache().total();
-        let keys = keys.unwrap_or(0) as i64;
-        let last = self.checkpoint.load(Ordering::Relaxed);
-        let is_first = last == 0 && keys >= CHECKPOINT_REVISIONS;
-        if is_first || revision - last >= CHECKPOINT_REVISIONS.max(keys / 8) {
+        if self.is_checkpoint_due() {
             self.save().await?;
         }
         Ok(())
     }
 
-    /// Returns whether the cache will keep preloaded items. On a server without readers, the next
-    /// batch summary clears them.
+    /// Returns whether enough revisions have passed since the last checkpoint: 65,536 with up to
+    /// half a million keys, and 250,000 with two million. A keyspace with many keys gets its first
+    /// checkpoint at once, however few revisions it has.
+    fn is_checkpoint_due(&self) -> bool {
+        let (revision, keys) = self.cache().total();
+        let keys = keys.unwrap_or(0) as i64;
+        let last = self.checkpoint.load(Ordering::Relaxed);
+        let is_first = last == 0 && keys >= CHECKPOINT_REVISIONS;
+        is_first || revision - last >= CHECKPOINT_REVISIONS.max(keys / 8)
+    }
+
+    /// Returns whether warming the cache is of use. If this server has no readers, the leader
+    /// relays only summaries of its batches. Those lack the changes, so the next one would clear
+    /// the items.
     fn has_readers(&self) -> bool {
         let Some(tailer) = &self.tailer else {
             return true;
@@ -207,7 +226,7 @@ impl CountLoader {
     }
 
     /// Initializes the counts from the checkpoint and the history after it, if both are available.
-    async fn restore(&self) -> Result<()> {
+    async fn restore_checkpoint(&self) -> Result<()> {
         let Job { store, layout, .. } = &self.job;
         let (mut view, mut state) =
             lookup::open_view(store, layout, Consistency::Linearizable).await?;
@@ -229,7 +248,9 @@ impl CountLoader {
 
         let mut counts = Counts::restored(checkpoint);
         let mut next = changes::after(layout, checkpoint_revision);
-        // Compaction deletes the history below its revision.
+        // Replay the history page by page, and offer the counts to the cache at its end. If the
+        // cache does not take them or the view expires, continue from `next` in a new view. Give
+        // up once a compaction has passed the checkpoint, because it may have deleted changes.
         while state.compacted <= checkpoint_revision {
             match changes::page(&view, layout, &next, state.revision).await {
                 Ok((changes, more)) => {
@@ -245,7 +266,9 @@ impl CountLoader {
 
                     next = changes::after(layout, state.revision);
                     counts.advance(state.revision);
-                    if self.reach(state.revision).await && self.cache().adopt(&mut counts) {
+                    if self.wait_for_revision(state.revision).await
+                        && self.cache().adopt(&mut counts)
+                    {
                         self.checkpoint
                             .fetch_max(checkpoint_revision, Ordering::Relaxed);
                         return Ok(());
@@ -299,7 +322,7 @@ impl CountLoader {
     }
 
     /// Counts a range, using as many views as needed.
-    async fn read(&self, range: KeyRange) -> Result<()> {
+    async fn load_counts(&self, range: KeyRange) -> Result<()> {
         let mut unread = Some(range);
         while let Some(range) = unread.take() {
             unread = self
@@ -322,9 +345,10 @@ impl CountLoader {
         // quorum.
         let view = store.view(Consistency::Serializable).await?;
         let state = lookup::state(&view, &layout).await?;
-        // The cache ignores data that is newer than its own revision, and is not filled while a
-        // large transaction is being written.
-        if state.is_partial() || !self.reach(state.revision).await {
+        // The cache ignores data that is newer than its own revision, so wait for it to get there.
+        // It also must not see a part of a large transaction. Both cases are reported as an expired
+        // view, which callers treat as transient.
+        if state.is_partial() || !self.wait_for_revision(state.revision).await {
             return Err(StoreError::ViewExpired.into());
         }
 
@@ -336,6 +360,7 @@ impl CountLoader {
             let Some(mut page) = cursor.next_page().await? else {
                 return Ok(None);
             };
+            // The view has expired, so this page did not reach the cache and remains unread.
             if !cursor.is_filling() {
                 break;
             }
@@ -369,7 +394,7 @@ impl CountLoader {
     }
 
     /// Waits for the cache to reach a revision seen in a view. Returns whether it did.
-    async fn reach(&self, revision: i64) -> bool {
+    async fn wait_for_revision(&self, revision: i64) -> bool {
         let mut states = self.publisher.states();
         if states.borrow().revision >= revision {
             return true;

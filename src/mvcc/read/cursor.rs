@@ -1,4 +1,15 @@
 //! Iterates over the keys of a range at the latest or an older revision.
+//!
+//! The store keeps three kinds of records that matter here: the *live* version of each key, the
+//! *history* of changes in revision order, and an *index* of changes by key. A read of the latest
+//! revision scans the live versions, in the store or in a snapshot of the cache. A read of an older
+//! revision starts from them too. It uses the index to find the keys that have changed or were
+//! deleted since, and follows the history of each back to the revision being read.
+//!
+//! A response reports the number of keys in the whole range, even if it has a limit. To avoid a
+//! scan of all of them, the cache divides the keyspace into *buckets* and counts the keys in each.
+//! With a limit of 500, the cursor reads on to the next bucket boundary, say after 620 keys, and
+//! the total is 620 plus the count from that boundary to the end of the range.
 
 mod values;
 
@@ -67,7 +78,7 @@ pub struct Cursor<'a> {
     pinned: i64,
     /// The cache's live keys at a revision between the one being read and that of the view. A read
     /// of an older revision starts from them instead of scanning the store.
-    later: Option<Snapshot>,
+    cached_live_keys: Option<Snapshot>,
     /// The part of the range not yet read.
     rest: Option<KeyRange>,
     /// The cache fill that receives the items read.
@@ -82,12 +93,12 @@ pub struct Cursor<'a> {
     samples: Option<Samples>,
     /// Number of keys returned so far.
     walked: usize,
-    /// The last count bucket boundary passed, and the number of keys returned before it.
-    mark: Option<(Bytes, usize)>,
+    /// The bucket boundary from which `count_loader` can count, once the cursor has reached one.
+    boundary: Option<PassedBoundary>,
     /// Number of keys the caller needs. The rest are only counted.
     wanted: usize,
     /// The current page size, as a multiple of [`PAGE`].
-    pages: usize,
+    page_scale: usize,
     /// The minimum page size, in keys, at an older revision. It grows after each page that yields
     /// no keys.
     min_items: usize,
@@ -95,11 +106,32 @@ pub struct Cursor<'a> {
     deadline: Option<tokio::time::Instant>,
 }
 
-/// Samples of a scan at an older revision, from which the number of remaining keys follows.
+/// A bucket boundary that a cursor has reached.
+struct PassedBoundary {
+    key: Bytes,
+    /// The number of keys that the cursor returned before `key`.
+    keys_before: usize,
+}
+
+/// The result of scanning the index for changes after a revision.
+struct IndexedChanges {
+    /// The first indexed change after that revision, for each key that has one.
+    changed: BTreeMap<Bytes, Revision>,
+    /// If the scan stopped early, the first key for which it is unknown whether it has such a
+    /// change. It is always after the start of the range.
+    undecided: Option<Bytes>,
+}
+
+/// Sampled keys of a scan at an older revision, from which the number of remaining keys follows.
+///
+/// A client that pages through a range sends many requests for one revision, and each response
+/// needs a count. If the buckets cannot give it, the first request scans the whole range and keeps
+/// samples, so that the following requests need not.
 enum Samples {
-    /// Those of an earlier scan of the range.
+    /// An earlier scan of the range has left samples.
     Known(Arc<Scan>),
-    /// Those of this scan, which the loader gets if the scan has to go on to the end.
+    /// This scan collects samples, and stores them in the loader if it reaches the end of the
+    /// range.
     Collected(Box<Scan>, Arc<CountLoader>),
 }
 
@@ -136,7 +168,8 @@ impl Cursor<'static> {
         revision: i64,
     ) -> Self {
         let source = Source::View(view);
-        Self::new(None, layout, source, None, state.revision, range, revision).hiding_steps(state)
+        Self::new(None, layout, source, None, state.revision, range, revision)
+            .hiding_partial_transaction(state)
     }
 }
 
@@ -164,11 +197,16 @@ impl<'a> Cursor<'a> {
     ) -> Self {
         let source = Source::View(view);
         let newest = state.revision;
-        Self::new(None, layout, source, Some(overlay), newest, range, revision).hiding_steps(state)
+        Self::new(None, layout, source, Some(overlay), newest, range, revision)
+            .hiding_partial_transaction(state)
     }
 
-    /// Reads the latest revision as an older one, if the view has a part of the next revision.
-    fn hiding_steps(mut self, state: &State) -> Self {
+    /// Keeps the changes of an unfinished transaction out of the result.
+    ///
+    /// A large transaction is written in several batches. In between, the state may still be at
+    /// revision 7 while some live versions are already at 8. Reading revision 7 as if it were an
+    /// older one replaces those by the versions before them.
+    fn hiding_partial_transaction(mut self, state: &State) -> Self {
         if state.is_partial() {
             self.at = At::Revision(self.revision());
         }
@@ -197,7 +235,7 @@ impl<'a> Cursor<'a> {
                 At::Revision(revision)
             },
             pinned: newest,
-            later: None,
+            cached_live_keys: None,
             rest: if range.is_empty() { None } else { Some(range) },
             fill: None,
             blob_cache: None,
@@ -205,9 +243,9 @@ impl<'a> Cursor<'a> {
             known_count: None,
             samples: None,
             walked: 0,
-            mark: None,
+            boundary: None,
             wanted: usize::MAX,
-            pages: 1,
+            page_scale: 1,
             min_items: 1,
             deadline: None,
         }
@@ -241,7 +279,7 @@ impl<'a> Cursor<'a> {
     /// them, if the view has the history from that revision to the snapshot's.
     pub(crate) fn starting_from(mut self, snapshot: Option<Snapshot>) -> Self {
         if let At::Revision(revision) = self.at {
-            self.later =
+            self.cached_live_keys =
                 snapshot.filter(|snapshot| (revision..=self.pinned).contains(&snapshot.revision));
         }
         self
@@ -263,8 +301,12 @@ impl<'a> Cursor<'a> {
                 });
             }
 
+            // If the range starts exactly at a boundary, it can be counted before any key is read.
             let boundary = count_loader.boundary(start, start);
-            self.mark = boundary.map(|boundary| (boundary, 0));
+            self.boundary = boundary.map(|key| PassedBoundary {
+                key,
+                keys_before: 0,
+            });
             self.count_loader = Some(count_loader);
             self.wanted = wanted;
         }
@@ -280,7 +322,7 @@ impl<'a> Cursor<'a> {
 
     /// Returns how much to read for the next page.
     fn page_limit(&self) -> PageLimit {
-        let full_page = PAGE.items * self.pages;
+        let full_page = PAGE.items * self.page_scale;
         let can_count = self.count_loader.is_some() || self.known_count.is_some();
         let still_wanted = self.wanted.saturating_sub(self.walked);
         let items = if matches!(self.rest, Some(KeyRange::Point(_))) {
@@ -298,7 +340,7 @@ impl<'a> Cursor<'a> {
         };
         PageLimit {
             items,
-            bytes: PAGE.bytes * self.pages,
+            bytes: PAGE.bytes * self.page_scale,
         }
     }
 
@@ -348,17 +390,17 @@ impl<'a> Cursor<'a> {
             return Ok(Some(self.walked));
         };
 
+        // With samples, `record_page` will set the count when a page reaches one of them.
         if matches!(self.samples, Some(Samples::Known(_))) {
             return Ok(None);
         }
-        let (Some(count_loader), Some((from, keys_before))) = (&self.count_loader, &self.mark)
-        else {
+        let (Some(count_loader), Some(boundary)) = (&self.count_loader, &self.boundary) else {
             return Ok(None);
         };
 
         let revision = self.revision();
-        let rest_count = Box::pin(count_loader.count(revision, from, rest.end())).await?;
-        let count = rest_count.map(|rest_count| keys_before + rest_count);
+        let rest_count = Box::pin(count_loader.count(revision, &boundary.key, rest.end())).await?;
+        let count = rest_count.map(|rest_count| boundary.keys_before + rest_count);
         if count.is_none() {
             // Drop the loader after a failed count, or it would be retried for every page.
             self.count_loader = None;
@@ -380,7 +422,7 @@ impl<'a> Cursor<'a> {
         if matches!(self.source, Source::View(_)) && self.store.is_some() {
             self.source = Source::Released;
             self.fill = None;
-            self.later = None;
+            self.cached_live_keys = None;
         }
     }
 
@@ -412,7 +454,7 @@ impl<'a> Cursor<'a> {
                     *self.blob_view.get_mut() = None;
                     self.at = At::Revision(pinned);
                     self.fill = None;
-                    self.pages = 1;
+                    self.page_scale = 1;
                 }
                 (page, _) => {
                     let page = page?;
@@ -439,8 +481,11 @@ impl<'a> Cursor<'a> {
         if let (Some(count_loader), Some(rest)) = (&self.count_loader, &self.rest)
             && let Some(boundary) = count_loader.boundary(start, rest.start())
         {
-            let keys_before = page.partition_point(|(key, _)| *key < boundary);
-            self.mark = Some((boundary, self.walked + keys_before));
+            let keys_before_in_page = page.partition_point(|(key, _)| *key < boundary);
+            self.boundary = Some(PassedBoundary {
+                key: boundary,
+                keys_before: self.walked + keys_before_in_page,
+            });
         }
 
         match &mut self.samples {
@@ -502,7 +547,8 @@ impl<'a> Cursor<'a> {
         let limit = self.page_limit();
         let page = match self.at {
             At::Latest => view.scan_once(&start, &end, limit).await?,
-            // Short pages would cause the neighbouring changes to be read more often.
+            // `scan_once` may return a short page. At an older revision, each page also costs a
+            // scan of the index and reads of the history, so fill it up to the limit.
             At::Revision(_) => view.scan(&start, &end, limit, Direction::Forward).await?,
         };
         let decode = |(store_key, record): (Bytes, Bytes)| {
@@ -542,12 +588,14 @@ impl<'a> Cursor<'a> {
         let start = rest.start();
         let limit = self.page_limit().items;
         let cached = self
-            .later
+            .cached_live_keys
             .as_mut()
             .and_then(|snapshot| snapshot.headers_from(start, limit));
 
-        // The scan of the index ends about where the live keys fill the page. Otherwise every page
-        // would pass over the entries that compaction has deleted from the rest of the range.
+        // After a compaction, the index may consist mostly of deleted entries, which a scan has to
+        // skip but which do not count toward its limit. Every page would then scan to the end of
+        // the range. So end the scan about where the live keys fill the page: after the cached
+        // keys if more follow them, or else at a bucket boundary that is far enough away.
         let until = match (&cached, &self.count_loader) {
             (Some((live, true)), _) => live.last().map(|(key, _)| successor(key)),
             (None, Some(loader)) => {
@@ -560,7 +608,11 @@ impl<'a> Cursor<'a> {
             Some(_) => KeyRange::Span(start.clone(), until.clone()),
             None => rest.clone(),
         };
-        let (mut changed, undecided) = self.changed_after(&covered, revision).await?;
+        let IndexedChanges {
+            mut changed,
+            undecided,
+        } = self.changed_after(&covered, revision).await?;
+        // Cached keys already end at `until`. A read of the store has to be stopped there.
         let undecided = if cached.is_none() {
             undecided.or(until)
         } else {
@@ -589,7 +641,8 @@ impl<'a> Cursor<'a> {
         let mut chains = Vec::new();
         for (key, current) in live {
             if current.mod_revision <= revision {
-                // The key may have changed since the cache's snapshot.
+                // This version was already live at `revision`. If it comes from the cache, the
+                // index may show a change after the cache's snapshot, which does not matter.
                 changed.remove(&key);
                 items.push((key, current));
             } else if let Some(indexed) = changed.remove(&key) {
@@ -616,27 +669,25 @@ impl<'a> Cursor<'a> {
     }
 
     /// Sets the size of the next page at an older revision, after one that yielded `items`.
+    ///
+    /// A request with a small limit reads only a few keys per page, and would crawl through a long
+    /// run of keys that did not exist at its revision. Each empty page therefore quadruples the
+    /// minimum size.
     fn adapt_page_size(&mut self, items: &[Item], took: Duration) {
         self.min_items = if items.is_empty() {
             (4 * self.min_items).min(PAGE.items * OLD_PAGES_MAX)
         } else {
             1
         };
-        self.pages = if took < FAST_PAGE_TIME {
-            OLD_PAGES_MAX.min(2 * self.pages)
+        self.page_scale = if took < FAST_PAGE_TIME {
+            OLD_PAGES_MAX.min(2 * self.page_scale)
         } else {
             1
         };
     }
 
-    /// Returns the first indexed change after `revision` for each key in the range that has one. If
-    /// the scan is incomplete, also returns the first undecided key, which is always after the
-    /// start of the range.
-    async fn changed_after(
-        &self,
-        range: &KeyRange,
-        revision: i64,
-    ) -> Result<(BTreeMap<Bytes, Revision>, Option<Bytes>)> {
+    /// Scans one page of the index of `range` for changes after `revision`.
+    async fn changed_after(&self, range: &KeyRange, revision: i64) -> Result<IndexedChanges> {
         // The scan skips the first key's older entries, so every page decides at least one key.
         let after = Revision::first_of(revision.saturating_add(1));
         let start = self.layout.index(range.start(), after);
@@ -655,12 +706,14 @@ impl<'a> Cursor<'a> {
             last = Some(key);
         }
 
+        // A page can end in the middle of a key's entries. That key is decided only if the page
+        // has reached one of its changes after `revision`.
         let undecided = match last {
             Some(key) if page.more && changed.contains_key(&key) => Some(successor(&key)),
             Some(key) if page.more => Some(key),
             _ => None,
         };
-        Ok((changed, undecided))
+        Ok(IndexedChanges { changed, undecided })
     }
 
     /// Returns the versions of keys at `revision`, given a later change of each. All keys step back

@@ -55,7 +55,11 @@ pub(super) fn memory_to_expand(parts: &VecDeque<Part>) -> Option<usize> {
     (sizes().sum::<usize>() > memory).then_some(memory)
 }
 
-/// Returns the memory of the batches of a response: those in progress, and the one that is sent.
+/// Returns the most memory that the batches of a response take at once.
+///
+/// A batch can exceed [`BATCH_BYTES`] by its last value. The batches in progress can exceed
+/// [`AHEAD_BYTES`] by one such batch, and one more is being sent. With values of up to 1 MiB, that
+/// is 1.5 MiB + 2 * 1.25 MiB = 4 MiB.
 fn batches_bytes(longest_value_bytes: usize) -> usize {
     AHEAD_BYTES + 2 * (BATCH_BYTES + longest_value_bytes)
 }
@@ -86,9 +90,17 @@ pub struct Source {
     cache: Fill,
     /// A view that has all the blobs, until it expires or is [`VIEW_AGE_MAX`] old.
     first: Mutex<Option<View>>,
-    /// A later view of a remote store, where opening one takes a round trip, and the compacted
-    /// revision in that view.
-    later: Mutex<Option<(View, i64)>>,
+    /// The view that has replaced `first`. It is kept only for a remote store.
+    later: Mutex<Option<BlobView>>,
+}
+
+/// A view from which blobs are read.
+#[derive(Clone)]
+struct BlobView {
+    view: View,
+    /// The compacted revision in `view`, below which blobs may have been deleted. It is 0 for the
+    /// first view of a response, which is known to have all the blobs.
+    compacted: i64,
 }
 
 impl Source {
@@ -113,14 +125,19 @@ impl Source {
         source
     }
 
-    /// Returns a view and its compacted revision. For the first view, that is given as 0, because
-    /// it has all the blobs.
-    async fn view(&self) -> Result<(View, i64)> {
-        let first = self.first.lock().clone().map(|view| (view, 0));
+    /// Returns the view that is being kept, or else opens a new one.
+    async fn view(&self) -> Result<BlobView> {
+        let first = self
+            .first
+            .lock()
+            .clone()
+            .map(|view| BlobView { view, compacted: 0 });
         if let Some(kept_view) = first.or_else(|| self.later.lock().clone()) {
             return Ok(kept_view);
         }
 
+        // A view of a local disk is cheap to open, and keeping it would stop the store from freeing
+        // space. A view of a remote store costs a round trip, so later batches share it.
         let is_local = self.store.is_on_disk();
         let consistency = if is_local {
             Consistency::Serializable
@@ -128,10 +145,14 @@ impl Source {
             Consistency::Linearizable
         };
         let (view, state) = lookup::open_view(&self.store, &self.layout, consistency).await?;
+        let opened = BlobView {
+            view,
+            compacted: state.compacted,
+        };
         if !is_local {
-            *self.later.lock() = Some((view.clone(), state.compacted));
+            *self.later.lock() = Some(opened.clone());
         }
-        Ok((view, state.compacted))
+        Ok(opened)
     }
 
     /// Loads the values of `items` that are not in memory.
@@ -142,7 +163,7 @@ impl Source {
         }
 
         for _ in 0..VIEWS_MAX {
-            let (view, compacted) = self.view().await?;
+            let BlobView { view, compacted } = self.view().await?;
             match self.load_in(&view, items).await {
                 Err(Error::Store(StoreError::ViewExpired)) => {
                     (*self.first.lock(), *self.later.lock()) = (None, None);
@@ -161,7 +182,8 @@ impl Source {
         let values = items.iter_mut().map(|(_, item)| &mut item.value);
         blob::load(view, &self.layout, values).await?;
 
-        // The remaining blobs are long or missing.
+        // That call loads only short blobs. Read each of the others separately, which also reports
+        // an error for any that are missing.
         let mut reads = Vec::new();
         for (_, current) in items {
             if let Value::Blob(unread) = current.value {

@@ -1,4 +1,10 @@
 //! History reads that outlive a single store view.
+//!
+//! A view of FoundationDB expires after five seconds, but a snapshot or a hash can take much
+//! longer. Such a read continues in a new view. That is correct only if no compaction has deleted
+//! history in between, so the read compares compaction's progress in the two views, and starts
+//! again if it has moved. To make that rare, the read stores a *hold*, a record that makes
+//! compaction pause.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, Revision, State, lookup, retention};
@@ -42,7 +48,8 @@ pub struct Views<'a> {
     pub view: View,
     /// The keyspace state in the current view.
     pub state: State,
-    /// The first change whose predecessor may still have to be deleted.
+    /// How far compaction has got in the current view: the first change whose predecessor may
+    /// still have to be deleted.
     pub next: Revision,
     /// How many times the read has started.
     attempts: usize,
@@ -73,14 +80,18 @@ impl<'a> Views<'a> {
 
     /// Puts compaction on hold at once if the store's views expire, for a read that cannot restart.
     pub(crate) async fn hold(&mut self) -> Result<()> {
+        // A view of a local disk does not expire with age and keeps its data, so it needs no hold.
         if self.store.is_on_disk() {
             self.view.outlast_hung_reads();
             return Ok(());
         }
 
+        // Renewing the view, as if it had expired, is what stores the hold.
         let expired = || Error::Store(StoreError::ViewExpired);
         self.renew(expired()).await?;
-        // A deletion in progress notices the hold only at its next batch.
+
+        // A compaction that has not finished deleting notices the hold only at its next batch, so
+        // one more batch may commit. Wait until two views in a row show the same progress.
         while self.next < Revision::first_of(self.state.compacted.max(0)) {
             tokio::time::sleep(settle_time()).await;
             if self.renew(expired()).await? {
@@ -94,7 +105,7 @@ impl<'a> Views<'a> {
     pub(crate) async fn keep_hold(&self) -> Infallible {
         loop {
             tokio::time::sleep(retention::HOLD_RENEWAL_INTERVAL).await;
-            if self.views > 1 {
+            if self.has_hold() {
                 // A failure is ignored here, because the next view checks for a compaction.
                 let _ = retention::hold(self.store, self.layout, self.holder).await;
             }
@@ -143,6 +154,11 @@ impl<'a> Views<'a> {
         Ok(false)
     }
 
+    /// Returns whether this read has asked for a hold, which it does with every view but the first.
+    fn has_hold(&self) -> bool {
+        self.views > 1
+    }
+
     /// Puts compaction on hold and returns a new view with its state and compaction progress.
     async fn open(&self) -> Result<(View, State, Revision)> {
         retention::hold(self.store, self.layout, self.holder).await?;
@@ -164,7 +180,7 @@ impl<'a> Views<'a> {
 
     /// Releases the compaction hold.
     pub async fn end(self) {
-        if self.views > 1
+        if self.has_hold()
             && let Err(error) = retention::release(self.store, self.layout, self.holder).await
         {
             tracing::debug!(%error, "failed to release the compaction hold; compaction resumes when it expires");

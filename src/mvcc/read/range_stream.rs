@@ -1,4 +1,8 @@
 //! Streams a range response in chunks, using constant memory.
+//!
+//! One task reads pages from the cursor and cuts them into chunks. It starts a task to encode each
+//! chunk, and puts that task's future into a short channel, which keeps the chunks in order. When
+//! the client reads slowly, the channel fills up and the reading stops.
 
 use super::Selection;
 use super::encoding;
@@ -83,7 +87,8 @@ impl RangeChunks {
                 // The client disconnected.
                 () = chunks.closed() => {}
             }
-            // The memory stays reserved until at most one chunk is left.
+            // The chunks in the channel still take memory. Keep the reservation until the client
+            // has taken all but one, which is when the other slots can be reserved.
             let _ = chunks.reserve_many(CHUNKS_AHEAD - 1).await;
         });
 
@@ -124,7 +129,8 @@ impl RangeChunks {
                 Err(error) => return permit.send(async { Err(error) }.boxed()),
             };
             let is_last = response.header.is_some();
-            // Nothing is read ahead of a chunk with a large value, which limits the memory.
+            // A single value can be many times the usual size of a chunk, and a channel full of
+            // those would exceed `STREAM_BYTES`. After one, wait until the channel is empty.
             let is_large = items
                 .iter()
                 .any(|item| encoding::item_len(item) > CHUNK_BYTES);

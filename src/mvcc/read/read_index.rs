@@ -1,5 +1,12 @@
-//! Determines the state that a linearizable read must observe. Concurrent reads share one store
-//! read, which is called a round. Rounds overlap if the store is distant.
+//! Determines the state that a linearizable read must observe.
+//!
+//! That state must include every write that was acknowledged before the read arrived. If other
+//! servers also write, only the store knows it. One read of the store, called a *round*, serves all
+//! the reads that were waiting when it started. A read cannot join a round that is already running,
+//! because that round may have missed a write that was acknowledged in the meantime.
+//!
+//! With a distant store, waiting for the running round would nearly double a read's latency, so the
+//! next round starts after [`OVERLAP_AFTER`] even if the previous one has not finished.
 
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
@@ -73,7 +80,7 @@ impl ReadIndex {
         }
 
         let (sender, state) = oneshot::channel();
-        let is_first = {
+        let must_start_task = {
             let mut rounds = self.0.rounds.lock();
             rounds.waiting.push(sender);
             if rounds.is_running && rounds.waiting.len() == 1 {
@@ -83,15 +90,17 @@ impl ReadIndex {
             rounds.is_running = true;
             !was_running
         };
-        if is_first && let Some(tailer) = &self.0.tailer {
+        if must_start_task && let Some(tailer) = &self.0.tailer {
             crate::runtime::task::spawn(self.clone().serve(tailer.clone()));
         }
         state.await.unwrap_or(Err(Error::Stopped))
     }
 
-    /// Waits until a state seen in the store has been published, so that a later read cannot
-    /// observe an older one. This applies only if reads are served from published state alone, or
-    /// will be once a pending store read completes.
+    /// Waits until a state that a read has seen in the store has been published.
+    ///
+    /// A batch reaches the store before it is published. If this server is the only writer, one
+    /// read could thus return revision 8 from the store, and a later one revision 7 from the cache.
+    /// With several writers there is no need to wait, because the later read asks the store too.
     pub async fn wait_published(&self, seen: &State) {
         let publisher = &self.0.publisher;
         let is_published = |published: &State| published.batch.sequence >= seen.batch.sequence;
@@ -130,11 +139,11 @@ impl ReadIndex {
                     sleep_until(next_start).await;
                 }
             };
-            let has_room = running.len() < ROUNDS_MAX;
+            let has_capacity = running.len() < ROUNDS_MAX;
             tokio::select! {
                 biased;
                 _ = running.next() => {}
-                () = next_round_due, if has_room => {}
+                () = next_round_due, if has_capacity => {}
             }
         }
     }

@@ -1,4 +1,11 @@
 //! Writes a snapshot that consists of an older snapshot and later changes.
+//!
+//! [`Extension::new`] copies the history of the older snapshot, the *base*. The caller then appends
+//! changes and updates the leases, users and roles, which [`Extension::finish`] writes.
+//!
+//! Data that comes from kine has a *sparse history*: its changes carry no versions, and some
+//! revisions have no change. The versions are then counted here, and the result is marked as
+//! compacted at its last revision, so that the gaps are never read.
 
 use super::listing::{buffered, put_leases, unbuffered};
 use super::reader::SnapshotReader;
@@ -99,6 +106,13 @@ fn records(database: &Database, name: &str) -> Result<Records> {
     Ok(records)
 }
 
+/// What an [`Extension`] remembers of a key's latest change.
+struct LiveKey {
+    /// The ID of the key's lease, or 0 if it has none.
+    lease: i64,
+    version: i64,
+}
+
 /// A snapshot that is being written. It omits the alarms, which describe the old cluster.
 pub(crate) struct Extension<'a> {
     base: &'a Database,
@@ -107,8 +121,9 @@ pub(crate) struct Extension<'a> {
     has_sparse_history: bool,
     /// The position of the last change that was written.
     last: Revision,
-    /// The lease and version of each live key that has a lease, and of every live key of a kine.
-    keys: HashMap<Box<[u8]>, (i64, i64)>,
+    /// The live keys that have a lease, because each such lease must be written. With a sparse
+    /// history it has all live keys, so that their versions can be counted.
+    keys: HashMap<Box<[u8]>, LiveKey>,
     /// The TTLs of all known leases, including ended ones.
     pub(crate) ttls: HashMap<i64, i64>,
     /// The leases to write in addition to those of the live keys.
@@ -147,7 +162,8 @@ impl<'a> Extension<'a> {
             let kv = KeyValue::decode(record.clone());
             let kv = kv.map_err(|_| corrupt_file("invalid key-value record"))?;
 
-            // A listing marks its revision with an empty key, and `finish` writes a newer mark.
+            // A base with a sparse history may end with an empty key, whose only purpose is to
+            // record the snapshot's revision. Drop it, because `finish` records the new revision.
             if has_sparse_history && kv.key.is_empty() {
                 return Ok(());
             }
@@ -165,7 +181,7 @@ impl<'a> Extension<'a> {
         let is_deletion = kv.version == 0;
         if self.has_sparse_history {
             match self.keys.get(&kv.key[..]) {
-                Some((_, version)) => kv.version = version + 1,
+                Some(live) => kv.version = live.version + 1,
                 // kine fills a gap in its revisions with the deletion of a key that never existed.
                 None if is_deletion => return Ok(()),
                 None => {}
@@ -195,7 +211,11 @@ impl<'a> Extension<'a> {
     fn track(&mut self, kv: &KeyValue, is_deletion: bool) {
         let is_tracked = !is_deletion && (self.has_sparse_history || kv.lease != 0);
         if is_tracked {
-            self.keys.insert(kv.key[..].into(), (kv.lease, kv.version));
+            let live = LiveKey {
+                lease: kv.lease,
+                version: kv.version,
+            };
+            self.keys.insert(kv.key[..].into(), live);
         } else {
             self.keys.remove(&kv.key[..]);
         }
@@ -210,6 +230,8 @@ impl<'a> Extension<'a> {
     /// Completes the snapshot at `revision`, without a hash at its end. Returns the number of
     /// leases that got a placeholder, because their TTL is unknown.
     pub(crate) fn finish(mut self, revision: i64) -> Result<usize> {
+        // A snapshot's revision is that of its last record. If no change has `revision`, add a
+        // record with an empty key there.
         if self.has_sparse_history && self.last.main < revision {
             self.write(Revision::first_of(revision), false, Vec::new())?;
         }
@@ -224,7 +246,8 @@ impl<'a> Extension<'a> {
                 (_, Some(records)) => records,
                 (_, None) => records(self.base, &name)?,
             };
-            // Every retained revision of a kvtool keyspace must have a change (ADR 4).
+            // Every retained revision of a kvtool keyspace must have a change (ADR 4). A sparse
+            // history has gaps, so mark all of it as compacted.
             if self.has_sparse_history && name == bucket::META {
                 records.insert(
                     SCHEDULED_COMPACTION.into(),
@@ -235,7 +258,7 @@ impl<'a> Extension<'a> {
         }
 
         self.leases
-            .extend(self.keys.values().map(|(lease, _)| lease));
+            .extend(self.keys.values().map(|live| live.lease));
         self.leases.remove(&0);
         let unknown = self
             .leases

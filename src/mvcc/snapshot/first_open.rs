@@ -40,14 +40,17 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
 
     let is_standby = StandbyRecord::load(&view, layout).await?.is_some();
     let bump = view.get(&layout.meta(identity::META_PENDING_BUMP)).await?;
+
+    // Claim the keyspace by resetting the batch ID in its state record. A mirror that is still
+    // running expects its own ID there, so its next commit fails. All servers compute the same
+    // claimed state, so they do not lock each other out.
     let claimed = State {
         batch: State::initial(state.compresses()).batch,
         ..state
     };
     if state != claimed {
-        // A mirror wrote last. Changing the state record makes its guard fail from now on.
         let claim = vec![Op::Set(layout.state(), claimed.encode())];
-        if !write(store, layout, &state, claim).await? {
+        if !try_write(store, layout, &state, claim).await? {
             return Ok(());
         }
     }
@@ -67,7 +70,9 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     }
 
     if let Some(record) = bump {
-        // The restore has added the bump itself, for an earlier release that ignores this record.
+        // The restore has already added the bump, in case an earlier release opens the keyspace and
+        // ignores this record. Subtract it to get the snapshot's own revision, and bump that again,
+        // this time with the clock.
         let added = i64::from_be_bytes(identity::fixed(record, "bump")?);
         let revision = revision_at_least(state.revision - added, added, clock::now_ms());
         log_clock_warning(revision);
@@ -82,7 +87,9 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     final_ops.push(Op::Clear(layout.meta(identity::META_SOURCE)));
     final_ops.push(Op::Clear(layout.meta(identity::META_BUMPED)));
     final_ops.push(Op::Clear(layout.meta(identity::META_PENDING_BUMP)));
-    write(store, layout, &claimed, final_ops).await.map(drop)
+    try_write(store, layout, &claimed, final_ops)
+        .await
+        .map(drop)
 }
 
 /// Gives each lease its deadline. Returns `false` if the state record no longer equals `state`.
@@ -101,7 +108,7 @@ async fn start_leases(store: &Store, layout: &Layout, state: &State, now_ms: i64
             }
         }
 
-        if !ops.is_empty() && !write(store, layout, state, ops).await? {
+        if !ops.is_empty() && !try_write(store, layout, state, ops).await? {
             return Ok(false);
         }
         match page.items.last() {
@@ -113,7 +120,7 @@ async fn start_leases(store: &Store, layout: &Layout, state: &State, now_ms: i64
 
 /// Applies `ops` if the state record equals `state`. Returns `false` on a conflict or an unknown
 /// outcome.
-async fn write(store: &Store, layout: &Layout, state: &State, ops: Vec<Op>) -> Result<bool> {
+async fn try_write(store: &Store, layout: &Layout, state: &State, ops: Vec<Op>) -> Result<bool> {
     let batch = Batch {
         id: BatchId::NOBODY,
         guard: Some(Guard {

@@ -1,4 +1,11 @@
 //! Raises the revision of an instance that is not open, after a recovery that may have lost writes.
+//!
+//! Suppose that clients have seen revision 900, and a recovery continues from data that ends at
+//! 700. The next write would get revision 701 again, and a client that resumes its watch at 901
+//! would miss 200 revisions without noticing. The recovery therefore stores a *floor*: the lowest
+//! revision at which the instance may continue, chosen far above any that clients can have seen.
+//! The server that next opens the instance skips to the floor and marks the revisions below it as
+//! compacted, which makes such clients list again.
 
 use crate::error::Error;
 use crate::mvcc::keyspace::bump::{BUMP_MARGIN, log_clock_warning, revision_after};
@@ -9,19 +16,21 @@ use crate::store::directory::{FLOOR_KEY, Get};
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError};
 use bytes::{Buf, Bytes};
 
-/// Makes the next open of an instance continue above all revisions that clients may have seen. `known`
-/// is the highest one that a source other than `store` shows, or 0.
+/// Stores a floor for the next open of an instance. `known` is the highest revision for which there
+/// is evidence outside `store`, such as in a backup, or 0 if there is none.
 pub(crate) async fn set_floor(store: &Store, layout: &Layout, known: i64) -> Result<(), Error> {
     let (_, state) = store
         .view_and_get(&layout.state(), Consistency::Linearizable)
         .await?;
-    let floor = floor_of(state.unwrap_or_default(), known);
+    let floor = choose_floor(state.unwrap_or_default(), known);
     let key = [layout.prefix(), FLOOR_KEY].concat();
     set_number(store, key.into(), floor).await
 }
 
-/// Records that another tool has added `bump` to the revision of a restored instance, so that its
-/// first open reads the clock.
+/// Records that another tool has added `bump` to the revision of a restored instance.
+///
+/// A fixed increase yields the same revisions each time that one backup is restored. This record
+/// makes the first open derive the revision from the clock as well.
 pub(crate) async fn set_pending_bump(
     store: &Store,
     layout: &Layout,
@@ -42,9 +51,10 @@ async fn set_number(store: &Store, key: Bytes, number: i64) -> Result<(), Error>
     })
 }
 
-/// Returns the floor for an instance with the state record `state`, which may be missing or
-/// corrupt. The floor is the least revision at which the instance may continue.
-fn floor_of(state: Bytes, known: i64) -> i64 {
+/// Returns a floor above both `known` and the revision in the state record `state`, which counts as
+/// 0 if the record is empty or corrupt. The result depends on the clock, and a warning is logged if
+/// that looks wrong.
+fn choose_floor(state: Bytes, known: i64) -> i64 {
     let stored = State::decode(state).map_or(0, |state| state.revision);
     let floor = revision_after(stored.max(known), BUMP_MARGIN, clock::now_ms());
     log_clock_warning(floor);
@@ -53,9 +63,9 @@ fn floor_of(state: Bytes, known: i64) -> i64 {
 
 /// Returns the records that raise the revision of the stopped instance with this prefix.
 ///
-/// 0.3.0 ignores the floor, so the state record is raised too, which keeps a rollback safe. Only the
-/// floor is written if a server must first undo a transaction or complete a restore, and for a standby,
-/// whose revisions are its source's.
+/// They always include the floor. Release 0.3.0 does not read that record, so an operator who
+/// downgraded before the next start would get repeated revisions. To prevent that, the revision in
+/// the state record is raised too, wherever [`state_to_raise`] allows it.
 pub(crate) fn raise_revision(
     prefix: Bytes,
     get: Get<'_>,
@@ -66,27 +76,41 @@ pub(crate) fn raise_revision(
     };
 
     let key: Bytes = [layout.prefix(), FLOOR_KEY].concat().into();
-    // The lost members may have passed an earlier floor.
+    // An earlier recovery may have left a floor that this member's state has not reached. Members
+    // that have since been lost may have skipped to it and served clients from there, so the new
+    // floor must be above it too.
     let earlier = get(&key)?.and_then(|mut bytes| bytes.try_get_i64().ok());
-    let floor = floor_of(record.clone(), earlier.unwrap_or(0));
+    let floor = choose_floor(record.clone(), earlier.unwrap_or(0));
     let mut records = vec![(key, Bytes::copy_from_slice(&floor.to_be_bytes()))];
 
-    let format = get(&layout.meta(META_FORMAT))?.and_then(|mut bytes| bytes.try_get_u32().ok());
-    let is_complete = format.is_some_and(|format| check_format(format).is_ok());
-    let standby = get(&layout.meta(standby::META))?.map(StandbyRecord::parse);
-    let is_writable = standby.is_none_or(|parsed| parsed.is_ok_and(|record| record.is_promoted()));
-    let state = State::decode(record)
-        .ok()
-        .filter(|state| !state.is_partial());
-    if is_complete
-        && is_writable
-        && let Some(mut state) = state
-    {
+    if let Some(mut state) = state_to_raise(&layout, record, get)? {
         state.revision = floor;
         state.compacted = floor;
         records.push((layout.state(), state.encode()));
     }
     Ok(records)
+}
+
+/// Decodes the state record `record`, or returns `None` if its revision must be left to a server.
+fn state_to_raise(
+    layout: &Layout,
+    record: Bytes,
+    get: Get<'_>,
+) -> Result<Option<State>, StoreError> {
+    // A restored keyspace has no regular format until a server has opened it.
+    let format = get(&layout.meta(META_FORMAT))?.and_then(|mut bytes| bytes.try_get_u32().ok());
+    let is_complete = format.is_some_and(|format| check_format(format).is_ok());
+
+    // A standby must keep the revisions of its source until it is promoted.
+    let standby = get(&layout.meta(standby::META))?.map(StandbyRecord::parse);
+    let is_writable = standby.is_none_or(|parsed| parsed.is_ok_and(|record| record.is_promoted()));
+    if !is_complete || !is_writable {
+        return Ok(None);
+    }
+
+    // A partial state belongs to an interrupted large transaction, which a server must undo first.
+    let state = State::decode(record).ok();
+    Ok(state.filter(|state| !state.is_partial()))
 }
 
 #[cfg(test)]

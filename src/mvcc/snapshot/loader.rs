@@ -1,4 +1,9 @@
 //! Loads a keyspace into a store, one change at a time.
+//!
+//! The loader turns each change into store operations and collects them into batches. Every batch
+//! also marks the keyspace as *complete* or *incomplete*. A batch that is committed only because it
+//! is full may end in the middle of a change, so it marks the keyspace as incomplete, and no server
+//! will open that. The caller commits it as complete once it has added all that belongs together.
 
 use super::corrupt_file;
 use crate::error::Result;
@@ -32,8 +37,9 @@ pub struct KeyspaceLoader<'a> {
     batch_ops_max: usize,
     ops: Vec<Op>,
     bytes: usize,
-    /// The ID of the last batch written, and the state record that refers to it.
+    /// The ID of the last batch written.
     id: BatchId,
+    /// The state record of the last batch, which guards the next one. An empty keyspace has none.
     state: Option<Bytes>,
     /// Each key's live version, which its next change replaces, and its lease. Keys are copied
     /// because a slice would pin the whole record.
@@ -86,22 +92,27 @@ impl<'a> KeyspaceLoader<'a> {
         self
     }
 
-    /// Keeps `live` within `bytes_max` while the keyspace is incomplete. If the version that the
-    /// change `next` replaces has been dropped for that reason, reads it from the store again.
+    /// Prepares `live` for the change `next`, and may commit the keyspace as incomplete.
+    ///
+    /// A large keyspace has too many keys to keep in memory. Once `live` exceeds `bytes_max`, the
+    /// pending operations are committed and `live` is emptied. From then on, the version that a
+    /// change replaces is read back from the store if `live` lacks it.
     pub async fn prepare(&mut self, next: &KeyValue, bytes_max: usize) -> Result<()> {
         if self.live.contains_key(&next.key[..]) {
             return Ok(());
         }
 
         if self.live_bytes > bytes_max {
-            self.commit().await?;
+            self.commit_incomplete().await?;
             self.live.clear();
             self.live_bytes = 0;
             self.has_forgotten = true;
         }
         self.live_bytes += LIVE_KEY_BYTES + next.key.len();
 
-        // A key whose deletion is not committed yet can only be created, and so is never read.
+        // The store does not show pending operations, so it may still have a key that has just been
+        // deleted. That version is never read by mistake: the next change of a deleted key creates
+        // it with version 1, and such a change replaces nothing.
         if self.has_forgotten
             && next.version != 1
             && let Some(stored) = self.stored(&next.key).await?
@@ -229,7 +240,7 @@ impl<'a> KeyspaceLoader<'a> {
     pub async fn add(&mut self, op: Op) -> Result<()> {
         let size = op.size_bytes();
         if self.bytes + size > self.batch_bytes_max || self.ops.len() >= self.batch_ops_max {
-            self.commit().await?;
+            self.commit_incomplete().await?;
         }
         self.bytes += size;
         self.ops.push(op);
@@ -237,15 +248,15 @@ impl<'a> KeyspaceLoader<'a> {
     }
 
     /// Commits the pending operations and marks the keyspace as incomplete until the next
-    /// [`end`](Self::end).
-    pub async fn commit(&mut self) -> Result<()> {
+    /// [`commit_complete`](Self::commit_complete).
+    pub async fn commit_incomplete(&mut self) -> Result<()> {
         self.ops.push(identity::unfinished(self.layout));
         let batch = self.next_batch();
         self.commit_as(&State::new(batch)).await
     }
 
     /// Commits the pending operations with `state` and marks the keyspace as complete.
-    pub async fn end(&mut self, state: &State) -> Result<()> {
+    pub async fn commit_complete(&mut self, state: &State) -> Result<()> {
         self.ops.push(identity::restored(self.layout));
         self.commit_as(state).await
     }
@@ -261,8 +272,11 @@ impl<'a> KeyspaceLoader<'a> {
         self.bytes >= BATCH_BYTES_MAX || self.ops.len() >= BATCH_OPS_MAX
     }
 
-    /// Commits a batch with `state`, which guards the next batch. Reading the state record thus
-    /// shows whether the batch was applied, and a delayed attempt has no effect.
+    /// Commits the pending operations together with `state`, guarded by the previous state record.
+    ///
+    /// After a conflict or an unknown outcome, the stored record shows what happened. If it is
+    /// `state`, the batch was applied. If it is still the previous one, the batch is sent again,
+    /// and the guard lets only one attempt succeed. Any other record comes from another process.
     async fn commit_as(&mut self, state: &State) -> Result<()> {
         self.bytes = 0;
         let key = self.layout.state();

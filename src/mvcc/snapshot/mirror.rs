@@ -1,8 +1,16 @@
 //! Keeps a restored keyspace up to date with the changes of its source cluster.
 //!
-//! The keyspace stays in its restored form, with nothing that depends on time or randomness, until
-//! a server opens it. That server then takes it over, even during a write; see
-//! [`initialize_restored`](super::initialize_restored).
+//! The restored keyspace is called the *copy*. A [`Mirror`] writes the source's watch events into
+//! it, with their original revisions. Leases, alarms, users and roles do not appear in watch
+//! events, so the caller fetches them separately.
+//!
+//! A copy is *complete* if it ends with a whole revision. The mirror commits between revisions, so
+//! that an interrupted run can resume. If a revision is too large for one batch, the copy is marked
+//! as incomplete until the rest is written. No server opens an incomplete copy.
+//!
+//! The copy stays in its restored form, with nothing that depends on time or randomness, until a
+//! server opens it. That server takes it over even if a mirror is still running, whose next commit
+//! then fails; see [`initialize_restored`](super::initialize_restored).
 
 mod contents;
 
@@ -44,8 +52,11 @@ pub struct Lease {
     pub left_seconds: i64,
 }
 
-/// Returns whether a complete keyspace named `name` exists. The remains of an interrupted restore
-/// are deleted, except for the instance's limits.
+/// Returns whether a complete keyspace named `name` exists, and **deletes** an incomplete one.
+///
+/// An interrupted restore leaves an incomplete keyspace, which has to make way for the next
+/// attempt. Only the instance's limits are kept. On a shared store, this function first waits ten
+/// seconds to see whether the restore is still running in another process.
 ///
 /// # Errors
 ///
@@ -60,19 +71,43 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
         return Ok(view.get(&layout.state()).await?.is_some());
     }
 
-    // On a shared store, the copy may be unfinished because another process is still writing it.
     if store.is_shared() {
-        let before = view.get(&layout.state()).await?;
-        tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
-        let view = store.view(Consistency::Linearizable).await?;
-        if view.get(&layout.state()).await? != before {
-            return Err(refused(
-                "another process is copying into this keyspace: wait for it to finish",
-            ));
-        }
+        wait_to_rule_out_running_restore(store, &view, &layout).await?;
     }
+    delete_incomplete_copy(store, name, &view, &layout).await?;
+    Ok(false)
+}
 
-    let overrides = Overrides::load(&view, &layout).await?;
+/// Sleeps for [`RESTORE_ACTIVITY_WINDOW`], and fails if the keyspace has been written since `view`.
+///
+/// A restore that is still running looks the same as one that was interrupted, except that each of
+/// its batches changes the state record.
+async fn wait_to_rule_out_running_restore(
+    store: &Store,
+    view: &View,
+    layout: &Layout,
+) -> Result<()> {
+    let before = view.get(&layout.state()).await?;
+    tokio::time::sleep(RESTORE_ACTIVITY_WINDOW).await;
+
+    let later_view = store.view(Consistency::Linearizable).await?;
+    if later_view.get(&layout.state()).await? != before {
+        return Err(refused(
+            "another process is copying into this keyspace: wait for it to finish",
+        ));
+    }
+    Ok(())
+}
+
+/// Deletes the instance `name`. Its limits were set by an operator and are not part of the copy, so
+/// they move to a new, empty instance of the same name.
+async fn delete_incomplete_copy(
+    store: &Store,
+    name: &str,
+    view: &View,
+    layout: &Layout,
+) -> Result<()> {
+    let overrides = Overrides::load(view, layout).await?;
     store.remove_instance(name).await?;
     if overrides != Overrides::default() {
         let new_layout = Layout::new(store.instance_prefix(name).await?);
@@ -82,7 +117,7 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     // The next copy may need the disk space.
     store.sweep().await?;
     let _ = store.reclaim().await;
-    Ok(false)
+    Ok(())
 }
 
 /// A restored keyspace that no server has opened yet.
@@ -118,8 +153,11 @@ impl<'a> Mirror<'a> {
             leases: leases.into_iter().map(|(id, _)| id).collect(),
         };
 
+        // Record the source, so that a later run cannot add the changes of another cluster. The
+        // stored alarms are written back through the filter for corrupt members, and the same call
+        // commits both records.
         mirror.loader.set(key, source).await?;
-        mirror.set_alarms(&alarms).await?;
+        mirror.commit_alarms(&alarms).await?;
         Ok(mirror)
     }
 
@@ -129,7 +167,8 @@ impl<'a> Mirror<'a> {
     ///
     /// Fails if the store cannot be written or another process has taken over the keyspace.
     pub async fn abandon(&mut self) -> Result<()> {
-        self.loader.commit().await
+        // Even without pending operations, this commit writes the mark.
+        self.loader.commit_incomplete().await
     }
 
     /// Returns the latest revision in the copy.
@@ -166,7 +205,8 @@ impl<'a> Mirror<'a> {
         self.state.auth
     }
 
-    /// Returns whether the copy has this auth state.
+    /// Returns whether authentication is `enabled` in the copy and its users and roles are at the
+    /// auth revision `revision`.
     pub fn has_rules(&self, enabled: bool, revision: u64) -> bool {
         let auth = self.state.auth;
         auth.enabled == enabled && auth.revision == revision
@@ -199,20 +239,23 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Applies all events of the next revisions, in order.
+    /// Applies and commits the events of the next revisions. `events` must be in order, start right
+    /// after the copy's revision, and hold every event of each revision.
     ///
     /// # Errors
     ///
     /// Fails if events are missing or out of order, a key is too long, or the keyspace cannot be
     /// written.
     pub async fn take(&mut self, events: Vec<Event>) -> Result<()> {
-        self.load_replaced(&events).await?;
+        self.load_live_versions(&events).await?;
         let key_bytes_max = self.store.limits().key_bytes;
         let mut at = Revision::first_of(self.state.revision);
         for Event { r#type, kv, .. } in events {
             let kv = kv.ok_or(corrupt_file("event without a key"))?;
 
-            // The event must start the next revision, or continue one that this call has started.
+            // Watch events carry no sub-revision, so number them here: events at revisions 8, 8
+            // and 9 become 8.0, 8.1 and 9.0. Each event must start the next revision, or continue
+            // one that is not committed yet.
             if kv.mod_revision > at.main + 1 {
                 return Err(refused(
                     "the source skipped changes, as older etcd versions do during a \
@@ -222,7 +265,7 @@ impl<'a> Mirror<'a> {
             }
             if kv.mod_revision > at.main {
                 if self.loader.is_full() {
-                    self.end(at.main).await?;
+                    self.commit_through(at.main).await?;
                 }
                 at = Revision::first_of(kv.mod_revision);
             } else if kv.mod_revision == at.main && at.main > self.state.revision {
@@ -233,7 +276,8 @@ impl<'a> Mirror<'a> {
 
             check_key(&kv.key, self.layout, key_bytes_max)?;
             if kv.lease != 0 && !self.leases.contains(&kv.lease) {
-                // Without a lease record, its keys would never expire.
+                // The event names a lease that the copy does not have. Without a lease record, the
+                // key would never expire, so add one with a placeholder TTL.
                 self.set_lease(Lease {
                     id: kv.lease,
                     ttl_seconds: UNKNOWN_LEASE_SECONDS,
@@ -244,18 +288,19 @@ impl<'a> Mirror<'a> {
             let is_deletion = r#type == EventType::Delete as i32;
             self.loader.change(at, kv, is_deletion).await?;
         }
-        self.end(at.main).await
+        self.commit_through(at.main).await
     }
 
     /// Advances to `revision` without changes. The history up to it counts as compacted, because
     /// every retained revision must have a change.
     pub(crate) async fn skip_to(&mut self, revision: i64) -> Result<()> {
         self.state.compacted = revision;
-        self.end(revision).await
+        self.commit_through(revision).await
     }
 
-    /// Loads the versions that these events replace.
-    async fn load_replaced(&mut self, events: &[Event]) -> Result<()> {
+    /// Gives the loader the live version of each key in `events`. It needs them to link each change
+    /// to the version that it replaces, and to detach the key from its former lease.
+    async fn load_live_versions(&mut self, events: &[Event]) -> Result<()> {
         let keys = events
             .iter()
             .filter_map(|event| Some(&event.kv.as_ref()?.key));
@@ -277,8 +322,12 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Replaces all leases and alarms, which watch events do not carry. The alarms of a member
-    /// with a CORRUPT alarm are left out, because they describe that member or are a fence.
+    /// Replaces all leases and alarms with the source's current ones, and commits them. Watch
+    /// events carry neither.
+    ///
+    /// If a member of the source has a CORRUPT alarm, none of its alarms are copied. Such an alarm
+    /// either reports damage to that member's own data, or is a *fence*: an alarm that was raised
+    /// on purpose to stop writes to the source. Neither should stop writes to the copy.
     ///
     /// # Errors
     ///
@@ -288,21 +337,22 @@ impl<'a> Mirror<'a> {
         let old_ids = std::mem::take(&mut self.leases);
         for id in old_ids.difference(&ids) {
             self.loader.add(Op::Clear(self.layout.lease(*id))).await?;
-            self.end_if_full().await?;
+            self.commit_if_full().await?;
         }
         self.set_leases(leases).await?;
-        self.set_alarms(alarms).await
+        self.commit_alarms(alarms).await
     }
 
     /// Turns the copy into a standby, which a server can open without ending the copying.
     pub(crate) async fn make_standby(mut self, record: StandbyRecord) -> Result<()> {
         let key = self.layout.meta(standby::META);
         self.loader.set(key, record.encode_to_vec().into()).await?;
-        self.set_alarms(&[]).await
+        self.commit_alarms(&[]).await
     }
 
-    /// Replaces the alarms, and commits the pending operations.
-    async fn set_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
+    /// Replaces the alarms, and commits the pending operations. The alarms of corrupt members are
+    /// left out, for the reason given at [`set_present`](Self::set_present).
+    async fn commit_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
         let is_corrupt = |id| {
             let mut member_alarms = alarms.iter().filter(|alarm| alarm.member_id == id);
             member_alarms.any(|alarm| alarm.alarm() == AlarmType::Corrupt)
@@ -317,14 +367,14 @@ impl<'a> Mirror<'a> {
         let key = self.layout.meta(alarm::META);
         self.loader.set(key, alarm::encode(&alarms)).await?;
         alarm::set_flags(&mut self.state, &alarms);
-        self.end(self.state.revision).await
+        self.commit_through(self.state.revision).await
     }
 
     /// Adds leases, which are committed with the next changes at the latest.
     pub(crate) async fn set_leases(&mut self, leases: &[Lease]) -> Result<()> {
         for lease in leases {
             self.set_lease(*lease).await?;
-            self.end_if_full().await?;
+            self.commit_if_full().await?;
         }
         Ok(())
     }
@@ -342,10 +392,12 @@ impl<'a> Mirror<'a> {
     /// Fails if the file is corrupt, a role is too large, or the keyspace cannot be written.
     pub async fn set_rules(&mut self, database: &Arc<Database>) -> Result<()> {
         check_roles(database, self.store.limits().value_bytes)?;
+
+        // Subspace `u` holds the users and roles.
         let (start, end) = self.layout.subspace(b'u');
         self.loader.add(Op::ClearRange(start, end)).await?;
         self.state.auth = rules(&mut self.loader, self.layout, database).await?;
-        self.end(self.state.revision).await
+        self.commit_through(self.state.revision).await
     }
 
     /// Returns etcd's hash of the copy, given the source's compacted revision.
@@ -360,25 +412,27 @@ impl<'a> Mirror<'a> {
             let (view, _) =
                 lookup::open_view(self.store, self.layout, Consistency::Linearizable).await?;
             match hasher.resume(&view, self.layout).await {
-                // Hashing resumes in a new view.
+                // The hasher keeps its position, so the next iteration continues in a new view.
                 Err(Error::Store(StoreError::ViewExpired)) => {}
                 result => return result.map(|result| result.hash),
             }
         }
     }
 
-    async fn end_if_full(&mut self) -> Result<()> {
+    /// Commits the pending operations if they fill a batch. Call it only between revisions.
+    async fn commit_if_full(&mut self) -> Result<()> {
         if self.loader.is_full() {
-            self.end(self.state.revision).await?;
+            self.commit_through(self.state.revision).await?;
         }
         Ok(())
     }
 
-    /// Commits the pending operations, which include all changes through `revision`.
-    async fn end(&mut self, revision: i64) -> Result<()> {
+    /// Commits the pending operations, and marks the copy as complete at `revision`. They must
+    /// include every remaining change up to that revision.
+    async fn commit_through(&mut self, revision: i64) -> Result<()> {
         self.state.revision = revision;
         self.state.batch = self.loader.next_batch();
-        self.loader.end(&self.state).await
+        self.loader.commit_complete(&self.state).await
     }
 }
 
@@ -591,7 +645,7 @@ mod tests {
             .await
             .unwrap();
         let mut loader = KeyspaceLoader::new(&store, &layout, Some(&state));
-        loader.commit().await.unwrap();
+        loader.commit_incomplete().await.unwrap();
         assert_eq!(has_copy(&store, NAME).await, Ok(false));
         restored(&store).await;
     }

@@ -115,7 +115,7 @@ pub(crate) async fn restore_with_progress(
     let total_bytes = check_limits(store, &layout, &database).await?;
 
     let mut loader = KeyspaceLoader::new(store, &layout, None).compressing(compresses);
-    loader.commit().await?;
+    loader.commit_incomplete().await?;
     load_changes(&mut loader, &database, move |done_bytes| {
         progress(done_bytes, total_bytes)
     })
@@ -151,7 +151,7 @@ pub(crate) async fn restore_with_progress(
         changes: loader.changes,
         leases,
     };
-    loader.end(&state).await?;
+    loader.commit_complete(&state).await?;
     Ok(restored)
 }
 

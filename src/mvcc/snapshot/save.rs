@@ -179,7 +179,10 @@ async fn measure(
             }
             Err(Error::MemoryLimit) => memory.wait().await?,
             Err(error) => {
-                if !views.renew(error).await? {
+                // Continue in a new view. If a compaction has deleted history since the last one,
+                // the changes measured so far no longer match the store, so start again.
+                let is_history_intact = views.renew(error).await?;
+                if !is_history_intact {
                     changes = Changes::begin(layout)?;
                 }
             }
@@ -224,7 +227,8 @@ async fn send_measured(
     outlet.send(&mut pages, 0).await
 }
 
-/// Returns the error for a history that differs between the two passes.
+/// Returns the error for a history that differs between the two passes. The size has already been
+/// announced to the receiver by then, so the snapshot cannot start again.
 fn overtaken() -> Error {
     let message = "compaction deleted history while the snapshot was being sent: try again";
     StoreError::Unavailable(message.into()).into()
@@ -305,7 +309,10 @@ impl Changes {
     }
 
     /// Copies the changes through revision `until`. If the view expires, a later call resumes the
-    /// copy. Without an `outlet`, it reads no blobs and drops the pages.
+    /// copy.
+    ///
+    /// The second pass sends the pages to `outlet`. The first pass has none, and drops them. It
+    /// needs only their sizes, so it reads no blobs and encodes zeros in place of each value.
     async fn copy(
         &mut self,
         view: &View,
@@ -344,7 +351,8 @@ impl Changes {
                     Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
                     None => self.out.file_mut().unsent.clear(),
                 }
-                // One page of the store can refer to a gigabyte of blobs.
+                // One page of the store can refer to a gigabyte of blobs, so yielding only between
+                // pages would keep other tasks off this thread for too long.
                 tokio::task::consume_budget().await;
             }
             self.from = next.unwrap_or_else(|| end.clone());
@@ -392,8 +400,9 @@ async fn other_buckets(
         let stored = StoredLease {
             id,
             ttl: lease.ttl_seconds,
-            // Without lease checkpointing, etcd would use any other value as the TTL of every
-            // renewal.
+            // The time that is left is not saved. Unless lease checkpointing is on, etcd never
+            // clears this field, and would renew a 60-second lease that was saved with 5 seconds
+            // left for only 5 seconds each time.
             remaining_ttl: 0,
         };
         (id.to_be_bytes().to_vec(), stored.encode_to_vec())

@@ -1,4 +1,9 @@
 //! Restores a snapshot into a tenant's instance while servers use the store.
+//!
+//! The snapshot is loaded into a separate instance, the *copy*, while the tenant keeps its old
+//! data. The copy then takes over the tenant's name in one step (see `tenant::replace`). If the
+//! tenant had been written to, the copy gets a revision above the tenant's, with all history marked
+//! as compacted, so that its clients list again instead of resuming their watches.
 
 use crate::bolt::Database;
 use crate::error::{Error, Result};
@@ -91,7 +96,8 @@ impl Restore {
             loaded = self.load(&copy, database) => loaded,
         };
         let error = match loaded {
-            // After an error, the replacement may still take effect, so the copy must stay.
+            // If `replace` fails, its write may still take effect. The `?` therefore skips the
+            // cleanup below, which would delete the copy.
             Ok(restored) if replace(&original, &copy).await? => return Ok(restored),
             Ok(_) => StoreError::Fatal("another command has changed the instance".into()).into(),
             Err(error) => error,
@@ -134,11 +140,9 @@ impl Restore {
         let operator_bump = if self.is_default_bump { 0 } else { self.bump };
         let raise = |newest| {
             let now_ms = clock::now_ms();
-            raised(newest, self.bump, replaced_revision, now_ms).max(revision_at_least(
-                newest,
-                operator_bump,
-                now_ms,
-            ))
+            let above_clients = raised(newest, self.bump, replaced_revision, now_ms);
+            let requested = revision_at_least(newest, operator_bump, now_ms);
+            above_clients.max(requested)
         };
         let restore = restore_with_progress(
             store,

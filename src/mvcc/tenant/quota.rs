@@ -38,8 +38,8 @@ impl Quota {
         }
     }
 
-    /// Admits a write of `cost` bytes if it is known to fit. On `false`, the caller must measure
-    /// the store.
+    /// Admits a write of `cost` bytes if it is known to fit, and adds it to the used space. On
+    /// `false`, the estimate is too high or too old, and the caller must measure the store.
     pub fn admit(&self, cost: u64) -> bool {
         let mut used = self.used.lock();
         used.is_fresh() && used.admit(cost, self.bytes)

@@ -20,8 +20,10 @@ struct Buckets {
 
 /// Limits the bytes that puts with `ignore_value` rewrite, which are only known during evaluation.
 ///
-/// It uses the write rate, but a separate bucket. In the one of [`Rates`], a transaction's own
-/// bytes could use up the tokens for its rewritten values on every attempt.
+/// Such a put is small, but stores the key's existing value again. These bytes are limited to the
+/// write rate too, but in a bucket of their own. A transaction is charged in [`Rates`] before it is
+/// evaluated. With one bucket, a large transaction would empty it, find no tokens left for its
+/// rewritten values, and fail in the same way on every retry.
 #[derive(Debug)]
 pub struct KeptValues {
     limits: watch::Receiver<TenantLimits>,
@@ -60,9 +62,9 @@ impl Rates {
             (requests, limits.requests_per_second, 1.0),
             (bytes, bytes_rate, write_bytes as f64),
         ];
-        let has_tokens = charges
-            .iter_mut()
-            .all(|(bucket, rate, _)| rate.is_none_or(|rate| bucket.has_tokens(rate as f64, now)));
+        let has_tokens = charges.iter_mut().all(|(bucket, rate, _)| {
+            rate.is_none_or(|rate| bucket.refill_and_check(rate as f64, now))
+        });
         if !has_tokens {
             return false;
         }
@@ -90,7 +92,7 @@ impl KeptValues {
         };
 
         let mut bucket = self.bucket.lock();
-        if bucket.has_tokens(rate as f64, Instant::now()) {
+        if bucket.refill_and_check(rate as f64, Instant::now()) {
             bucket.level.ceil() as u64
         } else {
             0
@@ -108,7 +110,7 @@ impl KeptValues {
 impl Bucket {
     /// Adds the tokens gained since the last call, at `rate` per second, and returns whether any
     /// are available.
-    fn has_tokens(&mut self, rate: f64, now: Instant) -> bool {
+    fn refill_and_check(&mut self, rate: f64, now: Instant) -> bool {
         let gained = self.filled.map_or(rate, |filled| {
             now.saturating_duration_since(filled).as_secs_f64() * rate
         });

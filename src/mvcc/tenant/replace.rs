@@ -29,8 +29,9 @@ pub(crate) struct Original<'a> {
 impl Original<'_> {
     /// Deletes all new copies, and returns the name of the instance for the next one.
     pub(crate) async fn begin_copy(&self) -> Result<String> {
-        // The copies are listed before the record changes, so none of them can still replace the
-        // keyspace when it is deleted.
+        // List the copies first, and then overwrite the record. Every listed copy has then lost its
+        // right to replace the keyspace, and is safe to delete. In the other order, the list could
+        // include a copy that another process has begun since, and that the record now names.
         let earlier = self.copies().await?;
 
         let name = format!(
@@ -48,7 +49,8 @@ impl Original<'_> {
         };
         self.store.apply(batch).await?;
 
-        // Once the keyspace has been replaced, the listed copies may be those of its successor.
+        // If the keyspace has already been replaced, its name belongs to a new one, whose record
+        // was not overwritten above. The listed copies may be meant for that one, so keep them.
         catalog::check_not_deleted(self.store, self.name, self.layout).await?;
         for copy in earlier {
             self.store.remove_instance(&copy).await?;

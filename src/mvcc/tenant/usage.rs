@@ -65,18 +65,26 @@ struct Sum {
 struct Known {
     bytes: u64,
     /// When the size was measured and how long that took, or `None` if it was loaded from a record.
-    measured: Option<(Instant, Duration)>,
+    measured: Option<Timing>,
     /// Whether `bytes` is a measurement with nothing added since.
     is_exact: bool,
     /// The revision up to which compaction had deleted at the time of the measurement, or -1.
     deleted: i64,
 }
 
+/// The timing of a measurement.
+#[derive(Debug, Clone, Copy)]
+struct Timing {
+    ended_at: Instant,
+    took: Duration,
+}
+
 impl Known {
-    /// Returns whether measuring again now would use more than 1/`share` of the time.
-    fn is_early(&self, share: u32) -> bool {
-        let is_early = |(at, took): (Instant, Duration)| at.elapsed() < took * share;
-        self.measured.is_some_and(is_early)
+    /// Returns whether measuring again now would use more than 1/`share` of the time. With a share
+    /// of 10, a measurement that took 2 seconds may be repeated 20 seconds after it ended.
+    fn is_too_soon_to_measure(&self, share: u32) -> bool {
+        self.measured
+            .is_some_and(|timing| timing.ended_at.elapsed() < timing.took * share)
     }
 }
 
@@ -110,7 +118,8 @@ impl Size {
     /// Adds the growth from a committed batch.
     pub fn note(&self, batch: &Committed) {
         if batch.from == NO_REVISION {
-            // Changes were skipped, so the size is unknown.
+            // This server fell too far behind and published a state without the changes that led
+            // to it. Their size is missing from the total, so it has to be measured again.
             *self.sum.lock() = Sum::default();
         }
         self.add(batch.added_bytes);
@@ -149,7 +158,7 @@ impl Size {
             if known.is_exact && known.deleted >= deleted {
                 return Ok(Some(known.bytes));
             }
-            if known.is_early(MEASURING_SHARE) {
+            if known.is_too_soon_to_measure(MEASURING_SHARE) {
                 return Ok(None);
             }
         }
@@ -172,7 +181,9 @@ impl Size {
             let known = self.sum.lock().known;
             let measurement = self.measured(store, layout, deleted);
             match known {
-                Some(known) if known.deleted >= deleted || known.is_early(QUERY_SHARE) => {
+                Some(known)
+                    if known.deleted >= deleted || known.is_too_soon_to_measure(QUERY_SHARE) =>
+                {
                     return Ok(known.bytes);
                 }
                 Some(known) => {
@@ -231,12 +242,16 @@ async fn measure(sum: Arc<Mutex<Sum>>, store: Store, prefix: Bytes, deleted: i64
     };
 
     let mut sum = sum.lock();
-    // Concurrent writes may be counted twice, which is better than missing them.
+    // A write that committed during the scan may or may not have been seen by it. Add all of them,
+    // because counting one twice is better than letting the instance exceed its limit.
     let bytes = measured_bytes + sum.added.unwrap_or_default();
-    // If changes were skipped during the measurement, the size stays unknown.
+    // If `note` has reset the total in the meantime, `added` is `None` and the size stays unknown.
     sum.known = sum.added.map(|added| Known {
         bytes,
-        measured: Some((Instant::now(), started_at.elapsed())),
+        measured: Some(Timing {
+            ended_at: Instant::now(),
+            took: started_at.elapsed(),
+        }),
         // An estimate can include deleted data for a while.
         is_exact: added == 0 && estimated.is_none(),
         deleted,

@@ -27,6 +27,8 @@ impl<'a> WriteSet<'a> {
     /// Returns the write set of a branch, including its nested transactions.
     pub fn of(ops: &'a [RequestOp]) -> Result<Self> {
         let mut all = Self::default();
+        // Deletes may overlap each other, so they need no check. They are collected first, because
+        // a put conflicts with a delete of its branch even if the delete comes later.
         for op in ops {
             if let Some(Request::RequestDeleteRange(delete)) = &op.request {
                 all.deletes.add(&delete.key, &delete.range_end);
@@ -73,8 +75,9 @@ impl<'a> Deletes<'a> {
         } else if key < range_end {
             self.add_span(key, range_end);
         }
-        // As in etcd, an open end ("\0") sorts before every key here, so such a range contains
-        // nothing.
+        // Elsewhere, a `range_end` of "\0" means all keys from `key` on. etcd's duplicate check
+        // takes it literally, as an empty range, and so accepts a put within it. This does the
+        // same.
     }
 
     /// Adds a range, and merges it with all those that it overlaps or touches.

@@ -1,4 +1,9 @@
 //! Catches up unsynced watchers, sharing one history read among many of them.
+//!
+//! After a restart, thousands of watchers may resume from nearly the same revision. Each has a
+//! *cursor*, the first revision that it lacks. The [`CatchUpQueue`] combines watchers whose cursors
+//! are close into a [`Cohort`]. The cohort reads one *page* of history from its lowest cursor, and
+//! gives each watcher the events that match its selector from its own cursor on.
 
 use super::Commit;
 use super::history::{History, Oversized, Page, Span, StoredEvents};
@@ -87,11 +92,16 @@ impl CatchUpQueue {
     ) -> Option<Cohort> {
         let page = page_revisions as i64;
         let (last_cursor, _) = self.waiting.last_key_value()?;
+
+        // This read continues the sweep unless another one is doing so. A sweep that has no
+        // watchers left ahead of it starts again from the lowest cursor.
         let is_sweep = !self.is_sweeping;
         if is_sweep && self.waiting.range(self.sweep.clone()).next().is_none() {
             self.sweep = 0..last_cursor + 1;
         }
 
+        // Any other read takes the last page: with pages of 100 revisions and a highest cursor of
+        // 950, it serves the cursors from 851 on.
         let start = if is_sweep {
             self.sweep.start
         } else {
@@ -107,19 +117,7 @@ impl CatchUpQueue {
         }
 
         let end = from.saturating_add(page);
-        let mut watchers = Vec::new();
-        while watchers.len() < COHORT_WATCHERS
-            && let Some((cursor, _)) = self.waiting.range(from..end).next()
-        {
-            let cursor = *cursor;
-            let mut at_cursor = self.waiting.remove(&cursor).unwrap_or_default();
-            let remaining = COHORT_WATCHERS - watchers.len();
-            let excess = at_cursor.split_off(remaining.min(at_cursor.len()));
-            if !excess.is_empty() {
-                self.waiting.insert(cursor, excess);
-            }
-            watchers.append(&mut at_cursor);
-        }
+        let watchers = self.take_waiting(from..end);
 
         // One read serves only watchers that agree on `was_synced`. The others wait again.
         let (watchers, others): (Vec<_>, Vec<_>) = watchers
@@ -139,6 +137,24 @@ impl CatchUpQueue {
             was_synced,
         };
         Some(Cohort::new(watchers, history, span, is_sweep))
+    }
+
+    /// Removes up to [`COHORT_WATCHERS`] watchers with a cursor in `cursors`, the lowest first.
+    fn take_waiting(&mut self, cursors: Range<i64>) -> Vec<UnsyncedWatcher> {
+        let mut watchers = Vec::new();
+        while watchers.len() < COHORT_WATCHERS
+            && let Some((cursor, _)) = self.waiting.range(cursors.clone()).next()
+        {
+            let cursor = *cursor;
+            let mut at_cursor = self.waiting.remove(&cursor).unwrap_or_default();
+            let remaining = COHORT_WATCHERS - watchers.len();
+            let excess = at_cursor.split_off(remaining.min(at_cursor.len()));
+            if !excess.is_empty() {
+                self.waiting.insert(cursor, excess);
+            }
+            watchers.append(&mut at_cursor);
+        }
+        watchers
     }
 }
 
@@ -186,7 +202,8 @@ impl Cohort {
     /// Delivers the next page of missed events to each watcher. Also returns the store's compacted
     /// revision if it stopped any of them.
     ///
-    /// Watchers that need nothing from a large revision go to `passed` before its values are read.
+    /// Reading the values of a large revision takes long. Watchers that match none of its keys need
+    /// not wait for that, so they leave the cohort early and are given to `passed`.
     pub async fn advance(
         mut self,
         source: Source,
@@ -207,6 +224,8 @@ impl Cohort {
                 let watchers = &mut self.watchers;
                 let on_large = |keys: &[Bytes], next| passed(take_unaffected(watchers, keys, next));
                 let page = self.history.page(&self.span, &self.groups, on_large).await;
+
+                // The groups refer to watchers by index, so rebuild them if any have left.
                 if self.watchers.len() < count_before {
                     self = Self::new(self.watchers, self.history, self.span, self.is_sweep);
                 }
@@ -234,12 +253,14 @@ impl Cohort {
                 oldest,
                 complete_from,
             }) => {
+                // A watcher that was synced may continue below the compacted revision for as long
+                // as its records exist, which they do from `complete_from` on. The dispatcher
+                // cancels any other watcher whose cursor is below `oldest`.
                 let with_outcome = |watcher: UnsyncedWatcher| {
-                    let is_whole = complete_from <= Revision::first_of(watcher.cursor);
-                    if watcher.was_synced && !is_whole {
+                    let has_history = complete_from <= Revision::first_of(watcher.cursor);
+                    if watcher.was_synced && !has_history {
                         return (watcher, Outcome::Compacted);
                     }
-                    // The dispatcher checks the others against the compacted revision.
                     (watcher, Outcome::Ready)
                 };
                 let watchers = self.watchers.into_iter();
@@ -252,7 +273,8 @@ impl Cohort {
     /// Returns the outcomes after a read has failed.
     async fn fail(self, error: Error) -> Vec<(UnsyncedWatcher, Outcome)> {
         match error {
-            // The error is transient, and ending the streams would also end their synced watchers.
+            // These errors are transient, so the watchers try again. Reporting the error would end
+            // their streams, and with them the synced watchers on those streams.
             Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
                 tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;

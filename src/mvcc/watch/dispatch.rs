@@ -1,4 +1,13 @@
 //! The task that delivers commits to watchers and tracks each watcher's position.
+//!
+//! One task owns all watchers and handles the hub's messages in order. It puts each commit into the
+//! *outbox*, the limited queue of responses, of every stream that has a matching watcher.
+//!
+//! A watcher that has received everything so far is *synced*, or *live*. It becomes *unsynced*, or
+//! *behind*, if it starts in the past, if its outbox is full, or if the hub is given a new state
+//! without the commits that led to it. It then keeps only a *cursor*, the first revision that it
+//! lacks, and catches up from the recent commits in memory or from the store (see `unsynced`). A
+//! slow client thus delays neither the writers nor other clients.
 
 mod progress;
 mod recent;
@@ -32,9 +41,11 @@ pub(super) struct Dispatcher {
     resources: Resources,
     /// Live watchers have received everything up to this state's revision.
     state: State,
+    /// The latest commits, from which watchers can catch up without reading the store.
     recent: recent::Recent,
-    /// The commits up to this revision may lack previous versions that a new watcher wants.
-    partial_until: i64,
+    /// A key's previous version is read from the store only if some watcher wants it. The commits
+    /// in `recent` up to this revision may therefore lack a `prev_kv` that a new watcher asks for.
+    prev_kv_missing_through: i64,
     /// The synced watchers, grouped by selector and then by stream.
     live: Groups<HashMap<StreamId, Member>>,
     streams: HashMap<StreamId, Stream>,
@@ -70,6 +81,8 @@ struct Watcher {
     progress_notify: bool,
     phase: Phase,
     /// The cursor of a watcher that is behind, if it [was synced](UnsyncedWatcher::was_synced).
+    /// The server *owes* such a watcher the history from there on, which compaction asks about
+    /// before it deletes that history.
     owed_from: Option<i64>,
 }
 
@@ -94,7 +107,7 @@ impl Dispatcher {
             recent: recent::Recent::new(limits, resources.clone()),
             resources,
             state,
-            partial_until: 0,
+            prev_kv_missing_through: 0,
             live: Groups::default(),
             streams: HashMap::new(),
             future: BTreeMap::new(),
@@ -117,17 +130,18 @@ impl Dispatcher {
             while let Some(message) = messages.pop_front() {
                 match message {
                     Message::Close(error) => return self.close(&error, messages),
-                    Message::Published { state, commits } => self.published(state, commits),
-                    // After an error, the watchers read the commits from the store.
+                    Message::Published { state, commits } => self.on_published(state, commits),
                     Message::Completing {
                         state,
                         commits,
                         is_partial,
                     } => {
                         if is_partial {
-                            self.partial_until = state.revision;
+                            self.prev_kv_missing_through = state.revision;
                         }
-                        self.published(state, commits.await.unwrap_or_default());
+                        // If the previous versions cannot be read, continue without the commits.
+                        // The watchers then fall behind and read them from the store.
+                        self.on_published(state, commits.await.unwrap_or_default());
                     }
                     Message::Open {
                         stream,
@@ -139,10 +153,10 @@ impl Dispatcher {
                         request,
                         permit,
                     } => {
-                        self.request(stream, request);
+                        self.on_request(stream, request);
                         drop(permit);
                     }
-                    Message::Drained(stream) => self.drained(stream),
+                    Message::Drained(stream) => self.on_drained(stream),
                     Message::Passed(watchers) => {
                         for watcher in watchers {
                             self.schedule(watcher);
@@ -157,7 +171,7 @@ impl Dispatcher {
                         if is_sweep {
                             self.queue(is_preferred).is_sweeping = false;
                         }
-                        self.stepped(watchers, compacted);
+                        self.on_catch_up_read(watchers, compacted);
                     }
                     Message::StreamClosed(stream) => self.close_stream(stream),
                     Message::Owes(revision, reply) => _ = reply.send(self.owes(revision)),
@@ -168,7 +182,7 @@ impl Dispatcher {
                 }
             }
 
-            self.catch_up();
+            self.start_catch_up_reads();
             progress_due = self.send_progress();
 
             // Yield so that a busy writer cannot starve the stream tasks on this worker thread.
@@ -207,14 +221,17 @@ impl Dispatcher {
     }
 
     /// Delivers the commits that led to `state`, and advances to that state.
-    fn published(&mut self, state: State, commits: Vec<Commit>) {
+    fn on_published(&mut self, state: State, commits: Vec<Commit>) {
         debug_assert!(
             state.batch.sequence > self.state.batch.sequence,
             "states must arrive in commit order"
         );
 
-        if state.compacted.saturating_sub(self.state.revision) >= JUMP_MIN {
-            self.cancel_before(state.compacted);
+        // A revision bump marks all the revisions that it skips as compacted, so it shows as a
+        // compacted revision far beyond the last revision that the dispatcher has seen.
+        let is_revision_bump = state.compacted.saturating_sub(self.state.revision) >= JUMP_MIN;
+        if is_revision_bump {
+            self.cancel_watchers_before_bump(state.compacted);
         }
         for commit in commits {
             self.deliver(Arc::new(commit));
@@ -250,17 +267,20 @@ impl Dispatcher {
         self.live = Groups::default();
         self.future = self.future.split_off(&(revision + 1));
         for (stream, watch_id, from) in unsynced {
-            // A standby can skip fewer revisions than `JUMP_MIN`. A watcher that was waiting for a
-            // skipped revision has seen a history that was lost.
+            // A standby can skip too few revisions to count as a bump, say from 100 to 150. A
+            // client that is waiting for revision 120 has seen 119, in a history that this server
+            // does not have. Its watcher must not count as synced, so that it is canceled as
+            // compacted.
             let may_be_skipped =
                 state.may_be_standby() && first_missed < from && from < state.compacted;
-            self.fall_behind(stream, watch_id, from, !may_be_skipped);
+            let was_synced = !may_be_skipped;
+            self.fall_behind(stream, watch_id, from, was_synced);
         }
     }
 
     /// Cancels the watchers from before a revision bump, although the store may still have their
     /// history. Their clients may hold state that a restore has undone.
-    fn cancel_before(&mut self, compacted: i64) {
+    fn cancel_watchers_before_bump(&mut self, compacted: i64) {
         self.live = Groups::default();
         self.future = self.future.split_off(&compacted);
         for entry in self.streams.values_mut() {
@@ -307,6 +327,7 @@ impl Dispatcher {
         self.state.revision = revision;
         self.recent.push(commit);
 
+        // The watchers whose outboxes were full will catch up later, starting with this commit.
         for (selector, stream) in refused {
             for watch_id in self.detach_all(&selector, stream).iter() {
                 self.fall_behind(stream, *watch_id, revision, true);
@@ -317,7 +338,7 @@ impl Dispatcher {
     /// Makes unsynced watchers read from the store.
     fn forget_recent(&mut self) {
         self.recent.clear();
-        self.partial_until = 0;
+        self.prev_kv_missing_through = 0;
     }
 
     /// Returns the commits from `cursor` on, if all of them are in memory.
@@ -325,8 +346,9 @@ impl Dispatcher {
         &self,
         cursor: i64,
     ) -> Option<impl ExactSizeIterator<Item = &Arc<Commit>> + Clone> {
-        // These commits still have `prev_kv` values from before the compacted revision, which must
-        // not be returned. Read the store instead.
+        // After a compaction at revision 10, a watcher that starts at 10 must not get the version
+        // that this revision replaced. The commit in memory still carries it as `prev_kv`, so
+        // leave such watchers to a read of the store.
         if cursor <= self.state.compacted {
             return None;
         }
@@ -356,7 +378,7 @@ impl Dispatcher {
         );
     }
 
-    fn request(&mut self, stream: StreamId, request: Request) {
+    fn on_request(&mut self, stream: StreamId, request: Request) {
         let revision = self.state.revision;
         let Some(entry) = self.streams.get(&stream) else {
             return;
@@ -403,8 +425,10 @@ impl Dispatcher {
     /// Confirms a new watcher to its client. Depending on its start revision, the watcher is then
     /// live, waits for a future revision, or catches up.
     fn create(&mut self, stream: StreamId, watch_id: i64, watcher: Watcher) {
+        // The watcher must not catch up from recent commits that lack the `prev_kv` it wants.
         let start_revision = watcher.start_revision;
-        if watcher.selector.prev_kv && (1..=self.partial_until).contains(&start_revision) {
+        if watcher.selector.prev_kv && (1..=self.prev_kv_missing_through).contains(&start_revision)
+        {
             self.forget_recent();
         }
 

@@ -100,7 +100,7 @@ impl Fixture {
     /// Returns the total count that a newly started server restores without reading any key.
     async fn restored(&self) -> Option<usize> {
         let loader = self.loader().await;
-        loader.restore().await.unwrap();
+        loader.restore_checkpoint().await.unwrap();
         let (revision, total) = loader.cache().total();
         assert_eq!(revision, self.instance.header().revision);
         total
@@ -109,7 +109,7 @@ impl Fixture {
     async fn save(&self) {
         let loader = self.loader().await;
         loader
-            .read(KeyRange::Span(Bytes::new(), None))
+            .load_counts(KeyRange::Span(Bytes::new(), None))
             .await
             .unwrap();
         loader.save().await.unwrap();
@@ -151,9 +151,9 @@ async fn restore_loads_checkpoint_and_replays_history() {
     assert_eq!(fixture.restored().await, Some(KEYS + 100 - 40 + 10));
     // Recounting verifies every bucket, not only the sum.
     let loader = fixture.loader().await;
-    loader.restore().await.unwrap();
+    loader.restore_checkpoint().await.unwrap();
     loader
-        .read(KeyRange::Span(Bytes::new(), None))
+        .load_counts(KeyRange::Span(Bytes::new(), None))
         .await
         .unwrap();
     assert_eq!(loader.cache().total().1, Some(KEYS + 100 - 40 + 10));
@@ -232,8 +232,8 @@ async fn checkpoints_of_several_servers_do_not_mix() {
     let fixture = Fixture::new().await;
     let everything = || KeyRange::Span(Bytes::new(), None);
     let (one, other) = (fixture.loader().await, fixture.loader().await);
-    one.read(everything()).await.unwrap();
-    other.read(everything()).await.unwrap();
+    one.load_counts(everything()).await.unwrap();
+    other.load_counts(everything()).await.unwrap();
     let (first, second) = tokio::join!(one.save(), other.save());
     first.unwrap();
     second.unwrap();
@@ -260,7 +260,7 @@ async fn oversized_range_bound_is_not_a_bucket_boundary() {
         KeyRange::Span(Bytes::new(), Some(bound.clone())),
         KeyRange::Span(bound.clone(), None),
     ] {
-        loader.read(range).await.unwrap();
+        loader.load_counts(range).await.unwrap();
     }
     let revision = fixture.instance.header().revision;
     let count = loader.count(revision, &Bytes::new(), Some(&bound)).await;
@@ -293,7 +293,7 @@ async fn checkpoint_write_failure_does_not_stop_the_loader() {
         .await;
     let loader = Arc::new(fixture.loader().await);
     loader
-        .read(KeyRange::Span(Bytes::new(), None))
+        .load_counts(KeyRange::Span(Bytes::new(), None))
         .await
         .unwrap();
     assert_eq!(loader.save().await, Err(Error::RequestTooLarge));
@@ -314,14 +314,14 @@ async fn cache_is_warmed_only_after_a_read() {
     relay.notify(&publisher.state());
     tailer.receive_relayed(relayed.try_recv().unwrap().encoded(true));
     let mut cold = Some(KeyRange::Span(Bytes::new(), None));
-    loader.work(&mut cold).await.unwrap();
+    loader.warm_cache_and_count(&mut cold).await.unwrap();
     assert!(cold.is_some());
     assert_eq!(publisher.cache.coverage().items, 0);
     publisher
         .cache
         .get(b"k", publisher.state().revision)
         .unwrap();
-    loader.work(&mut cold).await.unwrap();
+    loader.warm_cache_and_count(&mut cold).await.unwrap();
     assert_eq!((cold, publisher.cache.coverage().items), (None, KEYS));
 }
 

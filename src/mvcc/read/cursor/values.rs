@@ -1,4 +1,8 @@
-//! Reads the blobs of a cursor's items. A cursor's pages hold only their headers.
+//! Reads the blobs of a cursor's items.
+//!
+//! A *blob* is a large value that is stored apart from its key, so a page may hold only a reference
+//! to it. Blobs are read from the cursor's own view if possible. That view may have expired or been
+//! released, and a cursor over the cache has none, so a separate view is opened when needed.
 
 use super::{Cursor, view_of};
 use crate::error::{Error, Result};
@@ -64,6 +68,7 @@ impl Cursor<'_> {
     async fn load(&self, items: &mut [Item]) -> Result<()> {
         let count = blob::loaded_at_once(items.iter().map(|(_, item)| Some(&item.value)));
         let items = &mut items[..count];
+        // Items from the store lack their blobs even if the cache has them, so try it first.
         if let Some(cache) = &self.blob_cache
             && !self.is_cached()
         {
@@ -103,7 +108,8 @@ impl Cursor<'_> {
     /// Returns a view that has all blobs of this cursor's items.
     pub async fn view_of_blobs(&self) -> Result<View> {
         match (self.blob_view(), &self.store) {
-            // A local store has everything that is cached, even without a quorum.
+            // The cursor has no view. A store on a local disk has everything that is cached, so a
+            // serializable view is enough, and also works on a Raft member without a quorum.
             (Err(_), Some(store)) if store.is_on_disk() => {
                 let (view, state) =
                     lookup::open_view(store, &self.layout, Consistency::Serializable).await?;

@@ -190,7 +190,10 @@ async fn queries_rarely_trigger_measurement() {
         let size = Size::default();
         size.sum.lock().known = Some(Known {
             bytes: 7,
-            measured: Some((Instant::now().checked_sub(ago).unwrap(), TOOK)),
+            measured: Some(Timing {
+                ended_at: Instant::now().checked_sub(ago).unwrap(),
+                took: TOOK,
+            }),
             is_exact: false,
             deleted: -1,
         });

@@ -14,7 +14,8 @@ use tokio::time::Instant;
 
 /// How long a stream gets extra notifications after a request. This outlasts the API server's timer.
 const PERIOD: Duration = Duration::from_millis(120);
-/// A stream with more watchers gets no extra notifications. The API server has one on each.
+/// A stream with more watchers than this gets no extra notifications. That does not affect the API
+/// server, which has only one watcher on each stream.
 const WATCHERS_MAX: usize = 16;
 
 /// The progress requests of one stream.
@@ -110,6 +111,8 @@ impl Dispatcher {
             return None;
         }
 
+        // Some stream has not been notified of `revision`. Notifications go out in rounds, at most
+        // one per interval, so that a busy writer does not cause one for every revision.
         let now = Instant::now();
         if progress.next_round > Some(now) {
             return progress.next_round;

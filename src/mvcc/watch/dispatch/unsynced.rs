@@ -1,9 +1,17 @@
 //! Schedules the watchers that are behind, until they are synced or cancelled.
+//!
+//! Such a watcher goes around a loop. It is *parked* while its stream's outbox is full. Once there
+//! is space, it is *scheduled*: if it has missed little, it gets those events at once and is live
+//! again. Otherwise it is *queued* for a catch-up read, which runs in another task, delivers one
+//! page of events, and sends the watcher back to be parked or scheduled again.
+//!
+//! While memory is tight, pages shrink, except for the *preferred* watchers: those of fast clients.
+//! They have a queue of their own.
 
 use super::{CATCH_UPS_AT_ONCE, Dispatcher, Phase, Watcher, compacted_response};
 use crate::error::HISTORY_CORRUPT;
 use crate::mvcc::offload::Threads;
-use crate::mvcc::watch::catchup::{CatchUpQueue, Outcome, Source, UnsyncedWatcher};
+use crate::mvcc::watch::catchup::{CatchUpQueue, Cohort, Outcome, Source, UnsyncedWatcher};
 use crate::mvcc::watch::event_bytes;
 use crate::mvcc::watch::hub::{Message, StreamId};
 use crate::mvcc::watch::outbox::Delivery;
@@ -18,7 +26,8 @@ const TIGHT_PAGE_BYTES: usize = 8 << 10;
 const MEMORY_PAUSE: Duration = Duration::from_millis(200);
 
 impl Dispatcher {
-    /// Marks a watcher as unsynced. It must not be in the live set.
+    /// Marks a watcher as unsynced, and has it catch up from revision `cursor`. It must not be in
+    /// the live set. See [`UnsyncedWatcher::was_synced`] for the effect of `was_synced`.
     pub(super) fn fall_behind(
         &mut self,
         stream: StreamId,
@@ -88,7 +97,7 @@ impl Dispatcher {
     }
 
     /// Schedules a stream's parked watchers, because its outbox has space again.
-    pub(super) fn drained(&mut self, stream: StreamId) {
+    pub(super) fn on_drained(&mut self, stream: StreamId) {
         if let Some(entry) = self.streams.get_mut(&stream) {
             for unsynced in std::mem::take(&mut entry.parked) {
                 self.schedule(unsynced);
@@ -97,7 +106,7 @@ impl Dispatcher {
     }
 
     /// Handles the outcomes of a finished catch-up read.
-    pub(super) fn stepped(
+    pub(super) fn on_catch_up_read(
         &mut self,
         watchers: Vec<(UnsyncedWatcher, Outcome)>,
         compacted: Option<i64>,
@@ -211,16 +220,17 @@ impl Dispatcher {
     }
 
     /// Starts catch-up reads for queued watchers.
-    pub(super) fn catch_up(&mut self) {
+    pub(super) fn start_catch_up_reads(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
             let newest = self.state.revision;
             let page_revisions = self.limits.page_revisions;
             let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
             let revision_bytes = self.limits.revision_bytes.min(part_bytes);
 
-            // The preferred watchers go first only while the others have a sweep in progress, so
-            // that the others do not starve.
-            let order = [self.behind.is_sweeping, !self.behind.is_sweeping];
+            // If the preferred queue always went first, it could occupy every read. So it goes
+            // first only while the other queue already has a read of its sweep in progress.
+            let preferred_goes_first = self.behind.is_sweeping;
+            let order = [preferred_goes_first, !preferred_goes_first];
             let next = order.into_iter().find_map(|is_preferred| {
                 let page_bytes = self.page_bytes(is_preferred);
                 let cohort = self.queue(is_preferred).take_cohort(
@@ -235,53 +245,65 @@ impl Dispatcher {
                 return;
             };
 
-            let source = match self.recent_since(cohort.span.from) {
-                Some(commits) => {
-                    let mut bytes = 0;
-                    let page = commits.take(page_revisions).take_while(|commit| {
-                        let is_first = bytes == 0;
-                        bytes += commit.size_bytes();
-                        is_first || bytes <= page_bytes
-                    });
-                    Source::Memory(page.cloned().collect())
-                }
-                None => Source::Store,
-            };
-
-            let inbox = self.inbox.clone();
-            self.catch_ups += 1;
-            let threads = match source {
-                Source::Memory(_) => Threads::default(),
-                Source::Store if is_preferred => self.resources.disk.clone(),
-                Source::Store => self.resources.long.clone(),
-            };
-            let memory = self.resources.memory.clone();
-            threads.spawn(async move {
-                let is_sweep = cohort.is_sweep;
-                let passed = |watchers| inbox.push(Message::Passed(watchers));
-                let (mut watchers, compacted) = cohort.advance(source, &memory, passed).await;
-
-                // A watcher that an empty outbox refused would read the same events again at once,
-                // and would hold back the watchers that share that read.
-                let starved = watchers.extract_if(.., |(watcher, outcome)| {
-                    *outcome == Outcome::OutboxFull
-                        && memory.is_tight()
-                        && !watcher.outbox.is_preferred()
-                        && watcher.outbox.events() == 0
-                });
-                let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
-
-                inbox.push(Message::Stepped {
-                    watchers,
-                    compacted,
-                    is_sweep,
-                    is_preferred,
-                });
-                if !starved.is_empty() {
-                    tokio::time::sleep(MEMORY_PAUSE).await;
-                    passed(starved);
-                }
-            });
+            let source = self.page_source(cohort.span.from, page_bytes);
+            self.spawn_catch_up_read(cohort, source, is_preferred);
         }
+    }
+
+    /// Returns the page of commits that starts at revision `from` if it is in memory, and otherwise
+    /// the store. The page includes its first commit even if that exceeds `page_bytes`.
+    fn page_source(&self, from: i64, page_bytes: usize) -> Source {
+        let Some(commits) = self.recent_since(from) else {
+            return Source::Store;
+        };
+
+        let mut bytes = 0;
+        let page = commits
+            .take(self.limits.page_revisions)
+            .take_while(|commit| {
+                let is_first = bytes == 0;
+                bytes += commit.size_bytes();
+                is_first || bytes <= page_bytes
+            });
+        Source::Memory(page.cloned().collect())
+    }
+
+    /// Delivers one page to `cohort` in another task, which returns the watchers through the inbox.
+    fn spawn_catch_up_read(&mut self, cohort: Cohort, source: Source, is_preferred: bool) {
+        let inbox = self.inbox.clone();
+        self.catch_ups += 1;
+        let threads = match source {
+            Source::Memory(_) => Threads::default(),
+            Source::Store if is_preferred => self.resources.disk.clone(),
+            Source::Store => self.resources.long.clone(),
+        };
+        let memory = self.resources.memory.clone();
+        threads.spawn(async move {
+            let is_sweep = cohort.is_sweep;
+            let passed = |watchers| inbox.push(Message::Passed(watchers));
+            let (mut watchers, compacted) = cohort.advance(source, &memory, passed).await;
+
+            // An empty outbox refuses events if the server has no memory for them. Its watcher
+            // would be scheduled again at once, repeat the same read, and hold back the others
+            // that share it. Return such watchers only after a pause.
+            let starved = watchers.extract_if(.., |(watcher, outcome)| {
+                *outcome == Outcome::OutboxFull
+                    && memory.is_tight()
+                    && !watcher.outbox.is_preferred()
+                    && watcher.outbox.events() == 0
+            });
+            let starved: Vec<_> = starved.map(|(watcher, _)| watcher).collect();
+
+            inbox.push(Message::Stepped {
+                watchers,
+                compacted,
+                is_sweep,
+                is_preferred,
+            });
+            if !starved.is_empty() {
+                tokio::time::sleep(MEMORY_PAUSE).await;
+                passed(starved);
+            }
+        });
     }
 }
