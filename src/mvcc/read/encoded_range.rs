@@ -1,4 +1,9 @@
 //! Encodes a range into a `RangeResponse` chunk by chunk, as it is sent.
+//!
+//! Encoding a large list at once would hold a second copy of it in memory. Protocol Buffers reads
+//! concatenated fields as one message, so the response is written in three sections: the header,
+//! the items, and finally `more` and `count`. gRPC sends a message's length first, so that is
+//! computed in advance from the sizes of the items.
 
 use super::Selection;
 use super::deferred::{self, Batches};
@@ -33,10 +38,11 @@ const LINE_BYTES: usize = 64;
 #[derive(Clone)]
 pub struct EncodedRange {
     left_bytes: usize,
-    /// The fields that precede the keys.
+    /// The fields that precede the keys, until they have been encoded.
     begin: Option<RangeResponse>,
+    /// The items that have not been encoded yet.
     parts: VecDeque<Part>,
-    /// The fields that follow the keys.
+    /// The fields that follow the keys. `None` means that the encoding has finished or failed.
     end: Option<RangeResponse>,
     /// The items, in place of `parts`, if other threads encode them.
     deferred: Option<Box<Batches>>,

@@ -113,7 +113,8 @@ pub async fn select(
     };
 
     let target = request.sort_target();
-    // Given a target but no order, etcd sorts ascending, but only after it has applied the limit.
+    // Given a target but no order, etcd sorts ascending, but stops reading at the limit as if there
+    // were no sort. With a limit of 10, it sorts only the first 11 keys (see `items_wanted`).
     let order = match (request.sort_order(), target) {
         (SortOrder::None, SortTarget::Key) => SortOrder::None,
         (SortOrder::None, _) => SortOrder::Ascend,
@@ -126,6 +127,8 @@ pub async fn select(
 
     let mut kept = Vec::new();
     loop {
+        // With enough items, only the total is still missing. If the cursor cannot give it yet,
+        // read more pages just to count their keys.
         if kept.len() >= wanted
             && let Some(count) = cursor.count().await?
         {
@@ -149,15 +152,7 @@ pub async fn select(
             .filter(|(_, item)| matches_filter(request, item));
         kept.extend(matching.take(wanted - page_start));
         if request.keys_only && !by_value {
-            for (key, item) in &mut kept[page_start..] {
-                // etcd serves `keys_only` from its index, which has no leases.
-                item.value = Value::Inline(Bytes::new());
-                item.lease = 0;
-                if !cursor.is_cached() {
-                    // A slice would keep the values on its page in memory.
-                    *key = Bytes::copy_from_slice(key);
-                }
-            }
+            strip_for_keys_only(&mut kept[page_start..], cursor.is_cached());
         }
         reserve(&kept[page_start..], cursor.is_cached(), memory)?;
     }
@@ -186,6 +181,21 @@ pub async fn select(
         items: kept,
         response,
     })
+}
+
+/// Removes the values of `items`, and also their leases: etcd serves `keys_only` from its index,
+/// which has neither.
+fn strip_for_keys_only(items: &mut [Item], is_cached: bool) {
+    for (key, item) in items {
+        item.value = Value::Inline(Bytes::new());
+        item.lease = 0;
+
+        // A key from the store is a slice of the page that was read, and would keep that page in
+        // memory with all its values.
+        if !is_cached {
+            *key = Bytes::copy_from_slice(key);
+        }
+    }
 }
 
 /// Returns the length of the keys of `items`, and of what is in memory of their values.

@@ -84,9 +84,12 @@ pub async fn restore(
     restore_with_progress(store, name, database, bump, compresses, identity, |_, _| {}).await
 }
 
-/// Like [`restore`], but calls `progress` with the bytes of changes restored and their total. The
-/// bump is added to what `raise` returns for the file's revision, and the values are compressed if
-/// `compresses`.
+/// Like [`restore`], with more control:
+///
+/// - `compresses` says whether values are stored compressed.
+/// - `raise` maps the file's revision to the one at which to continue, before `bump` is added. If
+///   the file ends at 700, `raise` returns 900 and the bump is 50, the result is at revision 950.
+/// - `progress` is called with the bytes of changes restored so far, and their total.
 pub(crate) async fn restore_with_progress(
     store: &Store,
     name: &str,
@@ -115,6 +118,7 @@ pub(crate) async fn restore_with_progress(
     let total_bytes = check_limits(store, &layout, &database).await?;
 
     let mut loader = KeyspaceLoader::new(store, &layout, None).compressing(compresses);
+    // Mark the keyspace as incomplete at once, so that no server opens it as a new, empty one.
     loader.commit_incomplete().await?;
     load_changes(&mut loader, &database, move |done_bytes| {
         progress(done_bytes, total_bytes)
@@ -125,6 +129,8 @@ pub(crate) async fn restore_with_progress(
     let auth = rules(&mut loader, &layout, &database).await?;
     let mut compacted = compacted_revision(&database).await?;
 
+    // A compaction may have deleted the file's last changes, if they were deletions. The compacted
+    // revision is then the only trace of the latest revision.
     let newest = raise(loader.newest.max(compacted));
     let revision = newest
         .checked_add(bump.by)
@@ -132,6 +138,8 @@ pub(crate) async fn restore_with_progress(
     if bump.mark_compacted {
         compacted = revision;
     }
+    // A restore must give the same result on every member, so it cannot read the clock. Record the
+    // bump instead, and the first open will raise the revision by the clock.
     if bump.mark_compacted && bump.by > 0 {
         let by = Bytes::copy_from_slice(&bump.by.to_be_bytes());
         loader.set(layout.meta(META_PENDING_BUMP), by).await?;

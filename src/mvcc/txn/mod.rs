@@ -1,7 +1,13 @@
 //! Validation and execution of put, delete and transaction requests.
 //!
 //! The whole request is checked against the preceding state before it makes its first change, so a
-//! rejected request has no effect.
+//! rejected request has no effect. A transaction takes three passes over the overlay: `choose_path`
+//! evaluates the compares, `precheck` checks the operations of the chosen branches, and `run`
+//! executes them.
+//!
+//! A request that does not fit in one batch of the store is written in *steps*, one batch each,
+//! which readers do not see until the last one (ADR 4). The loops here therefore ask the overlay
+//! after each change whether the current step is over.
 
 mod compare;
 mod write_set;
@@ -87,8 +93,9 @@ fn is_txn(op: &RequestOp) -> bool {
     matches!(op.request, Some(Request::RequestTxn(_)))
 }
 
-/// Validates both branches. A nested transaction may use the operations that its parent leaves of
-/// `max_ops`.
+/// Validates both branches. A transaction counts as many operations as its longest list has, and a
+/// nested one may use what that leaves of `max_ops`. With a limit of 128, a transaction with 3
+/// compares and branches of 100 and 20 operations leaves 28 for each of its nested ones.
 fn check_branches(request: &TxnRequest, limits: &RequestLimits<'_>, max_ops: usize) -> Result<()> {
     let ops = request
         .compare
@@ -248,8 +255,8 @@ pub async fn delete(
 pub async fn txn(overlay: &mut Overlay, request: &TxnRequest) -> Result<TxnResponse> {
     let path = choose_path(overlay, request).await?;
     let checked = precheck(overlay, request, &path).await;
-    // For the metrics: etcd does its checks in a separate read transaction before it starts
-    // writing.
+    // etcd makes these checks in a read transaction, and then starts a second one if it writes.
+    // End the first in the tally too, so that the metrics count as etcd's do.
     if checked.is_err() || !is_read_only(request) {
         overlay.tally.end_transaction();
     }
@@ -322,7 +329,10 @@ async fn precheck(overlay: &mut Overlay, request: &TxnRequest, path: &Path) -> R
     Ok(())
 }
 
-/// Checks the revision of a range in a transaction, where only 0 means the current revision.
+/// Checks the revision of a range in a transaction.
+///
+/// Outside a transaction, any negative revision means the current one. Here it is compared with the
+/// compacted revision like any other, so -1 is accepted only until the first compaction.
 fn check_txn_revision(revision: i64, state: &State) -> Result<()> {
     if revision < 0 && revision < state.compacted {
         return Err(Error::Compacted);
@@ -432,7 +442,9 @@ async fn do_delete(
             }
         }
         KeyRange::Span(mut start, end) => loop {
-            // A range that is written in steps takes one iteration for each step.
+            // Usually one iteration deletes the whole range. If a step ends first, or the overlay
+            // can resume after an error, the next one continues after the last deleted key. `last`
+            // is an output argument because it is also needed after an error.
             let rest = KeyRange::Span(start.clone(), end.clone());
             let mut last = None;
             match delete_some(overlay, request, rest, &mut last, &mut response).await {
@@ -469,7 +481,8 @@ async fn delete_some(
             }
             if request.prev_kv {
                 match items.load_ahead(page.as_mut_slice()).await {
-                    // The values are then read one by one, and a corrupt one may not be needed.
+                    // Loading ahead may hit a corrupt value that this request never needs. Ignore
+                    // that here: `delete_key` reads each value that is still missing by itself.
                     Err(Error::Store(StoreError::Unreadable(_))) => {}
                     loaded => loaded?,
                 }
