@@ -66,7 +66,8 @@ impl Evaluation {
         self.overlay.options.has_replicas = limits.has_replicas;
 
         // The timer leaves out the first prefetch and the opening of the view. All requests share
-        // those costs, so a distant quorum should not shrink the batch.
+        // those costs. If they counted, one slow round trip to a distant quorum would use up the
+        // time, and every batch would have a single request.
         let mut started: Option<Instant> = None;
         let first_index = self.responses.len();
         // Index of the first request whose keys have not been prefetched.
@@ -77,7 +78,7 @@ impl Evaluation {
             self.request_started = Instant::now();
             let elapsed =
                 started.map(|started| self.request_started - self.overlay.open_time() - started);
-            if elapsed >= Some(MAX_EVALUATION_TIME) {
+            if elapsed.is_some_and(|elapsed| elapsed >= MAX_EVALUATION_TIME) {
                 break;
             }
 
@@ -95,14 +96,7 @@ impl Evaluation {
             self.overlay.compressed.clone_from(&pending.compressed);
             self.overlay.options.expires_in_parts = pending.mode == Mode::Parts;
 
-            let request = &pending.call.request;
-            // Skip a cancelled request that reads more than single keys. It could be slow and would
-            // delay requests that still have a client.
-            let is_skipped = pending.is_cancelled()
-                && pending.mode == Mode::OneBatch
-                && matches!(request, Request::Txn(_) | Request::Delete(_))
-                && !request.collect_reads(&mut Vec::new(), &mut Vec::new());
-            let response = if is_skipped {
+            let response = if should_skip(pending) {
                 Err(Error::Timeout)
             } else if let Some(write) = &pending.internal {
                 let applied = Box::pin(write.apply(&mut self.overlay)).await;
@@ -163,7 +157,9 @@ impl Evaluation {
         }
 
         match self.overlay.prefetch_with(keys, leases, uncached).await {
-            // Each request then reads what it needs, which may not be the corrupt part.
+            // The prefetch serves many requests, and perhaps only one of them needs the corrupt
+            // data. Ignore the error, so that each request reads for itself and only that one
+            // fails.
             Err(Error::Store(StoreError::Unreadable(_))) => {}
             result => result?,
         }
@@ -190,6 +186,16 @@ impl Evaluation {
                 .request
                 .reads_uncommitted_revision(&self.overlay)
     }
+}
+
+/// Returns whether `pending` is a cancelled request that reads more than single keys. Evaluating it
+/// could be slow, and would delay the requests that still have a client.
+fn should_skip(pending: &Pending) -> bool {
+    let request = &pending.call.request;
+    pending.is_cancelled()
+        && pending.mode == Mode::OneBatch
+        && matches!(request, Request::Txn(_) | Request::Delete(_))
+        && !request.collect_reads(&mut Vec::new(), &mut Vec::new())
 }
 
 /// Returns whether `error` aborts the evaluation instead of being the request's response.

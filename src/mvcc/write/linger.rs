@@ -14,9 +14,10 @@ const LINGER_FRACTION: f64 = 0.75;
 /// The fraction used for fewer requests, where waiting mostly adds latency, and after a wait that
 /// did not pay off.
 const SHORT_LINGER_FRACTION: f64 = 0.25;
-/// The minimum request count and commit latency at which larger batches pay off. Commits to a local
-/// disk usually take less time than this.
+/// The minimum number of expected requests at which a long linger pays off.
 const MANY_REQUESTS: usize = 32;
+/// The minimum commit latency at which a long linger pays off. Commits to a local disk usually take
+/// less time than this.
 const LONG_COMMIT: Duration = Duration::from_millis(3);
 /// Number of batches that use the short linger after a wait that did not pay off. Not every client
 /// sends again right away.
@@ -26,9 +27,10 @@ const MIN_LINGER: Duration = Duration::from_micros(500);
 /// Maximum number of requests to wait for. A batch of this size is worth its own commit, and
 /// waiting longer leaves the store idle.
 const MAX_TARGET_REQUESTS: usize = 128;
-/// The minimum batch size and commit latency at which a batch is sent to the store before the
-/// previous one is published. Unit tests use a low size to exercise this path.
+/// The minimum size at which a batch is sent to the store before the previous one is published.
+/// Unit tests use a low size to exercise this path.
 const PIPELINE_MIN_REQUESTS: usize = if cfg!(test) { 2 } else { MAX_TARGET_REQUESTS };
+/// The minimum commit latency at which a batch is sent that early.
 const PIPELINE_MIN_LATENCY: Duration = Duration::from_millis(2);
 /// Longest linger time.
 const MAX_LINGER: Duration = Duration::from_millis(10);
@@ -93,6 +95,9 @@ impl Linger {
 
     /// Returns the number of requests to wait for and the time limit, or `None` if waiting would
     /// not pay off.
+    ///
+    /// For example, a commit of 30 requests takes 8 ms, and 34 more have queued up meanwhile. The
+    /// 30 clients are expected to send again, so the batch waits for 64 requests, for up to 6 ms.
     pub fn target(&self) -> Option<(usize, Duration)> {
         let expected = self.last_batch_requests + self.queued;
         let pays_off = expected >= MANY_REQUESTS && self.commit_latency >= LONG_COMMIT;

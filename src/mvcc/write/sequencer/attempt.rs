@@ -33,6 +33,9 @@ pub struct Attempt {
 impl Attempt {
     /// Turns an evaluation over the state `before` into an attempt and the store batch that commits
     /// it.
+    ///
+    /// This also advances the caches of leases and sessions to the state after the batch, so that
+    /// the next batch can be evaluated while this one is in flight.
     pub fn new(
         context: &Context,
         id: BatchId,
@@ -60,7 +63,10 @@ impl Attempt {
         let is_leader = context.job.leadership.borrow().is_leader;
         let mut stamp = context.publisher.stamp(id.sequence, is_leader);
         if let Some(time_ms) = tally.set_back_ms {
-            // The evaluation may have waited for the commit before it. Its deadlines are that old.
+            // A keep-alive in this batch sets the lease clock back to `time_ms`, which is the time
+            // of its evaluation plus the tolerance. The lease's deadline counts from there. The
+            // batch may have waited for another commit since, so a stamp with the current time
+            // would shorten the lease. The stamp gets the time of the evaluation instead.
             stamp.lease_ms = stamp.lease_ms.min(Some(time_ms - TOLERANCE_MS));
         }
         let mark = writer_record::mark(layout, id.writer, &stamp);
@@ -69,6 +75,8 @@ impl Attempt {
         let mut from = before.revision;
         if before.is_partial() {
             // This batch ends a large transaction, most of whose changes are no longer in memory.
+            // The cache cannot be updated from the rest, so the batch is published as one that does
+            // not follow the previous revision. The steps had a writer record of their own.
             from = NO_REVISION;
             let steps_writer_record = layout.writer(before.batch.writer);
             outcome.ops.push(Op::Clear(steps_writer_record));

@@ -15,7 +15,17 @@ use std::collections::VecDeque;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// What is known about a batch that turns out to be too large.
+/// Whether other batches are in flight when a batch is sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SendOrder {
+    /// No other batch is in flight.
+    First,
+    /// The batch follows others that have no outcome yet.
+    Overlapping,
+}
+
+/// The facts that decide how to retry a batch if it turns out to be too large. They are collected
+/// for every batch, because its evaluation is gone by the time the outcome is known.
 pub(super) struct Oversize {
     /// The number of requests in the batch.
     requests: usize,
@@ -50,7 +60,7 @@ impl Sequencer {
     ) -> Result<Step> {
         let mut in_flight = InFlight::default();
         in_flight
-            .send(self.prepare(evaluation, may_be_stale, true))
+            .send(self.prepare(evaluation, may_be_stale, SendOrder::First))
             .await;
         if let Some(unpublished) = unpublished {
             unpublished.publish(&self.context);
@@ -105,14 +115,15 @@ impl Sequencer {
         }
     }
 
-    /// Turns an evaluation into a batch and its commit. `is_first` is set if no other batch is in
-    /// flight.
+    /// Turns an evaluation into a batch and the future that commits it. Nothing is sent to the
+    /// store until that future is polled.
     pub(super) fn prepare(
         &mut self,
         evaluation: Evaluation,
         may_be_stale: bool,
-        is_first: bool,
+        order: SendOrder,
     ) -> (Sent, Commit) {
+        let is_first = order == SendOrder::First;
         debug_assert!(
             is_first || self.unresolved.is_empty(),
             "batches must not overlap while an outcome is unknown"
@@ -145,6 +156,8 @@ impl Sequencer {
             overlay.enable_compression();
         }
 
+        // The high bits of a sequence number hold the keyspace's format, so a batch that raises the
+        // format is numbered from a state that has it. Only that number is used, not the writer 0.
         let previous = match overlay.new_format {
             Some(format) => before.with_format(format, 0),
             None => before,
@@ -219,7 +232,8 @@ impl Sequencer {
             let is_full = next.has_enough_bytes(self.batch_limits());
             self.linger.should_pipeline(next.responses.len(), is_full)
                 && !self.contention.is_active()
-                // The next stamp must show the clock after it was set back.
+                // Publishing this batch may set the lease clock back. The next batch records that
+                // clock's time when it is sent, so it must wait for that.
                 && attempt.tally.set_back_ms.is_none()
         });
 
@@ -251,8 +265,10 @@ impl Sequencer {
             return Ok(Step::Retry);
         }
         if batch.response_error.is_none() && waiting.front().is_some_and(large::may_be_split) {
-            return self.split(0, waiting).await;
+            return self.raise_format_and_split(0, waiting).await;
         }
+        // The request is rejected only if it is also too large on the newest state. For example,
+        // another server may have changed the key that a transaction compares.
         if batch.may_be_stale {
             return Ok(Step::Retry);
         }

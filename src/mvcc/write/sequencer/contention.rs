@@ -1,9 +1,13 @@
-//! Backoff for servers that write to the store concurrently. Only one batch can follow a given
-//! state, so the others conflict.
+//! Backoff for servers that write to the store concurrently, as they do while they cannot forward
+//! their writes to a leader (ADR 10). Only one batch can follow a given state, so the others
+//! conflict. Three rules let every server commit:
 //!
-//! A server that commits back to back can win every time, and then sees no conflict that would make
-//! it yield. A server that keeps losing therefore writes the record [`META_STARVED`]. The busy
-//! server reads that record now and then, and pauses long enough for the other to commit.
+//! 1. A server whose batch keeps conflicting backs off for a random time before it retries.
+//! 2. A server that has had a conflict recently pauses after each of its commits.
+//! 3. A *busy* server, which commits back to back, can win every time. It then sees no conflict,
+//!    and the second rule never applies to it. The *starved* server, which keeps losing, therefore
+//!    writes the record [`META_STARVED`]. The busy server reads that record about once a second,
+//!    and pauses long enough for the other to commit.
 
 use super::Context;
 use crate::error::Result;
@@ -25,12 +29,12 @@ const CONFLICT_PAUSE: Duration = Duration::from_millis(2);
 const CONFLICT_PAUSE_MAX: Duration = Duration::from_millis(16);
 /// How long after a conflict a server keeps yielding to other writers.
 const CONTENTION_WINDOW: Duration = Duration::from_secs(1);
-/// Longest pause when yielding to other writers.
+/// Longest pause after a commit because of a recent conflict.
 const MAX_YIELD: Duration = Duration::from_millis(64);
-/// How long a server may commit back to back before it looks for servers that it could be starving.
-const BUSY_MAX: Duration = Duration::from_secs(1);
-/// Longest pause for those servers.
-const TURN_MAX: Duration = Duration::from_millis(250);
+/// How long a server may commit back to back before it reads [`META_STARVED`].
+const STARVATION_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// Longest pause for a starved server.
+const STARVATION_PAUSE_MAX: Duration = Duration::from_millis(250);
 /// The metadata record with the number of the last batch that a starved server has seen.
 const META_STARVED: &str = "starved";
 
@@ -44,9 +48,9 @@ pub struct Contention {
     /// A read of [`META_STARVED`] that is in progress.
     starvation_check: Option<JoinHandle<Result<bool>>>,
     /// When this server last wrote that record.
-    asked_at: Option<Instant>,
-    /// Whether the other servers get a turn after the next commit.
-    owes_turn: bool,
+    starvation_reported_at: Option<Instant>,
+    /// Whether the last read found a starved server, for which this one has yet to pause.
+    is_starving_others: bool,
 }
 
 /// A run of commits without a long gap between them.
@@ -58,14 +62,20 @@ struct Busy {
 }
 
 impl Contention {
-    /// Asks the server that keeps winning to pause. The write has no guard, so it cannot lose.
-    pub fn ask_for_turn(&mut self, context: &Context) {
-        if context.job.store.is_on_disk()
-            || self.asked_at.is_some_and(|at| at.elapsed() < BUSY_MAX / 2)
-        {
+    /// Asks the server that keeps winning to pause, by writing [`META_STARVED`] in the background.
+    /// Unlike this server's batches, that write has no guard, so it cannot conflict.
+    pub fn report_starvation(&mut self, context: &Context) {
+        if !uses_starved_record(context) {
             return;
         }
-        self.asked_at = Some(Instant::now());
+
+        // The busy server reads the record only once per interval, so two writes in that time
+        // suffice.
+        let is_recent = |at: Instant| at.elapsed() < STARVATION_CHECK_INTERVAL / 2;
+        if self.starvation_reported_at.is_some_and(is_recent) {
+            return;
+        }
+        self.starvation_reported_at = Some(Instant::now());
 
         let seen = context.publisher.state().batch.sequence.to_be_bytes();
         let Job { store, layout, .. } = context.job.clone();
@@ -85,10 +95,12 @@ impl Contention {
 
     /// Returns whether a pause will follow the next commit.
     pub fn is_active(&self) -> bool {
-        self.owes_turn
-            || self
-                .last_conflict
-                .is_some_and(|at| at.elapsed() < CONTENTION_WINDOW)
+        self.is_starving_others || self.has_recent_conflict()
+    }
+
+    fn has_recent_conflict(&self) -> bool {
+        self.last_conflict
+            .is_some_and(|at| at.elapsed() < CONTENTION_WINDOW)
     }
 
     /// Pauses after a commit, in proportion to its latency, if other servers are competing.
@@ -96,22 +108,26 @@ impl Contention {
     /// The server that just committed knows the newest state and is ready first. Without a pause it
     /// would starve the others.
     pub async fn yield_to_others(&mut self, latency: Duration, context: &Context) {
-        // This is enough to learn of a conflict, to back off, to catch up and to commit.
-        let turn = (3 * latency + 2 * CONFLICT_PAUSE_MAX).min(TURN_MAX);
-        if self.owes_turn {
-            self.owes_turn = false;
-            sleep(turn).await;
-        } else if self.is_active() {
+        if self.is_starving_others {
+            self.is_starving_others = false;
+            sleep(starvation_pause(latency)).await;
+        } else if self.has_recent_conflict() {
             let pause = latency.mul_f64(2.0 * crate::runtime::random::random::<f64>());
             sleep(pause.min(MAX_YIELD)).await;
-        } else if context.tailer.is_some() && !context.job.store.is_on_disk() {
-            self.look_for_others(turn + latency, context).await;
+        } else if context.is_store_shared() && uses_starved_record(context) {
+            // If two commits end this far apart, the store was idle between them for as long as a
+            // starved server needs.
+            let gap = starvation_pause(latency) + latency;
+            self.poll_starvation(gap, context).await;
         }
     }
 
-    /// Checks whether another server has asked for a turn, because a server that always wins sees
-    /// no conflict. It checks only while its commits end within `gap` of each other.
-    async fn look_for_others(&mut self, gap: Duration, context: &Context) {
+    /// Adds a commit to the current run, or starts a new run if the last commit ended at least
+    /// `gap` ago.
+    ///
+    /// Once a run has lasted for [`STARVATION_CHECK_INTERVAL`], this spawns a read of
+    /// [`META_STARVED`]. A later call collects the result, so no write waits for that read.
+    async fn poll_starvation(&mut self, gap: Duration, context: &Context) {
         let now = Instant::now();
         self.busy.take_if(|busy| now - busy.last_at >= gap);
         let busy = self.busy.get_or_insert_with(|| Busy {
@@ -122,8 +138,10 @@ impl Contention {
         busy.last_at = now;
 
         if let Some(check) = self.starvation_check.take_if(|task| task.is_finished()) {
-            self.owes_turn = matches!(check.await, Ok(Ok(true)));
-        } else if now - busy.first_at >= BUSY_MAX && self.starvation_check.is_none() {
+            self.is_starving_others = matches!(check.await, Ok(Ok(true)));
+        } else if now - busy.first_at >= STARVATION_CHECK_INTERVAL
+            && self.starvation_check.is_none()
+        {
             let check = is_starved_since(context.job.clone(), busy.first_batch);
             self.busy = None;
             self.starvation_check = Some(crate::runtime::task::spawn(check));
@@ -131,7 +149,23 @@ impl Contention {
     }
 }
 
-/// Returns whether a server that has seen `batch`, or a later one, has asked for a pause.
+/// Returns whether servers write and read [`META_STARVED`] on this store. They do so on
+/// FoundationDB, but not where the data is on the server's own disk.
+fn uses_starved_record(context: &Context) -> bool {
+    !context.job.store.is_on_disk()
+}
+
+/// Returns how long a busy server pauses for a starved one, if a commit takes `latency`.
+///
+/// The starved server may have just sent a batch that will conflict. It needs about one `latency`
+/// to learn that, one to catch up with the newest state and one to commit. It also backs off, for
+/// which the pause allows twice the longest backoff. At 10 ms, that makes 3 * 10 + 2 * 16 = 62 ms.
+fn starvation_pause(latency: Duration) -> Duration {
+    (3 * latency + 2 * CONFLICT_PAUSE_MAX).min(STARVATION_PAUSE_MAX)
+}
+
+/// Returns whether a server that has seen `batch`, or a later one, has asked for a pause. A record
+/// with a lower number was left by earlier contention, and is ignored.
 async fn is_starved_since(job: Job, batch: u64) -> Result<bool> {
     let view = job.store.view(Consistency::Serializable).await?;
     let record = view.get(&job.layout.meta(META_STARVED)).await?;

@@ -37,7 +37,7 @@ pub struct Context {
     pub failed: watch::Sender<Option<Error>>,
     /// Counts the keys of ranges.
     pub count_loader: Arc<CountLoader>,
-    /// The memory that the responses of a batch may take, and also its deletions.
+    /// The memory that the responses of a batch may take. Its deletions have the same limit.
     pub response_bytes_max: usize,
     /// Whether this server compresses values, if the keyspace's format allows that.
     pub compresses: bool,
@@ -49,6 +49,12 @@ impl Context {
     /// Returns the statistics that count the batches of the whole server.
     pub fn totals(&self) -> &Stats {
         self.host.as_ref().map_or(&self.stats, |host| &host.stats)
+    }
+
+    /// Returns whether other servers can write to the store, so that the state that this server has
+    /// published may not be the newest.
+    pub(super) fn is_store_shared(&self) -> bool {
+        self.tailer.is_some()
     }
 
     /// Asks the leader to open this instance, unless this server is the leader.
@@ -112,7 +118,7 @@ impl Context {
         let leadership = *self.job.leadership.borrow();
         options.is_leader = leadership.is_leader;
         options.term = leadership.term;
-        if self.tailer.is_some() && !leadership.is_leader {
+        if self.is_store_shared() && !leadership.is_leader {
             let keyspace_ms = self.publisher.clock.now_ms();
             options.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
         }

@@ -1,5 +1,10 @@
 //! Evaluates the requests of a batch, and keeps one whose reads are slow or fail from blocking the
 //! others.
+//!
+//! All requests of a batch are evaluated against one view, so one failed read aborts them all. A
+//! plain retry would fail at the same request. The handlers here therefore shrink the next batch,
+//! so that the requests before that one can commit, and then defer, split or reject the request
+//! itself.
 
 use super::deferred::LONG_EVALUATION;
 use super::{RETRY_PAUSE, Sequencer, Step, large};
@@ -40,8 +45,8 @@ impl Sequencer {
             {
                 self.handle_unreadable(index, waiting).await
             }
-            // In a replicated cluster this server exits instead, so that a member with intact data
-            // takes over.
+            // Without replicas, only the request that reads corrupt data fails. In a replicated
+            // cluster this server exits instead, so that a member with intact data takes over.
             error if error.is_permanent() && !self.context.job.has_replicas() => {
                 self.handle_corrupt(index, error, waiting).await?
             }
@@ -67,7 +72,7 @@ impl Sequencer {
             if evaluation.overlay.written() >= MANY_CHANGES
                 && waiting.get(index).is_some_and(large::may_be_split)
             {
-                return self.split(index, waiting).await;
+                return self.raise_format_and_split(index, waiting).await;
             }
             self.deferred.defer_if_slow(evaluation, waiting);
         }

@@ -20,6 +20,35 @@ use tokio::time::timeout;
 /// How long another server's steps may make no progress before they are undone.
 const ABANDONED_AFTER: Duration = Duration::from_secs(5);
 
+/// The writer IDs of this sequencer's latest steps. Every chain of steps has a new ID.
+///
+/// A sequencer that finds a partial state waits for the next step, unless the state is its own: it
+/// is no longer writing those steps, so it can undo them at once. The undo is a chain too. If that
+/// fails, the state has the ID of either chain, so both are kept.
+#[derive(Default)]
+pub(super) struct StepWriters {
+    /// The ID of the latest chain, or 0 if there has been none.
+    latest: u64,
+    /// The ID of the chain that it followed, or 0 unless this sequencer wrote that one too.
+    previous: u64,
+}
+
+impl StepWriters {
+    fn contains(&self, writer: u64) -> bool {
+        writer == self.previous || writer == self.latest
+    }
+
+    /// Records that the chain `writer` starts after a batch of `previous_writer`.
+    fn record(&mut self, writer: u64, previous_writer: u64) {
+        self.previous = if self.contains(previous_writer) {
+            previous_writer
+        } else {
+            0
+        };
+        self.latest = writer;
+    }
+}
+
 /// Returns whether a request can have many changes and has so far been tried in one batch.
 pub fn may_be_split(pending: &Pending) -> bool {
     let request = &pending.call.request;
@@ -40,7 +69,10 @@ fn is_expiry(request: &Request) -> bool {
 
 impl Sequencer {
     /// Arranges for the request at `index` to be written in steps, or rejects it if it cannot be.
-    pub(super) async fn split(
+    ///
+    /// Steps need a format that older servers cannot open, so this may raise the keyspace's format,
+    /// which cannot be undone.
+    pub(super) async fn raise_format_and_split(
         &mut self,
         index: usize,
         waiting: &mut VecDeque<Pending>,
@@ -55,10 +87,13 @@ impl Sequencer {
         };
         match format_raised {
             Ok(()) => pending.mode = Mode::Steps,
+            // An older server rules out steps, but a lease must still expire. Its keys are then
+            // deleted as far as they fit in one batch.
             Err(Error::OlderServer { .. }) if is_expiry(&pending.call.request) => {
                 pending.mode = Mode::Parts;
             }
-            // Unresolved attempts match responses to requests by position.
+            // Any other request is rejected, unless an attempt is unresolved. Its responses are
+            // matched to requests by position, so none may be removed from the queue.
             Err(error @ Error::OlderServer { .. }) if self.unresolved.is_empty() => {
                 if let Some(pending) = waiting.remove(index) {
                     pending.respond(Err(error));
@@ -79,13 +114,16 @@ impl Sequencer {
     ) -> Result<Option<Step>> {
         let before = evaluation.before;
         let mut steps = self.begin_steps(before);
-        // The first step is empty, so that it is quick enough to get ahead of other writers.
+        // A step with changes takes long to evaluate, and would keep conflicting with the small
+        // batches of other servers. The first step is therefore empty. It only makes the state
+        // partial, after which the other servers wait.
         let first_step = async {
             steps.commit(Vec::new()).await?;
             steps.view().await
         };
         let view = match first_step.await {
             Ok(view) => view,
+            // Steps fail with a timeout if another server has changed the state.
             Err(Error::Timeout) => return Ok(Some(Step::Conflict(1))),
             Err(error) => return retry_unless_fatal(error).map(Some),
         };
@@ -113,8 +151,22 @@ impl Sequencer {
             Err(error) => Some(error),
         };
 
-        // The next attempt undoes the steps.
-        let error = match error.unwrap_or(Error::Timeout) {
+        // The request has failed midway. The state stays partial, so the next attempt undoes the
+        // steps.
+        self.fail_large_request(error.unwrap_or(Error::Timeout), revision, limits, waiting)?;
+        Ok(Some(Step::Done))
+    }
+
+    /// Responds to the first request, whose steps toward `revision` have failed with `error`.
+    /// Returns the error instead if the sequencer must stop.
+    fn fail_large_request(
+        &mut self,
+        error: Error,
+        revision: i64,
+        limits: BatchLimits,
+        waiting: &mut VecDeque<Pending>,
+    ) -> Result<()> {
+        let error = match error {
             error @ (Error::InstanceDeleted | Error::InstanceRestored) => return Err(error),
             error if error.is_permanent() && limits.has_replicas => return Err(error),
             error => error,
@@ -125,12 +177,13 @@ impl Sequencer {
             Error::Store(StoreError::ViewExpired) => respond(vec![Err(Error::Timeout)], waiting),
             error => respond(vec![Err(error)], waiting),
         }
-        Ok(Some(Step::Done))
+        Ok(())
     }
 
     /// Waits for the next step after the partial `state`, or undoes the steps if none can follow.
     pub(super) async fn wait_or_undo(&mut self, state: State) -> Result<Step> {
-        if !self.step_writers.contains(&state.batch.writer) && self.context.job.has_peers() {
+        let is_own_step = self.step_writers.contains(state.batch.writer);
+        if !is_own_step && self.context.job.has_peers() {
             let mut states = self.context.publisher.states();
             let next = states.wait_for(|next| next.batch.sequence > state.batch.sequence);
             if timeout(ABANDONED_AFTER, next).await.is_ok() {
@@ -155,16 +208,14 @@ impl Sequencer {
         steps.close(id).await
     }
 
-    /// Prepares steps that follow `state`, and remembers their writer ID. If this sequencer has
-    /// written `state` as a step too, that ID is kept, so that `wait_or_undo` recognizes both.
+    /// Prepares steps that follow `state`, and remembers their writer ID.
     fn begin_steps(&mut self, state: State) -> Steps {
         let steps = Steps::new(
             self.context.job.clone(),
             self.context.publisher.clone(),
             state,
         );
-        let earlier = Some(state.batch.writer).filter(|writer| self.step_writers.contains(writer));
-        self.step_writers = [earlier.unwrap_or_default(), steps.writer()];
+        self.step_writers.record(steps.writer(), state.batch.writer);
         steps
     }
 }

@@ -12,6 +12,11 @@
 //!   record shows whether it was applied. Retrying is safe, because the guard lets at most one of
 //!   the attempts commit.
 //!
+//! A batch is *published* when the cache and the watchers receive it. An *attempt* is one try to
+//! commit a batch, and is *unresolved* while its outcome is unknown. Requests stay in the queue
+//! `waiting` until their batch is applied, and are matched to its responses by position. The queue
+//! must therefore keep its order while an attempt is unresolved.
+//!
 //! This file holds the loop and the retries. [`Sequencer::attempt`] calls the steps in this order:
 //!
 //! - `base`: chooses the state to evaluate against, after `unknown_outcome` has resolved earlier
@@ -51,6 +56,7 @@ use attempt::Attempt;
 use base::BaseKind;
 use contention::Contention;
 use deferred::Deferred;
+use large::StepWriters;
 use std::collections::VecDeque;
 use std::ops::ControlFlow;
 use std::time::Duration;
@@ -87,7 +93,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         deferred: Deferred::default(),
         evaluated: None,
         unpublished: None,
-        step_writers: [0; 2],
+        step_writers: StepWriters::default(),
     };
 
     let mut waiting = VecDeque::new();
@@ -146,14 +152,15 @@ struct Sequencer {
     max_requests: usize,
     contention: Contention,
     linger: Linger,
-    /// Requests that would block all others.
+    /// Requests that were taken out of the queue because their reads are slow or fail. They would
+    /// otherwise block all the requests behind them.
     deferred: Deferred,
     /// The part of the next batch that has already been evaluated.
     evaluated: Option<Evaluation>,
     /// The last committed batch, if its publication is delayed until the next batch has been sent.
     unpublished: Option<Unpublished>,
-    /// The writer IDs of this sequencer's latest steps, which it need not wait for.
-    step_writers: [u64; 2],
+    /// The writer IDs under which this sequencer has last written or undone a large transaction.
+    step_writers: StepWriters,
 }
 
 /// What to do after an attempt.
@@ -183,6 +190,8 @@ impl Sequencer {
         loop {
             let started = Instant::now();
             let result = self.attempt(waiting, receiver, base_kind).await;
+            // Only the first attempt may start from a state that lags. If a view has expired, the
+            // next attempt opens one in advance.
             base_kind = match result {
                 Err(Error::Store(StoreError::ViewExpired)) => BaseKind::View,
                 _ => BaseKind::Newest,
@@ -200,7 +209,7 @@ impl Sequencer {
                     conflicts += 1;
                     if conflicts >= LARGE_BATCH_CONFLICTS {
                         self.max_requests = (requests / 2).max(1);
-                        self.contention.ask_for_turn(&self.context);
+                        self.contention.report_starvation(&self.context);
                     }
 
                     contention::redirect_to_leader(&self.context.link, waiting);
@@ -212,6 +221,8 @@ impl Sequencer {
                     }
                     contention::back_off(conflicts).await;
                 }
+                // With an unresolved attempt, a conflict may mean that this server's own earlier
+                // batch was applied. The next attempt finds out, so the queue is left as it is.
                 Ok(Step::Conflict(_) | Step::Retry)
                 | Err(Error::Store(StoreError::ViewExpired))
                     if attempts < MAX_IMMEDIATE_ATTEMPTS =>
@@ -234,9 +245,11 @@ impl Sequencer {
 
     /// Makes one attempt to evaluate and commit a batch.
     ///
-    /// A possibly stale state is safe only for a batch that is committed, because the guard
-    /// validates it. Resolving earlier attempts and responding without a commit both need the
-    /// newest state.
+    /// To save a round trip, the first attempt starts from the last known state, which may miss
+    /// another server's latest write. That is safe if the batch is committed, because its guard
+    /// then fails. But a transaction whose compare fails may change nothing, and without a commit
+    /// its client would get a stale result. Such a batch is evaluated again on the newest state,
+    /// which is also needed to resolve earlier attempts.
     async fn attempt(
         &mut self,
         waiting: &mut VecDeque<Pending>,
@@ -244,7 +257,7 @@ impl Sequencer {
         base_kind: BaseKind,
     ) -> Result<Step> {
         let may_lag = base_kind == BaseKind::Known
-            && self.context.tailer.is_some()
+            && self.context.is_store_shared()
             && self.unresolved.is_empty();
         let mut evaluation = match self.begin(base_kind, may_lag, waiting).await? {
             ControlFlow::Continue(evaluation) => evaluation,
@@ -256,6 +269,7 @@ impl Sequencer {
                 .is_none_or(|batch| batch.state() == evaluation.before),
             "an evaluation must include the batch that is not published yet"
         );
+        // A large transaction is unfinished, and no other write may follow one of its steps.
         if evaluation.before.is_partial() {
             return self.wait_or_undo(evaluation.before).await;
         }
@@ -266,15 +280,15 @@ impl Sequencer {
             .is_some_and(|first| first.mode == Mode::Steps);
         // While a batch is unpublished, the cache does not have it, so no further requests can be
         // evaluated.
-        let interrupted = match unpublished {
-            Some(_) => None,
-            // Reading from a local disk takes less time than waiting for another commit.
-            None if evaluation.is_before_read && !self.context.job.store.is_on_disk() => None,
-            None if is_large => self.evaluate_in_steps(&mut evaluation, waiting).await?,
-            None => self.evaluate(&mut evaluation, waiting).await?,
-        };
-        if let Some(step) = interrupted {
-            return Ok(step);
+        if unpublished.is_none() && !self.should_commit_before_read(&evaluation) {
+            let interrupted = if is_large {
+                self.evaluate_in_steps(&mut evaluation, waiting).await?
+            } else {
+                self.evaluate(&mut evaluation, waiting).await?
+            };
+            if let Some(step) = interrupted {
+                return Ok(step);
+            }
         }
 
         if !self.needs_commit(&evaluation) {
@@ -295,10 +309,21 @@ impl Sequencer {
             .await
     }
 
+    /// Returns whether to commit a speculative evaluation as it is, because the next request needs
+    /// a read from the store.
+    ///
+    /// A read from a remote store would delay all the evaluated requests by a round trip, so it
+    /// runs during their commit instead. A read from a local disk takes less time than another
+    /// commit, so there the batch takes the request in.
+    fn should_commit_before_read(&self, evaluation: &Evaluation) -> bool {
+        evaluation.is_before_read && !self.context.job.store.is_on_disk()
+    }
+
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
-        let shares_log = self.context.job.runs_everywhere && !store.is_partitioned();
+        let is_tenant = self.context.job.runs_everywhere;
+        let shares_log = is_tenant && !store.is_partitioned();
         let bytes = if shares_log {
             TENANT_BATCH_BYTES
         } else {

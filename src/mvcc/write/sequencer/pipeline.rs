@@ -1,5 +1,11 @@
 //! Evaluates the next batch while the sequencer waits for more requests or for a commit.
+//!
+//! Usually one batch is in flight, and the next is sent when that one has been applied. If commits
+//! are slow, as on a Raft leader with a distant quorum, a write would then wait for the rest of one
+//! commit and for all of its own. Such a leader therefore sends batches at a fixed interval,
+//! without waiting for the outcome of the earlier ones (ADR 4).
 
+use super::commit::SendOrder;
 use super::in_flight::{InFlight, has_room};
 use super::speculation::Speculation;
 use super::{Context, MAX_BATCH_REQUESTS, Sequencer, receive};
@@ -14,6 +20,14 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 type Outcome = Result<(), ApplyError>;
 
+/// Why the sequencer has stopped evaluating the next batch.
+enum Wakeup {
+    /// The oldest batch in flight has this outcome.
+    Finished(Outcome),
+    /// It is time to send the next batch, although the oldest one has no outcome yet.
+    NextBatchDue,
+}
+
 impl Sequencer {
     /// Waits briefly for more requests if commits are slow, and evaluates them as they arrive.
     pub(super) async fn fill_batch(
@@ -24,8 +38,13 @@ impl Sequencer {
         let Some((wanted, linger_time)) = self.linger.target() else {
             return;
         };
-        let is_settled = self.unpublished.is_none() && self.unresolved.is_empty();
-        if !is_settled || self.send_interval().is_some() {
+        // The evaluation below starts from the published state, which must include all earlier
+        // batches of this sequencer.
+        if self.unpublished.is_some() || !self.unresolved.is_empty() {
+            return;
+        }
+        // Batches that may overlap are sent at an interval instead.
+        if self.send_interval().is_some() {
             return;
         }
 
@@ -78,35 +97,37 @@ impl Sequencer {
                 .speculate(in_flight, &mut next, waiting, receiver)
                 .await
             {
-                Some(Ok(())) if in_flight.batches.len() > 1 => {
+                Wakeup::Finished(Ok(())) if in_flight.batches.len() > 1 => {
                     let sent = in_flight.take_first();
                     self.handle_applied(sent.attempt, sent.at.elapsed(), None, waiting);
                     self.context.stats.set_at_work(waiting.len());
                 }
-                Some(outcome) => return (outcome, next),
-                // The next batch is due before the first one has an outcome.
-                None => {
+                Wakeup::Finished(outcome) => return (outcome, next),
+                Wakeup::NextBatchDue => {
                     if let Some(next) = next.take() {
-                        in_flight.send(self.prepare(next, true, false)).await;
+                        // The batch builds on others that may still fail.
+                        let may_be_stale = true;
+                        let prepared = self.prepare(next, may_be_stale, SendOrder::Overlapping);
+                        in_flight.send(prepared).await;
                     }
                 }
             }
         }
     }
 
-    /// Evaluates further requests into `evaluated` until the first batch in flight has an outcome.
-    /// Returns `None` instead once they should be sent.
+    /// Evaluates further requests into `evaluated`, until the oldest batch in flight has an outcome
+    /// or it is time to send them.
     async fn speculate(
         &self,
         in_flight: &mut InFlight,
         evaluated: &mut Option<Evaluation>,
         waiting: &mut VecDeque<Pending>,
         receiver: &mut Receiver,
-    ) -> Option<Outcome> {
+    ) -> Wakeup {
         let batches = &in_flight.batches;
         let mut commit = &mut in_flight.commits[0];
         if let Poll::Ready(outcome) = futures_util::poll!(&mut commit) {
-            return Some(outcome);
+            return Wakeup::Finished(outcome);
         }
 
         let mut next = Speculation::after(&self.context, batches, evaluated.take());
@@ -115,7 +136,7 @@ impl Sequencer {
         let limits = self.batch_limits();
         let mut received = Vec::new();
 
-        let outcome = loop {
+        let wakeup = loop {
             next.extend(waiting, limits);
             let space = (next.committing + MAX_BATCH_REQUESTS).saturating_sub(waiting.len());
             let may_send =
@@ -129,16 +150,16 @@ impl Sequencer {
             };
             tokio::select! {
                 biased;
-                outcome = &mut commit => break Some(outcome),
+                outcome = &mut commit => break Wakeup::Finished(outcome),
                 () = next.finish_read() => {}
                 // If the queue is closed, this branch is disabled.
                 Some(_) = receive(receiver, &mut received, space), if space > 0 => waiting.extend(received.drain(..)),
-                () = wait_until_due, if may_send => break None,
+                () = wait_until_due, if may_send => break Wakeup::NextBatchDue,
             }
         };
 
         *evaluated = next.finish();
-        outcome
+        wakeup
     }
 
     /// Returns the time between two batches, if a batch need not wait for the outcome of the last.
@@ -150,7 +171,8 @@ impl Sequencer {
             && job.leadership.borrow().is_leader
             && self.unresolved.is_empty()
             && !self.contention.is_active()
-            // The speculation finds the changes of the batches in flight only in these caches.
+            // The next batch finds the leases and sessions that the batches in flight have changed
+            // only in these caches, so neither may be about to drop entries.
             && !publisher.leases.is_full()
             && !publisher.sessions.is_full();
         may_overlap.then_some(interval)

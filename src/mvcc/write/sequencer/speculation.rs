@@ -26,8 +26,9 @@ pub(super) struct Speculation<'a> {
     context: &'a Context,
     /// The states before the commits in flight.
     earlier: Vec<State>,
-    /// The revision of the cache.
-    revision: i64,
+    /// The revision at which the cache is read. It is the one before the commits in flight, which
+    /// the cache receives only when they are published.
+    cache_revision: i64,
     /// The number of requests being committed.
     pub(super) committing: usize,
     /// The changes of those requests, by key.
@@ -52,7 +53,7 @@ impl<'a> Speculation<'a> {
         Self {
             context,
             earlier: Vec::new(),
-            revision: evaluation.before.revision,
+            cache_revision: evaluation.before.revision,
             evaluation,
             committing: 0,
             changes: HashMap::default(),
@@ -75,7 +76,7 @@ impl<'a> Speculation<'a> {
         let state = batches[batches.len() - 1].attempt.committed.state;
         Self {
             earlier: attempts().map(|attempt| attempt.before).collect(),
-            revision: batches[0].attempt.committed.from,
+            cache_revision: batches[0].attempt.committed.from,
             committing: attempts().map(|attempt| attempt.responses.len()).sum(),
             changes: changes
                 .map(|(key, change)| (key.as_ref(), change))
@@ -102,7 +103,8 @@ impl<'a> Speculation<'a> {
             } else if uncached.is_empty() {
                 self.evaluate(next, &keys)
             } else {
-                // The same read serves the requests that follow.
+                // This request needs a read from the store. Add what the requests behind it lack,
+                // so that they do not each need a round trip of their own.
                 while keys.len() < MAX_PREFETCH_KEYS
                     && let Some(later) = unevaluated.next()
                 {
@@ -124,7 +126,8 @@ impl<'a> Speculation<'a> {
         if !pending.call.request.collect_point_reads(keys, &mut leases) {
             return false;
         }
-        // The permission to use a lease depends on its attached keys.
+        // With authentication, a caller may use a lease only if it may write the attached keys.
+        // Listing those takes more than a read of single keys.
         if overlay.state.auth.enabled && !leases.is_empty() {
             return false;
         }
@@ -135,7 +138,7 @@ impl<'a> Speculation<'a> {
             }
             let lookup = match self.changes.get(key.as_ref()) {
                 Some(change) => Ok(Some((*change).clone())),
-                None => self.context.publisher.cache.get(key, self.revision),
+                None => self.context.publisher.cache.get(key, self.cache_revision),
             };
             match lookup {
                 Ok(Some(current)) => overlay.learn(key.clone(), current),
@@ -145,13 +148,15 @@ impl<'a> Speculation<'a> {
             }
         }
 
-        // The cache has every lease and every session that the commits change.
+        // `Attempt::new` has put the leases and sessions that the commits in flight change into the
+        // caches. Any that is missing there is unchanged, and can be read from the store.
         uncached.sessions.extend(pending.uncached_session(overlay));
         leases.retain(|id| !overlay.load_cached_lease(*id));
         uncached.leases.extend(leases);
         true
     }
 
+    /// Evaluates a request whose `keys` are loaded, and returns the phase that follows.
     fn evaluate(&mut self, pending: &Pending, keys: &[Bytes]) -> Phase<'a> {
         let overlay = &mut self.evaluation.overlay;
         if pending.call.request.reads_values() && keys.iter().any(|key| overlay.lacks_value(key)) {
@@ -171,7 +176,9 @@ impl<'a> Speculation<'a> {
         }
     }
 
-    /// Reads from the store. After an error, the sequencer repeats the read and handles that.
+    /// Returns a read of `uncached`, which yields `None` if it fails or its records are unusable.
+    /// The error can be dropped, because the sequencer then evaluates the request after the commit,
+    /// and repeats the read.
     fn read(&self, uncached: Uncached) -> BoxFuture<'a, Option<Records>> {
         let Job { store, layout, .. } = &self.context.job;
         let states = [&self.earlier[..], &[self.evaluation.before]].concat();

@@ -13,7 +13,8 @@ use bytes::Bytes;
 /// Number of replaced versions that are read at a time. Each value may be 64 KiB.
 const READ_KEYS: usize = 128;
 
-/// Removes all changes beyond the revision of the state of `steps`.
+/// Removes the changes of the unfinished transaction. Steps do not advance the state's revision, so
+/// if the state is at revision 7, these are the history records of revision 8.
 pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
     let revision = steps.state().revision;
     let start = changes::after(layout, revision);
@@ -27,7 +28,7 @@ pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
     loop {
         let view = steps.view().await?;
         let page = view.scan(&start, &end, limit, Direction::Backward).await?;
-        let (mut ops, undone) = undo_some(steps, &view, layout, page.items).await?;
+        let UndoStep { mut ops, undone } = plan_step(steps, &view, layout, page.items).await?;
         let Some(earliest_undone) = undone.last().cloned() else {
             return Ok(());
         };
@@ -37,14 +38,21 @@ pub async fn undo(steps: &mut Steps, layout: &Layout) -> Result<()> {
     }
 }
 
-/// Returns the ops that undo as many of the history `records` as fit in a step, and the keys of
-/// those records, which the caller must delete.
-async fn undo_some(
+/// The changes that one step undoes.
+struct UndoStep {
+    /// The ops that restore the keys.
+    ops: Vec<Op>,
+    /// The keys of the changes' history records, newest first. `ops` does not delete them.
+    undone: Vec<Bytes>,
+}
+
+/// Returns a step that undoes as many of the history `records` as fit. It writes nothing.
+async fn plan_step(
     steps: &Steps,
     view: &View,
     layout: &Layout,
     records: Vec<(Bytes, Bytes)>,
-) -> Result<(Vec<Op>, Vec<Bytes>)> {
+) -> Result<UndoStep> {
     let mut ops = Vec::new();
     let mut undone = Vec::new();
     let mut bytes = 0;
@@ -70,7 +78,8 @@ async fn undo_some(
 
             let ops_before = ops.len();
             ops.extend(restore(layout, at, &change, before));
-            // A staged blob belongs to its request, which may be tried again.
+            // Delete the blob that the change has written, unless it was staged before the request
+            // was queued. The request may be tried again, and would then refer to the same blob.
             if let Some(value) = change.put.and_then(|put| put.value.blob())
                 && view.get(&layout.staged(value.id)).await?.is_none()
             {
@@ -82,7 +91,7 @@ async fn undo_some(
             undone.push(layout.history(at));
             bytes += ops[ops_before..].iter().map(Op::size_bytes).sum::<usize>();
             if bytes >= steps.step_bytes {
-                return Ok((ops, undone));
+                return Ok(UndoStep { ops, undone });
             }
         }
 
@@ -90,7 +99,7 @@ async fn undo_some(
             break;
         }
     }
-    Ok((ops, undone))
+    Ok(UndoStep { ops, undone })
 }
 
 /// Returns the ops that give the key of `change` the version `before` again.
