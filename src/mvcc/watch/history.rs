@@ -1,4 +1,18 @@
 //! Reads events from the store for watchers that cannot be served from memory.
+//!
+//! The history is read one *page* at a time. A page holds whole revisions, because a watcher must
+//! get all events of a revision together. Reading it takes three passes:
+//!
+//! 1. Scan the history records, and keep the changes that some watcher wants.
+//! 2. Read the version that each change has replaced, if a watcher wants `prev_kv`.
+//! 3. Read the values that are stored as blobs, and build the events.
+//!
+//! Two kinds of revision are treated differently. A *large* one has many watched changes. It gets
+//! a page of its own, so that watchers of other keys need not wait for it. An *oversized* one does
+//! not fit in memory, and is read in pieces by `oversized`.
+//!
+//! A view of FoundationDB lasts for five seconds, and one revision can take longer to read. The
+//! reader then continues in a new view, from which compaction may have deleted records.
 
 mod oversized;
 
@@ -67,7 +81,9 @@ pub(super) struct History {
 /// The revisions to read.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Span {
+    /// The first revision to read.
     pub from: i64,
+    /// The last revision to read. A page may end earlier.
     pub newest: i64,
     /// Maximum number of revisions with watched events per page.
     pub page_revisions: usize,
@@ -76,7 +92,8 @@ pub(super) struct Span {
     pub page_bytes: usize,
     /// A revision whose events would take more memory than this is [oversized](Page::Oversized).
     pub revision_bytes: usize,
-    /// Whether to return previous versions even at or below the compacted revision.
+    /// Whether the watchers were synced before they fell behind. A synced watcher would have got
+    /// `prev_kv` with each event, so these get it even at or below the compacted revision.
     pub was_synced: bool,
 }
 
@@ -110,7 +127,7 @@ fn value_bytes(version: &Current) -> u64 {
 }
 
 /// Appends an event to the commit for `revision`.
-fn add(commits: &mut Vec<Commit>, revision: i64, event: Event) {
+fn push_event(commits: &mut Vec<Commit>, revision: i64, event: Event) {
     match commits.last_mut() {
         Some(commit) if commit.revision == revision => commit.events.push(event),
         _ => commits.push(Commit {
@@ -132,6 +149,14 @@ impl Found {
         let value_bytes = self.change.put.as_ref().map_or(0, value_bytes);
         value_bytes.saturating_add(CHANGE_BYTES + self.change.key.len() as u64)
     }
+}
+
+/// The result of the scan for one page.
+struct WatchedChanges {
+    /// The changes, in the order of the history.
+    found: Vec<Found>,
+    /// The first revision that the scan has not covered.
+    next: i64,
 }
 
 /// What the scan for one page has read so far.
@@ -156,6 +181,14 @@ struct Scanned {
 }
 
 impl Scanned {
+    /// Ends the page before the revision `next`.
+    fn end_before(self, next: i64) -> WatchedChanges {
+        WatchedChanges {
+            found: self.found,
+            next,
+        }
+    }
+
     /// Returns whether the page must end with the revision that is being read.
     fn is_full(&self, span: &Span) -> bool {
         self.revisions >= span.page_revisions
@@ -191,8 +224,9 @@ impl Scanned {
             self.revision_bytes = 0;
         }
 
-        // An oversized revision is read again in pieces. From here on, one change for each group is
-        // enough to show which watchers it affects.
+        // An oversized revision will be read again in pieces, so its changes need not all be kept.
+        // The caller only has to learn which watchers it affects. From here on, a change is
+        // therefore kept only if it is the first to match some group of watchers.
         let is_oversized =
             self.is_last_revision_large() && self.revision_bytes > span.revision_bytes as u64;
         if is_oversized && !groups.add_matching(&change.key, &mut self.matched) {
@@ -240,16 +274,27 @@ struct Reader<'a> {
 
 /// What is known of the version that a change has replaced.
 #[derive(Clone, Default)]
-struct Previous {
+struct PreviousVersion {
     /// The version, unless there was none, no watcher wants it, or it has been deleted.
     version: Option<Current>,
     /// Whether compaction has deleted the version.
     is_deleted: bool,
 }
 
+/// A history record to read in the search for a change's previous version.
+struct Lookup {
+    /// The index of the change in its batch.
+    index: usize,
+    /// The position of the record in the history.
+    at: Revision,
+}
+
 impl History {
-    /// Reads one page of the events in `span` that `groups` watch. If the page is a large revision,
-    /// `on_large` first gets its watched keys in order, and the next revision.
+    /// Reads one page of the events in `span` that `groups` watch.
+    ///
+    /// If the page is a large revision, `on_large` is called before the slow reads begin, with the
+    /// sorted keys of the watched changes and the revision after the page. The caller can then let
+    /// the watchers of other keys move on.
     pub async fn page<M>(
         &self,
         span: &Span,
@@ -272,7 +317,8 @@ impl History {
 
             match read.await {
                 Err(Error::Store(StoreError::ViewExpired)) => {}
-                // The view is older than the hub's published state, so retry with a current one.
+                // The page covers no revision, so the view is older than the state that the hub has
+                // published. Retry with a current one.
                 Ok(Page::Commits { next, .. }) if next <= span.from => {
                     consistency = Consistency::Linearizable;
                 }
@@ -298,22 +344,12 @@ impl Reader<'_> {
         groups: &Groups<M>,
         on_large: &mut impl FnMut(&[Bytes], i64),
     ) -> Result<Page> {
-        let span = self.span;
         let state = self.state;
-        if span.from < state.compacted {
-            // Compaction keeps the changes at the compacted revision itself.
-            let complete_from = retention::next(&self.view, &self.history.layout).await?;
-            let complete_from = complete_from.min(Revision::first_of(state.compacted));
-            if complete_from > Revision::first_of(span.from) {
-                let oldest = state.compacted;
-                return Ok(Page::Compacted {
-                    oldest,
-                    complete_from,
-                });
-            }
+        if let Some(compacted) = self.check_compacted().await? {
+            return Ok(compacted);
         }
 
-        let (found, mut next) = self.scan(groups).await?;
+        let WatchedChanges { found, mut next } = self.scan(groups).await?;
         // A page is a large revision if its first `LARGE_CHANGES` changes all belong to one
         // revision.
         let last = found.get(LARGE_CHANGES - 1);
@@ -343,9 +379,9 @@ impl Reader<'_> {
             (batch, rest) = rest.split_at(events.len());
             for ((found, previous), event) in batch.iter().zip(events) {
                 if previous.is_deleted {
-                    add(&mut incomplete, found.revision.main, event.clone());
+                    push_event(&mut incomplete, found.revision.main, event.clone());
                 }
-                add(&mut commits, found.revision.main, event);
+                push_event(&mut commits, found.revision.main, event);
             }
         }
 
@@ -357,9 +393,31 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns the watched changes in the span, in whole revisions, and the next revision to read. Of
-    /// an oversized revision, it returns only enough to show that, and a change for each group.
-    async fn scan<M>(&mut self, groups: &Groups<M>) -> Result<(Vec<Found>, i64)> {
+    /// Returns [`Page::Compacted`] if compaction has deleted changes from the span.
+    ///
+    /// Compaction first records its revision, and deletes the history afterwards. If it has
+    /// recorded revision 100 but has only deleted up to 40, a span from 60 can still be read.
+    async fn check_compacted(&self) -> Result<Option<Page>> {
+        let oldest = self.state.compacted;
+        if self.span.from >= oldest {
+            return Ok(None);
+        }
+
+        let complete_from = retention::next(&self.view, &self.history.layout).await?;
+        // Compaction keeps the changes at the compacted revision itself.
+        let complete_from = complete_from.min(Revision::first_of(oldest));
+        if complete_from <= Revision::first_of(self.span.from) {
+            return Ok(None);
+        }
+        Ok(Some(Page::Compacted {
+            oldest,
+            complete_from,
+        }))
+    }
+
+    /// Returns the watched changes of one page, in whole revisions. Of an oversized revision, it
+    /// returns only enough changes to exceed the limit, and one for each group that is affected.
+    async fn scan<M>(&mut self, groups: &Groups<M>) -> Result<WatchedChanges> {
         let span = self.span;
         let state = self.state;
         let layout = &self.history.layout;
@@ -374,7 +432,9 @@ impl Reader<'_> {
         while start < end {
             let page = self.view.scan(&start, &end, SCAN_LIMIT, Direction::Forward);
             let page = match page.await {
-                // One revision can outlast any view. Compaction may be deleting older revisions.
+                // One revision can outlast any view, so continue in a new one. That is pointless if
+                // this view has served no read. It is unsafe below the compacted revision, where
+                // the new view could lack records that the scan has yet to reach.
                 Err(StoreError::ViewExpired) if has_read && state.compacted <= last_scanned => {
                     self.renew_view().await?;
                     has_read = false;
@@ -387,7 +447,7 @@ impl Reader<'_> {
             for (key, record) in &page.items {
                 let revision = layout.history_revision(key)?;
                 if scanned.is_full(span) && revision.main != last_scanned {
-                    return Ok((scanned.found, revision.main));
+                    return Ok(scanned.end_before(revision.main));
                 }
 
                 last_scanned = revision.main;
@@ -403,7 +463,7 @@ impl Reader<'_> {
                 // A large revision gets a page of its own, so end this page before it.
                 if scanned.revision_start > 0 && scanned.is_last_revision_large() {
                     scanned.found.truncate(scanned.revision_start);
-                    return Ok((scanned.found, revision.main));
+                    return Ok(scanned.end_before(revision.main));
                 }
             }
 
@@ -419,13 +479,13 @@ impl Reader<'_> {
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
-        Ok((scanned.found, newest + 1))
+        Ok(scanned.end_before(newest + 1))
     }
 
     /// Returns the [previous version](Self::previous_versions) of each change, stopping after the
     /// revision that fills the page, or before an oversized one. The scan cannot apply these limits
     /// because it does not know the sizes.
-    async fn page_previous_versions(&mut self, found: &[Found]) -> Result<Vec<Previous>> {
+    async fn page_previous_versions(&mut self, found: &[Found]) -> Result<Vec<PreviousVersion>> {
         let span = self.span;
         let first_changes = first_changes(found);
         let mut versions = Vec::with_capacity(found.len());
@@ -437,6 +497,7 @@ impl Reader<'_> {
         while versions.len() < found.len() {
             let rest = &found[versions.len()..];
             let main = rest[0].revision.main;
+            // Read `LOADS_AT_ONCE` changes together, or more if they all belong to one revision.
             let same_revision = rest.iter().take(REVISION_LOADS_AT_ONCE);
             let same_revision = same_revision
                 .take_while(|watched| watched.revision.main == main)
@@ -461,7 +522,8 @@ impl Reader<'_> {
                     .saturating_add(watched.memory_bytes())
                     .saturating_add(before_bytes);
 
-                // A single event cannot be divided.
+                // Leave out an oversized revision. One with a single event stays, however large it
+                // is, because reading it in pieces would save no memory.
                 if revision_bytes > span.revision_bytes as u64 && versions.len() > revision_start {
                     versions.truncate(revision_start);
                     return Ok(versions);
@@ -477,36 +539,26 @@ impl Reader<'_> {
         Ok(versions)
     }
 
-    /// For each change that needs `prev_kv`, returns the version before its transaction and whether
-    /// compaction has deleted that version. All changes step back together, with one batched read
-    /// per step. `first_changes` is `None` if the revision is not in memory as a whole.
+    /// Returns the previous version of each change in `batch`, for its `prev_kv`.
+    ///
+    /// That is the version before the change's transaction. Usually it is the record that the
+    /// change has replaced. If a transaction has put a key twice, though, the second put has
+    /// replaced the first, and the search must step back once more. All searches step back
+    /// together, with one batched read per step.
+    ///
+    /// `first_changes` is `None` if the revision is not in memory as a whole.
     async fn previous_versions(
         &mut self,
         first_changes: Option<&HashMap<(i64, &Bytes), &Found>>,
         batch: &[Found],
-    ) -> Result<Vec<Previous>> {
-        let span = self.span;
+    ) -> Result<Vec<PreviousVersion>> {
         let state = self.state;
         let layout = &self.history.layout;
 
-        let mut before = vec![Previous::default(); batch.len()];
-        // The index of each change in `batch` that needs a read, and the version to read next.
-        let mut chains = Vec::<(usize, Revision)>::new();
-        for (index, found) in batch.iter().enumerate() {
-            let main = found.revision.main;
-            let change = &found.change;
-            let creates = |put: &Current| put.create_revision == put.mod_revision;
-            let is_created = change.put.as_ref().is_some_and(creates);
-            // `prev_kv` is a read at the preceding revision, which must not be compacted.
-            let is_shown = span.was_synced || main > state.compacted;
-            let is_wanted = found.wanted.prev_kv && is_shown && !is_created;
-            if is_wanted && let Some(replaced) = change.replaced {
-                chains.push((index, replaced.revision));
-            }
-        }
-
-        while !chains.is_empty() {
-            let keys = chains.iter().map(|(_, at)| layout.history(*at));
+        let mut before = vec![PreviousVersion::default(); batch.len()];
+        let mut lookups = self.first_lookups(batch);
+        while !lookups.is_empty() {
+            let keys = lookups.iter().map(|lookup| layout.history(lookup.at));
             let keys: Vec<_> = keys.collect();
             let records = match self.view.get_many(&keys).await {
                 Err(StoreError::ViewExpired) => {
@@ -517,11 +569,11 @@ impl Reader<'_> {
             };
 
             let mut further = Vec::new();
-            for ((index, at), record) in chains.into_iter().zip(records) {
+            for (Lookup { index, at }, record) in lookups.into_iter().zip(records) {
                 let main = batch[index].revision.main;
                 let key = &batch[index].change.key;
                 let Some(record) = record else {
-                    before[index] = Previous {
+                    before[index] = PreviousVersion {
                         version: None,
                         is_deleted: main <= state.compacted,
                     };
@@ -530,7 +582,7 @@ impl Reader<'_> {
 
                 let change = Change::decode(at, record)?;
                 if at.main != main || change.put.is_none() {
-                    before[index] = Previous {
+                    before[index] = PreviousVersion {
                         version: change.detached().put,
                         is_deleted: false,
                     };
@@ -549,11 +601,33 @@ impl Reader<'_> {
                     }
                     (None, None) => self.first_replaced(key, main).await?,
                 };
-                further.extend(replaced.map(|version| (index, version.revision)));
+                further.extend(replaced.map(|version| Lookup {
+                    index,
+                    at: version.revision,
+                }));
             }
-            chains = further;
+            lookups = further;
         }
         Ok(before)
+    }
+
+    /// Returns a lookup of the replaced record for each change in `batch` that needs `prev_kv`.
+    fn first_lookups(&self, batch: &[Found]) -> Vec<Lookup> {
+        let mut lookups = Vec::new();
+        for (index, found) in batch.iter().enumerate() {
+            let change = &found.change;
+            let creates = |put: &Current| put.create_revision == put.mod_revision;
+            let is_created = change.put.as_ref().is_some_and(creates);
+            // `prev_kv` is a read at the preceding revision. After a compaction at 100, an event at
+            // 100 therefore has none, because revision 99 can no longer be read.
+            let is_shown = self.span.was_synced || found.revision.main > self.state.compacted;
+            let is_wanted = found.wanted.prev_kv && is_shown && !is_created;
+            if is_wanted && let Some(replaced) = change.replaced {
+                let at = replaced.revision;
+                lookups.push(Lookup { index, at });
+            }
+        }
+        lookups
     }
 
     /// Replaces the expired view, unless a new compaction is deleting from the page. The new view has
@@ -573,10 +647,11 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Reads the values of the first few `changes`, and returns their events.
+    /// Reads the values of the first few `changes`, and returns their events. The last is the one
+    /// that brings the keys and values to `bytes_max`.
     async fn events(
         &mut self,
-        changes: &[(Found, Previous)],
+        changes: &[(Found, PreviousVersion)],
         bytes_max: u64,
     ) -> Result<Vec<Event>> {
         let mut values = Vec::new();
@@ -602,14 +677,15 @@ impl Reader<'_> {
 
         let may_be_deleted = self.is_renewed && self.span.from <= self.state.compacted;
         let mut values = match read {
-            // Restart the page to find the watchers that need a blob that compaction has deleted.
+            // A missing blob looks like corruption, but here compaction may have deleted it after
+            // the first view expired. Restart the page, which finds the watchers that needed it.
             Err(Error::CorruptRecord { .. }) if may_be_deleted => {
                 return Err(StoreError::ViewExpired.into());
             }
             values => values?.into_iter(),
         };
 
-        let event = |(found, previous): &(Found, Previous)| {
+        let event = |(found, previous): &(Found, PreviousVersion)| {
             let key = &found.change.key;
             let mut key_value = |version: &Current| {
                 version.to_key_value(key.clone(), values.next().unwrap_or_default())

@@ -4,6 +4,9 @@
 //! cancellations and progress requests. A single task, the [`Dispatcher`], drains it. A watcher
 //! therefore starts at an exact revision and a progress notification falls exactly between two
 //! revisions, without further locking. Writers only enqueue their commits and never wait.
+//!
+//! A state that is published without its commits is a *gap*. Watchers read the revisions of a gap
+//! from the store, so the hub can drop commits whenever its queue is full.
 
 use super::Commit;
 use super::catchup::{Outcome, UnsyncedWatcher};
@@ -179,19 +182,21 @@ impl Hub {
 
             let is_complete =
                 self.is_watched() && is_contiguous(last.revision, &commits, state.revision);
-            match &self.history {
-                _ if is_complete && missing.is_empty() => self.inbox.push_published(state, commits),
-                Some(history) if is_complete => {
-                    self.inbox
-                        .push_completing(state, commits, missing, |commits, wanted| {
-                            previous::complete(history, &self.resources, commits, wanted)
-                        });
-                }
-                _ => self.inbox.push_published(state, Vec::new()),
+            if is_complete && missing.is_empty() {
+                self.inbox.push_published(state, commits);
+            } else if is_complete && let Some(history) = &self.history {
+                self.inbox
+                    .push_completing(state, commits, missing, |commits, wanted| {
+                        previous::complete(history, &self.resources, commits, wanted)
+                    });
+            } else {
+                // Publish a gap. Any watchers read these revisions from the store.
+                self.inbox.push_published(state, Vec::new());
             }
 
-            // Check again, because a stream may have been opened and registered since the first
-            // check.
+            // Without streams, the dispatcher can stay asleep. This is checked again, because a
+            // stream may have been opened since the first check, and its watchers would otherwise
+            // not hear of this state until the next message.
             if self.is_watched() {
                 self.inbox.ready.notify_one();
             }
@@ -263,8 +268,9 @@ impl Hub {
 
     /// Forwards a client request to the dispatcher, waiting while too many are queued.
     pub(super) async fn request(&self, stream: StreamId, request: Request) {
-        // Poll instead of queueing on the semaphore: a stream whose client is not reading would be
-        // granted a permit and never release it.
+        // Poll instead of queueing on the semaphore. A stream is not polled while its client is not
+        // reading. If it were in the semaphore's queue, it would be granted a permit that it
+        // neither uses nor releases, and enough such streams would block all others.
         let permit = loop {
             match self.requests.clone().try_acquire_owned() {
                 Ok(permit) => break permit,
@@ -361,7 +367,8 @@ pub(super) enum Message {
     Completing {
         state: State,
         commits: Completing,
-        /// Whether some stay incomplete, because no watcher has wanted them so far.
+        /// Whether some previous values are not being read, because no watcher wanted them when the
+        /// state was published.
         is_partial: bool,
     },
     Open {
@@ -407,7 +414,9 @@ pub(super) struct Inbox {
 #[derive(Default)]
 struct Queue {
     messages: VecDeque<Message>,
+    /// The number of commits in `messages`.
     commits: usize,
+    /// The size of those commits, including the previous values that are being read for them.
     bytes: usize,
     /// The watchers that want previous versions. Each counts from when its creation is queued.
     demand: Demand,
@@ -422,6 +431,8 @@ impl Queue {
 }
 
 impl Inbox {
+    /// Queues `message` and wakes the dispatcher. A closed inbox drops the message, and if that was
+    /// to open a stream, ends the stream.
     pub fn push(&self, message: Message) {
         let mut queue = self.queue.lock();
         if let Some(error) = &queue.closed {
@@ -476,8 +487,9 @@ impl Inbox {
         }
     }
 
-    /// Like [`push_published`](Self::push_published), for commits to which `complete` adds those
-    /// `missing` versions that a watcher wants. It is not called if the queue is full.
+    /// Like [`push_published`](Self::push_published), for commits that lack the `missing` previous
+    /// versions. `complete` starts to read those that a watcher wants. If the queue is full, a gap
+    /// is queued instead and nothing is read.
     fn push_completing(
         &self,
         state: State,
@@ -495,11 +507,8 @@ impl Inbox {
         queue.commits += commits.len();
         let unwanted = missing.extract_if(.., |(key, _)| !queue.demand.covers(key));
         let is_partial = unwanted.count() > 0;
-        queue.bytes += bytes
-            + missing
-                .iter()
-                .map(|(_, previous)| previous.bytes())
-                .sum::<usize>();
+        let missing_bytes: usize = missing.iter().map(|(_, previous)| previous.bytes()).sum();
+        queue.bytes += bytes + missing_bytes;
 
         let commits = complete(commits, missing);
         queue.messages.push_back(Message::Completing {

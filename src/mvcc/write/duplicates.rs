@@ -1,8 +1,15 @@
 //! Executes at most one copy of a forwarded write (ADR 10).
 //!
-//! The batch that executes a write also adds it to the record of its session. Every batch is
-//! guarded by the state that it has read, so a server that evaluates another copy either finds the
-//! write there or cannot commit.
+//! If a server loses the leader after it has forwarded a write, it cannot know whether the write
+//! was executed. It sends another *copy*, a *retry*, with the same [`RequestId`]: the ID of the
+//! server's *session*, and the write's number in that session.
+//!
+//! The batch that executes a write also adds its number to the record of its session. Every batch
+//! is guarded by the state that it has read, so a server that evaluates another copy either finds
+//! the number there or cannot commit.
+//!
+//! The record has no space for responses, only for a revision. That suffices to rebuild the *usual*
+//! response, which is that of a write that succeeds and returns no data.
 
 use super::request::{Call, Request, Response};
 use crate::error::{Error, Result};
@@ -20,6 +27,7 @@ pub struct RequestId {
     /// The ID of the session, which is never 0.
     #[prost(fixed64, tag = "14")]
     pub(crate) session: u64,
+    /// The number of the write in its session.
     #[prost(uint64, tag = "15")]
     pub(super) number: u64,
     /// The lowest number for whose response the sender still waits.
@@ -40,9 +48,9 @@ pub(super) async fn evaluate(
         let record = overlay.session(id.session).await?;
         let record = record.filter(|record| id.number >= record.oldest);
         if let Some(revision) = record.ok_or(SESSION_EXPIRED)?.executed.get(&id.number) {
-            // Another copy has been executed. The record has no response, only the revision from
-            // which a usual one can be rebuilt. If there is none, the client gets the same error as
-            // for any write with an unknown outcome.
+            // Another copy has been executed. The record has its revision only if its response was
+            // the usual one. Otherwise the client gets the same error as for any write with an
+            // unknown outcome.
             let response = revision.and_then(|revision| usual_response(&call.request, revision));
             return response.ok_or(Error::LeaderLost);
         }
@@ -52,8 +60,9 @@ pub(super) async fn evaluate(
     let response = call.evaluate(overlay).await;
     let revision = overlay.state.revision;
 
-    // A first copy without an effect needs no commit. A retry does, or the first copy could succeed
-    // after the client has been told of a failed compare.
+    // A first copy that changes nothing is not recorded, which saves a commit. A retry always is.
+    // Suppose that its compare fails and the client is told so. The first copy may still be on its
+    // way, and without the record it could succeed later.
     if let Some(id) = id
         && (id.is_retry || revision != revision_before || response.as_ref().is_ok_and(has_effect))
     {

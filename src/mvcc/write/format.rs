@@ -66,7 +66,8 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
         return registry::server_older_than(view, &job.layout, format).await;
     };
 
-    // No client waits for compression, and a stopped member may be about to be rolled back.
+    // A member that is stopped now may come back with an older version, if the operator is rolling
+    // it back. Compression can wait until it is running again, because no client's write needs it.
     let stopped_member = || {
         if format == COMPRESSED_FORMAT {
             raft.disconnected_member()
@@ -75,7 +76,8 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
         }
     };
 
-    // A member whose disk lags has no connection to those that have joined since.
+    // `view` may list a member that this server's Raft node does not know yet. There is no
+    // connection to that member, so its version is unknown and it counts as older.
     let mut members = raft.members_at(view).await?.members.into_values();
     let new_member =
         members.find(|member| !raft.members().borrow().members.contains_key(&member.id));
@@ -96,8 +98,9 @@ async fn older_server(job: &Job, view: &View, format: u32) -> Result<Option<Stri
 /// Returns the batch that raises the format from that of `view`, whose state is `before`.
 async fn raise(job: &Job, view: &View, before: &State, format: u32) -> Result<Batch> {
     let layout = &job.layout;
-    // The sequencer resolves unknown outcomes by its writer record, so this batch has its own
-    // writer.
+    // The sequencer learns whether one of its batches was applied from its writer record. This
+    // batch bypasses the sequencer and must not overwrite that record, so it has a random writer
+    // ID. The shift avoids the highest IDs, which are reserved; see `keyspace::partial`.
     let after = before.with_format(format, crate::runtime::random::random::<u64>() >> 1);
     let mut ops = vec![identity::format(layout, format)];
 

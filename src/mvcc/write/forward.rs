@@ -108,6 +108,9 @@ pub trait Peers: fmt::Debug + Send + Sync {
 
 /// Tracks the newest state that this server has received with a response from the leader, or has
 /// shown to a client.
+///
+/// The response to a forwarded put at revision 10 can arrive while this server has published only
+/// revision 9. The client's next read must not miss its own write, so it waits for this state.
 pub struct NewestSeen {
     newest: Mutex<State>,
     /// The sequence number of `newest`, for lock-free comparisons.
@@ -161,11 +164,14 @@ impl NewestSeen {
 /// If the member committed them itself, they would conflict with the new leader's. Each conflict costs
 /// several round trips, so between distant members that takes much longer than connecting does.
 struct LinkWait<'a> {
+    /// Until when writes wait, or `None` if they do not.
     deadline: &'a watch::Sender<Option<Instant>>,
+    /// The term at the last update. A different one means that there has been an election.
     term: u64,
 }
 
 impl LinkWait<'_> {
+    /// Starts the wait if a new term has begun, and ends it if this member is the leader.
     fn follow_leadership(&mut self, job: &Job) {
         let Some(raft) = job.store.member() else {
             return;
@@ -197,7 +203,8 @@ pub async fn connect_forever(
 ) {
     let mut pause = RETRY_PAUSE;
     let mut logged_reason = None;
-    let mut linked_to = None;
+    // The leader to which this server last had a link.
+    let mut linked_to: Option<u64> = None;
     let mut activity = tailer.publisher.activity(&job);
     let mut link_wait = LinkWait {
         deadline: &tailer.publisher.link_deadline,
@@ -225,9 +232,8 @@ pub async fn connect_forever(
                 logged_reason = None;
                 linked_to = Some(leader);
 
-                let has_leadership_changed =
-                    use_link(&mut job, &link, &links, &mut link_wait, &tailer).await;
-                if has_leadership_changed {
+                let end = use_link(&mut job, &link, &links, &mut link_wait, &tailer).await;
+                if end == LinkEnd::LeadershipChanged {
                     continue;
                 }
             }
@@ -235,10 +241,15 @@ pub async fn connect_forever(
                 link_wait.end();
                 // It is normal that the leader has not opened a tenant, so that is not logged.
                 let is_unopened_tenant = job.runs_everywhere && reason == NOT_REGISTERED;
-                // A new leader takes over the tenants that its predecessor had open.
-                let previous_leader =
-                    linked_to.take_if(|linked| is_unopened_tenant || *linked != leader);
-                if previous_leader.is_some_and(|linked| linked != leader) {
+
+                // If this server was forwarding to another leader, ask the new one to open the
+                // instance, once. If the same leader has closed the tenant, forget the link, so
+                // that a later leader is not asked to open it.
+                let is_new_leader = linked_to.is_some_and(|linked| linked != leader);
+                if is_new_leader || is_unopened_tenant {
+                    linked_to = None;
+                }
+                if is_new_leader {
                     tailer.publisher.leader_wanted.notify_one();
                 }
 
@@ -279,27 +290,36 @@ async fn wait_for_change(
     changed.await
 }
 
-/// Lets writes use `link` until it closes or the leadership changes. Returns whether the leadership
-/// has changed.
+/// Why a link is no longer used.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LinkEnd {
+    LeadershipChanged,
+    /// The link or the store has been closed.
+    Closed,
+}
+
+/// Lets writes use `link` until it closes or the leadership changes.
 async fn use_link(
     job: &mut Job,
     link: &Arc<dyn Link>,
     links: &watch::Sender<Option<Arc<dyn Link>>>,
     link_wait: &mut LinkWait<'_>,
     tailer: &Arc<Tailer>,
-) -> bool {
+) -> LinkEnd {
     links.send_replace(Some(link.clone()));
     link_wait.end();
 
-    let has_leadership_changed = tokio::select! {
+    let end = tokio::select! {
         biased;
-        changed = job.leadership.changed() => changed.is_ok(),
-        () = link.closed() => false,
+        changed = job.leadership.changed() => match changed {
+            Ok(()) => LinkEnd::LeadershipChanged,
+            Err(_) => LinkEnd::Closed,
+        },
+        () = link.closed() => LinkEnd::Closed,
     };
-    let grace = if has_leadership_changed {
-        LEADER_CHANGE_GRACE
-    } else {
-        LOST_LEADER_GRACE
+    let grace = match end {
+        LinkEnd::LeadershipChanged => LEADER_CHANGE_GRACE,
+        LinkEnd::Closed => LOST_LEADER_GRACE,
     };
 
     // Suspend expiry first, because this server evaluates keep-alives itself from now on.
@@ -308,7 +328,7 @@ async fn use_link(
     // Requests in flight keep the link alive until their responses arrive.
     links.send_replace(None);
     tailer.end_relay();
-    has_leadership_changed
+    end
 }
 
 /// Asks the leader to open the tenant `name` whenever this server has had to write a renewal, has
@@ -334,7 +354,8 @@ pub(crate) async fn ask_for_leader_forever(
             tracing::debug!(%error, "could not ask the leader to open the instance");
         }
 
-        // The leader may have many tenants to open, and polling for them would slow it down.
+        // Watch the leader's record in the tenant, which appears when the leader has opened it. The
+        // leader may have many tenants to open, and polling for each would slow it down.
         let records = follow_record(job.store.clone(), job.layout.peer(leader));
         let registered = records.filter_map(ready).for_each(|_| {
             publisher.leader_registered.notify_one();
@@ -342,8 +363,8 @@ pub(crate) async fn ask_for_leader_forever(
         });
         tokio::select! {
             _ = tokio::time::timeout(RETRY_PAUSE_MAX, registered) => {
-                // Renewals that were written before the leader could be reached need no further
-                // request.
+                // Renewals that this server wrote itself in the meantime have signaled again. The
+                // leader has been asked already, so discard that signal.
                 publisher.leader_wanted.notified().now_or_never();
             }
             _ = job.leadership.wait_for(|current| current.leader != Some(leader)) => {}
@@ -364,6 +385,7 @@ async fn warn_of_duplicate_name<T>(change: impl Future<Output = T>) -> T {
     change.await
 }
 
+/// Reads the record of `leader` and connects to it. The error is the reason for the log.
 async fn connect(
     job: &Job,
     leader: u64,

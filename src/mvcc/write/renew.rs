@@ -1,7 +1,9 @@
 //! Renews leases in memory, without the sequencer, so that keep-alives do not wait for a commit.
 //!
-//! The keep-alives that arrive together share one linearizable view. It shows that this server is
-//! still the primary, and what the callers are permitted.
+//! Only one server, the *primary*, may do so (see `lease::primary`). The keep-alives that arrive
+//! together form a *round* and share one linearizable view. It shows that this server is still the
+//! primary, and what the callers are permitted. A keep-alive that cannot be served this way is
+//! submitted as an ordinary write.
 
 use super::authorize;
 use super::duplicates::RequestId;

@@ -1,7 +1,12 @@
 //! Reads a revision that is too large for memory, in pieces.
 //!
-//! A gRPC message starts with its length, so the revision is read twice. A catch-up read measures the
-//! events of each group of watchers, and each stream reads them again while it sends them.
+//! The events of a revision go out in one gRPC message, which starts with its length. The revision
+//! is therefore read twice. A catch-up read measures the events of each group of watchers, and each
+//! stream reads them again while it sends them.
+//!
+//! Both reads must find the same events. They use the view in which the revision was found, the
+//! *first view*, for as long as possible. Later pieces are read from new views, and fail if
+//! compaction has deleted part of the revision.
 
 use super::{Found, History, Reader, SCAN_LIMIT, Span};
 use crate::error::{Error, Result};
@@ -20,14 +25,16 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OwnedSemaphorePermit;
 
-/// The size of a piece, and its size while memory is tight. It is small in unit tests so that they
-/// have many pieces.
+/// The size of a piece. It is small in unit tests so that they have many pieces.
 const PIECE_BYTES: usize = if cfg!(test) { 300 } else { 256 << 10 };
+/// The size of a piece while memory is tight.
 const TIGHT_PIECE_BYTES: usize = PIECE_BYTES / 16;
-/// A piece has at least one event. If that can be larger than this, the piece waits for memory, in
-/// pauses that add up to 20 seconds.
+/// A piece has at least one event, so a large event can make it exceed its size. If a revision has
+/// an event above this size, each of its pieces waits for free memory before it is read.
 const SMALL_EVENT_BYTES: usize = 32 << 10;
+/// The pause between two checks for that memory.
 const MEMORY_PAUSE: Duration = Duration::from_millis(50);
+/// The number of pauses after which the read fails. They add up to 20 seconds.
 const MEMORY_PAUSES_MAX: usize = 400;
 /// The number of records that are scanned for the first piece.
 const FIRST_RECORDS: usize = if cfg!(test) { 1 } else { 16 };
@@ -44,6 +51,7 @@ pub(in super::super) struct Oversized {
     span: Span,
     /// The state that decides which previous versions the events have.
     state: State,
+    /// The first view, until it fails or reaches [`VIEW_AGE_MAX`].
     view: Mutex<Option<View>>,
 }
 
@@ -80,6 +88,7 @@ struct Piece {
 }
 
 impl Oversized {
+    /// Takes over the view of `reader`, and spawns a task that drops it after [`VIEW_AGE_MAX`].
     pub(super) fn new(reader: Reader<'_>, revision: i64) -> Arc<Self> {
         let oversized = Arc::new(Self {
             history: reader.history.clone(),
@@ -194,6 +203,8 @@ impl Oversized {
                 let (view, state) = self.history.open_view(Consistency::Linearizable).await?;
                 let revision = self.revision();
                 let layout = &self.history.layout;
+                // A compaction at the revision itself keeps its changes, but deletes the versions
+                // that they replaced. That matters only if it has happened since the first view.
                 let is_compacted = state.compacted > revision
                     || (state.compacted == revision && state.compacted != self.compacted());
                 if is_compacted && retention::may_have_reached(&view, layout, revision).await? {

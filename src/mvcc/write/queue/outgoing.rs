@@ -105,6 +105,8 @@ impl Handle {
                     None => ForwardOutcome::Lost,
                 }
             }
+            // The leader has not executed the write, because the session's record no longer covers
+            // it. Open a new session, and submit the write again as if it had been refused.
             (ForwardOutcome::Answered(Err(error), _), Some(numbered))
                 if error == SESSION_EXPIRED =>
             {
@@ -124,8 +126,9 @@ impl Handle {
     /// Returns the result of a write whose leader may be gone, from whichever copy is executed.
     ///
     /// The response to the first copy may still arrive while a retry is under way. Either result
-    /// counts only if it proves that the other copy will not be executed. Returns `None` if neither
-    /// does.
+    /// counts only if it proves that the other copy will not be executed. For example, a first copy
+    /// whose compare has failed leaves no record, so the retry could still succeed. Returns `None`
+    /// if neither result is such a proof.
     async fn recover(
         &self,
         call: &Call,
@@ -162,6 +165,7 @@ impl Handle {
         loop {
             self.wait_for_link(call).await;
             let link = current_link.borrow_and_update().clone();
+            // A leader that ignores the ID could execute the write a second time.
             let link = link.filter(|link| link.detects_duplicates());
             if let Some(outcome) = link.map(|link| link.call_with_id(call.clone(), id)) {
                 let outcome = tokio::select! {
@@ -174,7 +178,8 @@ impl Handle {
                 }
             }
 
-            // The caller holds the permit for the request's bytes.
+            // No leader has responded, so this server executes the copy. The caller already holds
+            // the permit for the request's bytes, which must not be counted twice.
             let outcome = self.execute_here(call.clone(), id, self.no_bytes()?);
             if let Outcome::Completed(result) = outcome.await? {
                 return result;
