@@ -1,5 +1,9 @@
 //! Handles a member's data directory that mixes the files of two states, because one was copied
-//! over the other. ADR 15 gives the reasons for the rule:
+//! over the other.
+//!
+//! That happens if a backup is restored with `cp` into a directory that was not emptied first. The
+//! *older* state is the backup's, and the *newer* one is what the member had before. Each is opened
+//! as a temporary copy and checked. ADR 15 gives the reasons for the rule:
 //!
 //! A single member goes back to the older state only if that was copied completely and last, as in
 //! kubeadm's rollback of an upgrade. Otherwise it changes nothing, and prints a command for each
@@ -35,9 +39,12 @@ use tokio::runtime::Handle;
 /// What the flags of a server say about other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Peers {
+    /// The initial cluster has no other member.
     NotListed,
+    /// The initial cluster has other members.
     Listed,
-    /// The servers of `--cluster-size` replace a member that has gone back.
+    /// It has other members, and the servers run with `--cluster-size`. They replace a member that
+    /// has gone back to an older state without an operator's help.
     Managed,
 }
 
@@ -52,7 +59,8 @@ struct Mixed {
     newer: Option<Candidate>,
 }
 
-/// Leaves the member in `path` with one state, or fails without changing it.
+/// Leaves the member in `path` with one state, or fails without changing it. If the rule chooses
+/// the older state, this sets the newer one aside and raises the revision.
 pub(crate) async fn settle(path: &Path, cluster: &ClusterConfig) -> Result<()> {
     let peers = if cluster.initial.len() > 1 {
         Peers::Listed
@@ -81,7 +89,8 @@ async fn settle_with(path: &Path, peers: Peers) -> Result<()> {
 }
 
 fn settle_blocking(path: &Path, peers: Peers) -> Result<(), Error> {
-    // A marker stops the start with its own advice.
+    // A directory that is marked as forked or rolled back is refused later in the start, with
+    // advice for that case.
     if marker::is_forked(path) || marker::is_rolled_back(path) {
         return Ok(());
     }
@@ -236,9 +245,11 @@ fn sign_in_tables(directory: &Directory) -> Option<Sign> {
     Some(Sign::TablesDiffer)
 }
 
-/// After a crash, the log leads to the same state with the next list as without it. That is not so
-/// if the list was copied from a directory that has had other writes. Returns `None` if it is
-/// unknown.
+/// Returns whether the unused list was copied from a directory that has had other writes, or `None`
+/// if that is unknown.
+///
+/// This replays the log twice, with the list and without it. If a crash has left the list, both
+/// lead to the same state. If they differ, the list belongs to another history.
 fn has_list_of_other_history(directory: &Directory) -> Option<bool> {
     let without_list = directory.open_older().ok()?;
     let with_list = match directory.open_unchanged() {

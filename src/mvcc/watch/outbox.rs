@@ -1,4 +1,12 @@
 //! The ordered queue of responses for one watch stream.
+//!
+//! The dispatcher and the catch-up reads are its *writers*, and the stream is its *reader*. A
+//! writer never waits. If the queue is full, its push is *refused*, and the watchers are unsynced
+//! until they have read the events again. Once the client has taken enough responses, the queue has
+//! *drained*, and the reader notifies the dispatcher.
+//!
+//! How much fits depends on the server's memory and on the client's speed. A fast client may queue
+//! more than usual, and a slow one only a little while memory is tight.
 
 use super::history::StoredEvents;
 use super::reader_speed::{ReaderSpeed, Speed};
@@ -221,6 +229,8 @@ impl Outbox {
         true
     }
 
+    /// Returns whether the queue has reached its limit on entries or bytes. While memory is
+    /// plentiful, the limit on bytes is up to [`FAST_FACTOR`] times higher for a fast client.
     fn is_full(&self, inner: &Inner) -> bool {
         let may_exceed_bytes_max = || {
             let memory = inner.memory.memory();
@@ -275,14 +285,16 @@ impl Outbox {
         self.ready.notify_one();
     }
 
-    /// Returns whether refused writers may retry now. If not, the reader reports when they may.
+    /// Returns whether refused writers may retry now. If not, this marks the queue as having
+    /// refused a push, so that the reader notifies the dispatcher when they may.
     pub fn has_drained(&self) -> bool {
         let mut inner = self.inner.lock();
         inner.refused = !self.is_low(&inner);
         !inner.refused
     }
 
-    /// Returns whether memory is tight, but this stream may queue as usual.
+    /// Returns whether memory is tight, but this stream may queue as usual. That is so for a fast
+    /// client, which soon frees the memory again, as long as the server's reserve lasts.
     pub fn is_preferred(&self) -> bool {
         let inner = self.inner.lock();
         let memory = inner.memory.memory();
@@ -303,7 +315,8 @@ impl Outbox {
             .any(|stored| stored <= revision)
     }
 
-    /// Reads a piece of an oversized revision. The time for that does not count against the client.
+    /// Awaits the `read` of a piece of an oversized revision. The stream takes no response
+    /// meanwhile, which must not make its client look slow, so that time is not measured.
     pub async fn read_piece<T>(&self, read: impl Future<Output = T>) -> T {
         self.inner.lock().speed.returned();
         let piece = read.await;

@@ -1,4 +1,12 @@
 //! One client's watch stream: reads its requests and produces its responses.
+//!
+//! The responses come from the stream's outbox. A *delivery* there holds events for several of the
+//! stream's watchers, its *recipients*, and each of those gets a response of its own. A large
+//! response can be divided in two ways:
+//!
+//! - *Fragments* are separate gRPC messages, which the client joins. A watcher must ask for them.
+//! - *Pieces* are parts of one gRPC message, and the client does not notice them. They let the
+//!   server send an oversized revision without holding all of it in memory.
 
 use super::WatchContext;
 use super::history::{History, Pieces};
@@ -74,8 +82,7 @@ struct Session {
     watchers: HashMap<i64, Watcher>,
     next_id: i64,
     ticks: Interval,
-    /// The delivery being sent, its recipients, and the index of the next recipient.
-    sending: Option<(Arc<Vec<i64>>, Arc<Delivery>, usize)>,
+    sending: Option<Sending>,
     /// The remaining fragments of the response being sent.
     fragments: VecDeque<WatchResponse>,
     /// The oversized revision being sent.
@@ -86,12 +93,21 @@ struct Session {
     _memory: OwnedSemaphorePermit,
 }
 
+/// A delivery that is being sent to its recipients, one after the other.
+struct Sending {
+    delivery: Arc<Delivery>,
+    watch_ids: Arc<Vec<i64>>,
+    /// The index in `watch_ids` of the next recipient.
+    index: usize,
+}
+
 /// A revision with too many events to hold in memory. They are read from the store in pieces while
 /// they are sent.
 struct Oversized {
     pieces: Pieces,
-    /// The response without events, if the watcher accepts fragments.
-    fragment: Option<WatchResponse>,
+    /// The response without events, from which each fragment is built. It is `None` if the revision
+    /// is sent as one message.
+    fragment_template: Option<WatchResponse>,
 }
 
 struct Watcher {
@@ -196,7 +212,11 @@ impl Session {
                 watch_ids,
                 delivery,
             } => {
-                self.sending = Some((watch_ids, delivery, 0));
+                self.sending = Some(Sending {
+                    delivery,
+                    watch_ids,
+                    index: 0,
+                });
                 None
             }
             Item::Control {
@@ -218,7 +238,9 @@ impl Session {
         let memory = resources.memory.clone();
         let read = async move { Ok((oversized.pieces.next(&memory).await?, oversized)) };
         let read = self.outbox.read_piece(resources.long.run(read));
-        // Clients resume their watches after this error, and then learn of a compaction.
+        // Part of the revision may have been sent, so the stream must end. Every error is reported
+        // as `Unavailable`, after which clients resume their watches. If the cause was a
+        // compaction, they learn of it then.
         let (events, oversized) = read.await.map_err(|error| {
             let cause = format!("a large revision could not be sent ({error})");
             StoreError::Unavailable(cause.into())
@@ -226,7 +248,7 @@ impl Session {
         self.context.stats.events.add(events.len() as u64);
 
         let is_last = oversized.pieces.left_bytes == 0;
-        let head = oversized.fragment.clone();
+        let head = oversized.fragment_template.clone();
         self.oversized = if is_last { None } else { Some(oversized) };
         let Some(head) = head else {
             return Ok(Some(WatchPiece::Events { events, is_last }));
@@ -236,6 +258,7 @@ impl Session {
             WatchResponse { events, ..head },
             self.context.max_response_bytes,
         );
+        // A response without the flag tells the client that the revision is complete.
         if !is_last {
             for response in &mut self.fragments {
                 response.fragment = true;
@@ -247,7 +270,11 @@ impl Session {
     /// Begins the message for the next recipient of the delivery being sent. Returns it or its first
     /// piece, unless it becomes fragments or no recipient is left.
     fn begin_message(&mut self) -> Option<WatchPiece> {
-        let (watch_ids, delivery, index) = self.sending.as_mut()?;
+        let Sending {
+            delivery,
+            watch_ids,
+            index,
+        } = self.sending.as_mut()?;
         let (watch_id, accepts_fragments) = loop {
             let Some(watch_id) = watch_ids.get(*index).copied() else {
                 self.sending = None;
@@ -297,7 +324,7 @@ impl Session {
             && response.encoded_len() + stored.bytes >= self.context.max_response_bytes;
         self.oversized = Some(Box::new(Oversized {
             pieces: Pieces::new(stored),
-            fragment: has_fragments.then(|| response.clone()),
+            fragment_template: has_fragments.then(|| response.clone()),
         }));
         if has_fragments {
             return None;
@@ -327,6 +354,8 @@ impl Session {
         self.context.hub.request(self.stream, request).await;
     }
 
+    /// Adds a watcher to this stream and returns the request that starts it in the hub. If `create`
+    /// is not accepted, returns the request that rejects it.
     fn create(&mut self, create: WatchCreateRequest, permitted: Permitted) -> Request {
         let reject = |reason: &str| Request::Reject {
             reason: reason.to_owned(),
@@ -350,7 +379,7 @@ impl Session {
             return reject("mvcc: watcher range is empty");
         };
         let watch_id = match create.watch_id {
-            0 => self.free_id(),
+            0 => self.allocate_id(),
             taken if self.watchers.contains_key(&taken) => {
                 return reject("mvcc: duplicate watch ID provided on the WatchStream");
             }
@@ -385,7 +414,8 @@ impl Session {
         Ok((instance_memory, connection_memory.transpose()?))
     }
 
-    fn free_id(&mut self) -> i64 {
+    /// Takes the next watch ID, skipping those that the client has chosen itself.
+    fn allocate_id(&mut self) -> i64 {
         while self.watchers.contains_key(&self.next_id) {
             self.next_id += 1;
         }

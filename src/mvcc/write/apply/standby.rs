@@ -1,8 +1,12 @@
 //! The only writes to a standby: copies of its source's changes, and the steps of its promotion.
 //!
-//! Each update checks that it still applies. A former leader can therefore do no harm, and nothing
-//! is copied after the promotion. Only [`Update::Bump`] and [`Update::Compress`] apply to other
-//! keyspaces.
+//! A *standby* is a read-only copy of another cluster, its *source*. *Promotion* ends the copying
+//! and lets it accept writes.
+//!
+//! The leader does the copying, and a former leader may still have updates queued. Each update
+//! therefore checks that it still applies, so that no revision is copied twice and nothing is
+//! copied after the promotion. Only [`Update::Bump`] and [`Update::Compress`] also apply to a
+//! keyspace that is not a standby.
 
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Rules, new_secret};
@@ -97,17 +101,7 @@ impl Update {
             Some(record) => record,
             None => StandbyRecord::parse(overlay.meta(META).await?.ok_or(Error::NotStandby)?)?,
         };
-        let needs_promotion = matches!(
-            self,
-            Self::StartLease(_) | Self::LeasesStarted | Self::FormerSource(_)
-        );
-        if before.is_promoted() != needs_promotion {
-            return Err(Error::NotStandby);
-        }
-        let is_allowed_after_mismatch = needs_promotion || matches!(self, Self::Step(_));
-        if before.mismatch() != Mismatch::None && !is_allowed_after_mismatch {
-            return Err(Error::Diverged);
-        }
+        self.check_allowed(&before)?;
 
         let mut record = before;
         let revision = overlay.state.revision;
@@ -169,14 +163,38 @@ impl Update {
         overlay.standby = Some(record);
         Ok(())
     }
+
+    /// Fails unless a standby with this `record` accepts the update.
+    ///
+    /// Three updates are accepted only after the promotion, and the others only before it. A
+    /// standby that no longer matches its source copies nothing more, but can still change its
+    /// phase.
+    fn check_allowed(&self, record: &StandbyRecord) -> Result<()> {
+        let needs_promotion = matches!(
+            self,
+            Self::StartLease(_) | Self::LeasesStarted | Self::FormerSource(_)
+        );
+        if record.is_promoted() != needs_promotion {
+            return Err(Error::NotStandby);
+        }
+
+        let is_allowed_after_mismatch = needs_promotion || matches!(self, Self::Step(_));
+        if record.mismatch() != Mismatch::None && !is_allowed_after_mismatch {
+            return Err(Error::Diverged);
+        }
+        Ok(())
+    }
 }
 
+/// Makes the changes that go with the promotion, which `step` has just recorded in `record`.
 async fn promote(overlay: &mut Overlay, record: &StandbyRecord, step: Step) -> Result<()> {
-    // The members that a recovery has removed may have been promoted, and have served further
-    // revisions. The recovery has recorded a floor, so that those are not used again.
+    // This standby may have been recovered from some of its members. The others may have been
+    // promoted before, and have served revisions that this keyspace has not reached. The recovery
+    // has recorded a floor, to which the revision is raised so that those are not used again.
     let recovery_floor = identity::floor(overlay.meta(META_FLOOR).await?)?;
 
-    // No copy that is being made may replace a keyspace that accepts writes.
+    // A new copy of the source may be under way. Clear its record, because it must not replace a
+    // keyspace that has accepted writes.
     overlay.set_meta(META_NEW_COPY, Bytes::new());
     // A copy of kine lacks this key, and a kube-apiserver that has seen it panics if it is missing.
     if !record.can_fence() {
@@ -215,7 +233,9 @@ async fn copy_revision(overlay: &mut Overlay, changes: &[KeyValue]) -> Result<()
         return Err(Error::Timeout);
     }
 
-    // A transaction cannot fail after its first change, so only that one is checked.
+    // Check that the change follows from this keyspace's version of the key: a put with version 4
+    // needs version 3, and a deletion needs a live key. Only the first change is checked, because a
+    // transaction cannot fail once it has made a change.
     let version = overlay.get(&first.key).await?.map_or(0, |kv| kv.version);
     let is_next_version = first.version == version + 1;
     let deletes_live_key = first.version == 0 && version != 0;

@@ -110,7 +110,9 @@ impl Handle {
                 Queued::new(&self, outcome, deadline).await
             }
             Ok(Err(error)) => refused(error),
-            // Do not refuse the request: the sender would reconnect and get a fresh set of slots.
+            // The queue has stayed full until the deadline. Report a timeout instead of refusing
+            // the request. After a refusal the sender would reconnect, and the new connection's
+            // slots would let it queue even more.
             Err(_) => Some(Err(Error::Timeout)),
         }
     }
