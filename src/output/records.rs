@@ -105,19 +105,19 @@ impl<W: Write> Printer<W> {
     ///
     /// Fails if a record cannot be encoded or written.
     pub fn print(&mut self, batch: &[KeyValue]) -> Result<()> {
-        self.open(batch)?;
+        self.open_document(batch)?;
         for kv in batch {
             match self.format {
                 RecordFormat::Jsonl => {
-                    self.json(kv)?;
+                    self.write_json(kv)?;
                     self.out.write_all(b"\n")?;
                 }
                 RecordFormat::Json => {
                     self.out
                         .write_all(if self.written == 0 { b"\n" } else { b",\n" })?;
-                    self.json(kv)?;
+                    self.write_json(kv)?;
                 }
-                RecordFormat::Yaml if self.objects.is_some() => self.manifest(kv)?,
+                RecordFormat::Yaml if self.objects.is_some() => self.write_manifest(kv)?,
                 RecordFormat::Yaml => {
                     if self.written == 0 {
                         self.out.write_all(b"\n")?;
@@ -125,7 +125,7 @@ impl<W: Write> Printer<W> {
                     let item = yaml(&[self.record(kv)?])?;
                     self.out.write_all(item.as_bytes())?;
                 }
-                RecordFormat::Table => self.row(kv)?,
+                RecordFormat::Table => self.write_row(kv)?,
             }
             self.written += 1;
         }
@@ -138,7 +138,7 @@ impl<W: Write> Printer<W> {
     ///
     /// Fails if the output cannot be written.
     pub fn finish(mut self) -> Result<()> {
-        self.open(&[])?;
+        self.open_document(&[])?;
         match self.format {
             RecordFormat::Json if self.written == 0 => self.out.write_all(b"]}\n")?,
             RecordFormat::Json => self.out.write_all(b"\n]}\n")?,
@@ -152,7 +152,7 @@ impl<W: Write> Printer<W> {
     }
 
     /// Writes the start of the document, unless that has been done.
-    fn open(&mut self, first_batch: &[KeyValue]) -> Result<()> {
+    fn open_document(&mut self, first_batch: &[KeyValue]) -> Result<()> {
         if self.opened {
             return Ok(());
         }
@@ -164,12 +164,12 @@ impl<W: Write> Printer<W> {
             RecordFormat::Yaml if self.objects.is_some() => {}
             RecordFormat::Json => write!(self.out, "{{\"revision\":{revision},\"records\":[")?,
             RecordFormat::Yaml => write!(self.out, "revision: {revision}\nrecords:")?,
-            RecordFormat::Table => self.head(first_batch)?,
+            RecordFormat::Table => self.write_table_header(first_batch)?,
         }
         Ok(())
     }
 
-    fn json(&mut self, kv: &KeyValue) -> Result<()> {
+    fn write_json(&mut self, kv: &KeyValue) -> Result<()> {
         let record = self.record(kv)?;
         // Convert to io::Error so that a broken pipe is still recognized.
         serde_json::to_writer(&mut self.out, &record).map_err(io::Error::from)?;
@@ -206,7 +206,7 @@ impl<W: Write> Printer<W> {
     }
 
     /// Writes an object as a YAML document, and any other record as a comment.
-    fn manifest(&mut self, kv: &KeyValue) -> Result<()> {
+    fn write_manifest(&mut self, kv: &KeyValue) -> Result<()> {
         let decoded = self.decode(kv);
         let summary = if self.is_deletion(kv) {
             DELETED.to_owned()
@@ -228,14 +228,14 @@ impl<W: Write> Printer<W> {
 
     /// Writes the table header. Later rows are not known yet, so the first batch sets the key
     /// column's width.
-    fn head(&mut self, first_batch: &[KeyValue]) -> Result<()> {
+    fn write_table_header(&mut self, first_batch: &[KeyValue]) -> Result<()> {
         let widths = first_batch.iter().map(|kv| key_cell(kv).chars().count());
         self.key_width = widths.chain(["KEY".len()]).max().unwrap_or_default();
         let value = if self.values { "VALUE" } else { "" };
-        self.line(["MODIFIED", "VERSION", "LEASE", "BYTES"], "KEY", value)
+        self.write_line(["MODIFIED", "VERSION", "LEASE", "BYTES"], "KEY", value)
     }
 
-    fn row(&mut self, kv: &KeyValue) -> Result<()> {
+    fn write_row(&mut self, kv: &KeyValue) -> Result<()> {
         let (bytes, value) = if self.is_deletion(kv) {
             ("-".to_owned(), DELETED.to_owned())
         } else if !self.values {
@@ -254,10 +254,10 @@ impl<W: Write> Printer<W> {
             &lease,
             &bytes,
         ];
-        self.line(numbers.map(String::as_str), &key_cell(kv), &value)
+        self.write_line(numbers.map(String::as_str), &key_cell(kv), &value)
     }
 
-    fn line(
+    fn write_line(
         &mut self,
         [modified, version, lease, bytes]: [&str; 4],
         key: &str,

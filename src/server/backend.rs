@@ -121,7 +121,8 @@ impl Opener<'_> {
         let limits = self.settings.limits(WAITING_CONNECTIONS_MAX);
         let problem = &self.witness.problem;
 
-        // The first clients of an ordinary start wait in the listeners' queues.
+        // An ordinary start finds the instance within moments, and clients that connect meanwhile
+        // should be served then. They stay in the listeners' queues until a problem is known.
         while problem.lock().is_none() {
             tokio::time::sleep(PROBLEM_POLL_INTERVAL).await;
         }
@@ -137,7 +138,10 @@ impl Opener<'_> {
         pending().await
     }
 
-    /// Starts the Raft member, after a restore or discovery has named its peers.
+    /// Starts the Raft member.
+    ///
+    /// If a backup was copied over the data directory, that is resolved first, which may change the
+    /// directory. A restored member or one that uses discovery then learns who its peers are.
     async fn open_member(
         &self,
         cluster: &ClusterConfig,

@@ -2,7 +2,7 @@
 //!
 //! The dispatcher and the catch-up reads are its *writers*, and the stream is its *reader*. A
 //! writer never waits. If the queue is full, its push is *refused*, and the watchers are unsynced
-//! until they have read the events again. Once the client has taken enough responses, the queue has
+//! until they have caught up. Once the client has taken enough responses, the queue has
 //! *drained*, and the reader notifies the dispatcher.
 //!
 //! How much fits depends on the server's memory and on the client's speed. A fast client may queue

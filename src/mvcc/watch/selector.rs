@@ -104,9 +104,11 @@ fn is_create(event: &Event) -> bool {
 /// keeps about the members of a group, such as their number.
 #[derive(Debug)]
 pub(super) struct Groups<M> {
+    /// The groups of each key range. One range has several groups if their filters differ.
     index: IntervalIndex<Vec<GroupId>>,
     groups: HashMap<GroupId, Group<M>>,
-    next_id: GroupId,
+    /// The ID of the newest group. IDs are not reused.
+    last_id: GroupId,
 }
 
 pub(super) type GroupId = u64;
@@ -129,7 +131,7 @@ impl<M> Default for Groups<M> {
         Self {
             index: IntervalIndex::default(),
             groups: HashMap::new(),
-            next_id: 0,
+            last_id: 0,
         }
     }
 }
@@ -146,9 +148,9 @@ impl<M: Default> Groups<M> {
         });
 
         let id = existing_id.unwrap_or_else(|| {
-            self.next_id += 1;
-            ids_of_range.push(self.next_id);
-            self.next_id
+            self.last_id += 1;
+            ids_of_range.push(self.last_id);
+            self.last_id
         });
         let group = self.groups.entry(id).or_insert_with(|| Group {
             selector: selector.clone(),
@@ -210,7 +212,8 @@ impl<M> Groups<M> {
         matched.len() > count_before
     }
 
-    /// Returns what the groups need from a change to `key`, or `None` if no group matches.
+    /// Returns what the groups need from a change to `key`, or `None` if no group matches. The
+    /// change is a put if `put` is set, and otherwise a deletion.
     pub fn wanted(&self, key: &[u8], put: bool) -> Option<Wanted> {
         let mut wanted = None::<Wanted>;
         self.index.stab(key, |ids| {

@@ -126,8 +126,11 @@ impl Authorizer<'_> {
             return Ok(());
         }
 
-        // This check blocks all writes. It searches only where the caller may not write, because
-        // the permitted ranges can have many keys, and a scan also passes over the deleted ones.
+        // This check runs in the sequencer, so all writes wait for it, and a lease can have many
+        // keys. It therefore searches only the gaps between the ranges that the caller may write.
+        // For a caller who may write from "b" to "d", those are the keys before "b" and from "d"
+        // on. Scanning the permitted ranges would be slow, also because it passes over deleted
+        // keys.
         for (mut from, until) in self.rules.write_gaps(self.caller) {
             while let Some(key) = self
                 .overlay

@@ -17,8 +17,11 @@ const LEASE_BYTES: usize = 64;
 /// adds two levels of protobuf messages and decoding stops at 100, so a much deeper request or
 /// response could not be decoded.
 const MAX_FORWARDED_DEPTH: usize = 40;
-/// The TTL of a grant that asks the leader for a lease's remaining time. The protocol between
-/// servers has no message for that question. A leader before 0.4.0 rejects the TTL as too large.
+/// The TTL that marks a lease grant as a question for the lease's remaining time.
+///
+/// The protocol between servers has no message for that question, so it is sent to the leader as a
+/// grant with an impossible TTL. A leader before 0.4.0 does not know this convention. It rejects
+/// the TTL as too large, and so grants nothing.
 const ASK_TIME_LEFT: i64 = i64::MAX;
 
 /// A request together with its caller.
@@ -240,7 +243,7 @@ impl Request {
 
     /// Rejects the request if an active alarm forbids it.
     fn check_alarms(&self, overlay: &Overlay) -> Result<()> {
-        let is_alarm_or_lease_upkeep = matches!(
+        let is_allowed_while_corrupt = matches!(
             self,
             Request::Alarm(_)
                 | Request::Downgrade(_)
@@ -248,7 +251,7 @@ impl Request {
                 | Request::LeaseExpire(_)
                 | Request::Auth(_)
         );
-        if overlay.state.corrupt && !is_alarm_or_lease_upkeep {
+        if overlay.state.corrupt && !is_allowed_while_corrupt {
             return Err(Error::Corrupt);
         }
         if overlay.state.no_space && self.cost() > 0 {

@@ -38,6 +38,16 @@ struct Tile {
     height: f64,
 }
 
+/// An item that may get a panel. Candidates are ordered by weight first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Candidate {
+    weight: u64,
+    /// The index of the parent's panel.
+    parent: usize,
+    /// The item's index among the parent's children.
+    index: usize,
+}
+
 /// An item with a panel.
 struct Panel<'a> {
     item: &'a Item,
@@ -49,7 +59,8 @@ struct Panel<'a> {
 pub(crate) fn draw(root: &Item, heats: [&str; 5]) -> Markup {
     let panels = choose_panels(root);
     let mut html = "<figure class=\"treemap\">\n".to_owned();
-    // The root comes last, because a style can hide only the siblings after the chosen panel.
+    // The root's panel is shown by default, and must be hidden when the URL names another. A CSS
+    // selector can reach only the siblings after the named panel, so the root comes last.
     for (index, panel) in panels.iter().enumerate().rev() {
         let ancestors = std::iter::successors(Some(index), |index| panels[*index].parent);
         let link = |index: usize| {
@@ -78,25 +89,26 @@ fn choose_panels(root: &Item) -> Vec<Panel<'_>> {
         item: root,
         parent: None,
     });
-    // The weight of each candidate, its parent's panel and its index among the children.
-    let mut candidates = BinaryHeap::new();
+    let mut candidates = BinaryHeap::<Candidate>::new();
     while panels.len() < PANELS_MAX
         && let Some(panel) = next
     {
         let children = panel.item.children.iter().enumerate();
         let zoomable = children.filter(|(_, child)| !child.children.is_empty());
-        candidates.extend(zoomable.map(|(index, child)| (child.weight, panels.len(), index)));
+        candidates.extend(zoomable.map(|(index, child)| Candidate {
+            weight: child.weight,
+            parent: panels.len(),
+            index,
+        }));
         panels.push(panel);
 
-        next = candidates
-            .pop()
-            .map(|(_, parent, index): (u64, usize, usize)| {
-                let item: &Item = panels[parent].item;
-                Panel {
-                    item: &item.children[index],
-                    parent: Some(parent),
-                }
-            });
+        next = candidates.pop().map(|Candidate { parent, index, .. }| {
+            let item: &Item = panels[parent].item;
+            Panel {
+                item: &item.children[index],
+                parent: Some(parent),
+            }
+        });
     }
     panels
 }

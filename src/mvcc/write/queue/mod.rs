@@ -1,6 +1,11 @@
 //! The write queue. It admits requests to the local sequencer, or forwards them if another server
 //! is the leader.
 //!
+//! Most requests take the fast path, `route`, which forwards or queues them without waiting. A
+//! request takes the slow path, `submit_slowly`, if it must wait first, or if it comes back
+//! unapplied: the leader may refuse it, and the sequencer may return it once the leader is
+//! reachable again.
+//!
 //! - `pending`: a queued request.
 //! - `capacity`: the limits on the number and the size of requests.
 //! - `staging`: compresses values, and writes large ones to the store, before their request is
@@ -33,7 +38,6 @@ use crate::mvcc::overlay::{Compressed, Staged};
 use crate::mvcc::publish::{LastStep, Publisher};
 use crate::mvcc::stats::Stats;
 use capacity::{MAX_BACKLOG_BYTES, MAX_QUEUED_BYTES, waits_for_capacity};
-use futures_util::future::Either;
 use outgoing::Forwarded;
 use pending::Outcome;
 use std::pin::pin;
@@ -51,13 +55,26 @@ enum Submission {
     Queued(oneshot::Receiver<Outcome>),
     /// The request was rejected.
     Refused(Error),
-    /// The request must first wait for capacity or have its large values staged.
+    /// The request must take the slow path, for example to wait for capacity or for the link to a
+    /// new leader, or to have its large values staged.
     Waiting(Box<Call>),
 }
 
-/// A request that was either forwarded (kept with its byte permit in case it comes back) or
-/// submitted locally.
-type Routed = Either<Box<(Call, OwnedSemaphorePermit, Forwarded)>, Submission>;
+/// Where the fast path has sent a request.
+enum Routed {
+    /// The request was forwarded to the leader.
+    Leader(Box<ForwardedCall>),
+    /// The request is still on this server.
+    Local(Submission),
+}
+
+/// A forwarded request, with what is needed to submit it again if it comes back.
+struct ForwardedCall {
+    call: Call,
+    /// The request's share of the queue's limit on bytes.
+    bytes: OwnedSemaphorePermit,
+    forwarded: Forwarded,
+}
 
 /// The sending end of the queue. Cheap to clone.
 #[derive(Clone)]
@@ -81,7 +98,8 @@ pub struct Handle {
     job: Job,
     /// How long a request may wait for its response.
     timeout: Duration,
-    /// Each step of a large transaction restarts that time.
+    /// When a large transaction last made progress. All other writes wait for such a transaction,
+    /// so each of its steps restarts their timeout.
     last_step: LastStep,
     /// Shows whether the keyspace has compressed values, if this server may write such values.
     compressing: Option<Arc<Publisher>>,
@@ -147,7 +165,7 @@ impl Handle {
     /// Like [`submit`](Self::submit), for a write to this server's own sequencer.
     pub(crate) async fn submit_internal(&self, write: Internal) -> Result<Response> {
         let outcome = self.enqueue_internal(write, Some(self.slots.try_take()?))?;
-        self.await_in_time(Either::Right(Submission::Queued(outcome)))
+        self.await_in_time(Routed::Local(Submission::Queued(outcome)))
             .await
     }
 
@@ -231,17 +249,22 @@ impl Handle {
     fn route(&self, call: Call) -> Routed {
         if self.link.borrow().is_none() {
             if self.link_expected_by(&call).is_some() {
-                return Either::Right(Submission::Waiting(Box::new(call)));
+                return Routed::Local(Submission::Waiting(Box::new(call)));
             }
-            return Either::Right(self.try_enqueue(call, None, &self.slots));
+            return Routed::Local(self.try_enqueue(call, None, &self.slots));
         }
+
         let Ok(bytes) = self.try_permit(&call) else {
-            return Either::Right(Submission::Waiting(Box::new(call)));
+            return Routed::Local(Submission::Waiting(Box::new(call)));
         };
         match self.try_forward(&call) {
-            Ok(Some(forwarded)) => Either::Left(Box::new((call, bytes, forwarded))),
-            Ok(None) => Either::Right(Submission::Waiting(Box::new(call))),
-            Err(error) => Either::Right(Submission::Refused(error)),
+            Ok(Some(forwarded)) => Routed::Leader(Box::new(ForwardedCall {
+                call,
+                bytes,
+                forwarded,
+            })),
+            Ok(None) => Routed::Local(Submission::Waiting(Box::new(call))),
+            Err(error) => Routed::Local(Submission::Refused(error)),
         }
     }
 
@@ -249,21 +272,23 @@ impl Handle {
     /// back unapplied from the leader or the sequencer, is submitted again.
     async fn await_response(&self, submission: Routed) -> Result<Response> {
         let (call, permit) = match submission {
-            Either::Left(mut submission) => {
-                let (call, _, forwarded) = &mut *submission;
+            Routed::Leader(mut submission) => {
+                let ForwardedCall {
+                    call, forwarded, ..
+                } = &mut *submission;
                 if let Some(response) = self.await_leader(call, forwarded).await {
                     return response;
                 }
-                let (call, bytes, _) = *submission;
+                let ForwardedCall { call, bytes, .. } = *submission;
                 (call, Some(bytes))
             }
-            Either::Right(Submission::Queued(outcome)) => match outcome.await {
+            Routed::Local(Submission::Queued(outcome)) => match outcome.await {
                 Ok(Outcome::Completed(response)) => return response,
                 Ok(Outcome::Redirected(call, permit)) => (call, Some(permit)),
                 Err(_) => return Err(Error::Stopped),
             },
-            Either::Right(Submission::Refused(error)) => return Err(error),
-            Either::Right(Submission::Waiting(call)) => (*call, None),
+            Routed::Local(Submission::Refused(error)) => return Err(error),
+            Routed::Local(Submission::Waiting(call)) => (*call, None),
         };
 
         // Box the slow path, or its state would enlarge the future of every request.
