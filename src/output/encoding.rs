@@ -134,7 +134,8 @@ pub(crate) fn shell_bytes(bytes: &[u8]) -> String {
         }
         _ => {
             // Use the form `$'...'`, which has escapes. An escaped quote would end the argument in
-            // a shell that lacks this form, so `\'` is written as `\x27`.
+            // a shell that lacks this form, so `\'` is written as `\x27`. The backslash is already
+            // there, because `escape_ascii` has put one before each quote.
             let escaped = bytes.escape_ascii().to_string().replace('\'', "x27");
             format!("$'{escaped}'")
         }
