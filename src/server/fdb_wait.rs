@@ -101,8 +101,9 @@ pub(super) fn is_interruption(error: &anyhow::Error, creates_instances: bool) ->
         return true;
     }
 
-    // A server that connects again creates no instances. The database can be cleared or locked once
-    // more while such a server opens its instance.
+    // `creates_instances` is turned off after the first interruption. The database can be cleared
+    // or locked once more while the server opens its instance again. That shows up as an ordinary
+    // error, after which a server that creates no instances goes back to waiting.
     !creates_instances && is_worth_waiting(error)
 }
 
@@ -126,7 +127,9 @@ impl Witness {
         self.seen.lock().take();
     }
 
-    /// Returns whether a restore may have left tenants out, which must then not start empty.
+    /// Returns whether this server has ever found FoundationDB in an older state than it had
+    /// served. The restore that caused this may have left tenants out, which must then not start
+    /// empty.
     pub(super) fn has_found_older(&self) -> bool {
         self.has_found_older.load(Ordering::Relaxed)
     }

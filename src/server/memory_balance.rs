@@ -30,15 +30,17 @@ pub(super) fn balance(plan: &MemoryPlan, resources: &Resources) {
     memory.set_overloaded(headroom < limit / 10);
 
     // When free memory is short, the caches give up four times what is lacking, but they keep a
-    // sixteenth of their planned size.
+    // sixteenth of their planned size. With a limit of 1000 MiB, for example, 200 MiB should be
+    // free. If only 180 MiB are, the caches shrink by 80 MiB.
     let lacking = CACHE_HEADROOM_BYTES.max(limit / 5).saturating_sub(headroom);
     let planned = plan.all_caches_bytes(pinned);
     let withheld = (4 * lacking).min(planned - planned / 16);
     let cached = caches.divide(plan.cache_bytes(), planned - withheld);
 
-    // The plan reserves what the store needs under full load. While most of the memory is in fact
-    // free, clients may use more. Of their memory, only the share for calls is certain to be part
-    // of the resident size already.
+    // The plan reserves what the store needs under full load. While the resident size is below 9/16
+    // of the limit, clients may use the difference instead, if that is more than their planned
+    // share. What their calls hold is added to it, because that is the only part of their memory
+    // which is certain to be in the resident size already.
     let free = resident.and_then(|bytes| (limit / 16 * 9).checked_sub(bytes));
     let client_bytes = plan
         .client_bytes(cached + withheld)

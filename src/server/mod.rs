@@ -97,7 +97,8 @@ pub(crate) async fn serve(
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
-    // Configurations of logrotate often send this signal. The audit log does not need it.
+    // Configurations of logrotate often send SIGHUP after they have moved a log, which would end
+    // the process. The audit log does not need that signal, so the server catches and ignores it.
     let _ignored = extras.audit_log.as_ref().map(|_| hangup()).transpose()?;
 
     let host = Host {
@@ -137,7 +138,7 @@ async fn serve_until(
         memory_directory.as_ref().map(|directory| directory.path()),
     );
     // After the signal, a managed server keeps serving until its cluster can spare it.
-    let spared = OptionFuture::from(manager.as_ref().map(|manager| manager.spared()));
+    let spared = OptionFuture::from(manager.as_ref().map(|manager| manager.wait_until_spared()));
     let mut signal = pin!(signal.then(|()| spared).map(drop).boxed().fuse());
 
     // Bind first, so that configuration errors surface before the data is touched.
@@ -163,15 +164,19 @@ async fn serve_until(
                     return Ok(());
                 }
                 tracing::warn!("{error:#}, so this server connects again");
+                // If the instance is missing now, a restore may be about to bring it back. An empty
+                // one must not be created in its place.
                 extras.creates_instances = false;
             }
-            outcome
-                if signal.is_terminated()
-                    || !manager.as_ref().is_some_and(|manager| manager.restarts()) =>
-            {
-                return outcome;
+            _ if signal.is_terminated() => return outcome,
+            _ => {
+                let restarts = manager
+                    .as_ref()
+                    .is_some_and(|manager| manager.take_restart());
+                if !restarts {
+                    return outcome;
+                }
             }
-            _ => {}
         }
         ports = bind_again(|| bind(settings, node.clone())).await?;
     }
@@ -222,6 +227,8 @@ async fn serve_store(
         memory_plan: extras.memory,
         standby: extras.standby,
         access: Access {
+            // If FoundationDB has gone back to an older state, a tenant may be missing only because
+            // the restore has left it out. Its clients must not get a new, empty instance.
             creates: extras.access.creates && !witness.has_found_older(),
             ..extras.access
         },
@@ -251,7 +258,7 @@ async fn serve_store(
 
     if let (Some(manager), Some(raft), Some(port)) = (manager, store.member(), serving.peer_port) {
         port.close().await;
-        manager.stopped(raft);
+        manager.note_stopped(raft);
     }
     match store.member() {
         // A removed member has already logged the reason, and exits successfully, as in etcd.
@@ -263,7 +270,7 @@ async fn serve_store(
 /// Completes when the manager releases its member, and never on a server without a manager.
 async fn wait_for_release(manager: Option<&Arc<Manager>>) {
     match manager {
-        Some(manager) => manager.released().await,
+        Some(manager) => manager.wait_for_release().await,
         None => pending().await,
     }
 }

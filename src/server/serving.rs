@@ -1,4 +1,9 @@
 //! Opens the keyspace in an open store, serves it, and shuts it down.
+//!
+//! `Serving::run` calls `start`, which opens the keyspace and makes the checks that must precede
+//! the first request, and then `serve`, which lasts until a signal or a failure. Most servers do
+//! that once. A standby follows another cluster (its *source*), and may have to replace its
+//! keyspace with a new copy of that source. It then repeats both steps, while its ports stay bound.
 
 mod leaderless;
 
@@ -42,6 +47,13 @@ pub(super) struct Host<'a> {
     pub ready: &'a (dyn Fn(&[Listener]) + Sync),
     /// How long in-flight requests may run after shutdown begins.
     pub grace: Duration,
+}
+
+/// Why serving a keyspace has ended, apart from a failure.
+enum Served {
+    Stopped,
+    /// A new copy of the source has replaced a standby's keyspace. The ports are still bound.
+    Replaced(Ports),
 }
 
 /// A server with an open store.
@@ -110,8 +122,8 @@ impl Serving<'_> {
             // Requests in flight still need the source while the server shuts down.
             ports = tokio::select! {
                 served = served => match served? {
-                    Some(ports) => ports,
-                    None => return Ok(()),
+                    Served::Replaced(ports) => ports,
+                    Served::Stopped => return Ok(()),
                 },
                 never = following => match never {},
             };
@@ -119,8 +131,7 @@ impl Serving<'_> {
         }
     }
 
-    /// Serves an open keyspace, and closes it afterwards. If a new copy of the source has replaced
-    /// the keyspace, it returns the ports, which have stayed bound.
+    /// Serves an open keyspace, and closes it afterwards.
     async fn serve(
         &self,
         instance: Instance,
@@ -129,7 +140,7 @@ impl Serving<'_> {
         ports: Ports,
         node: Option<shard::Node>,
         mut stop: impl Future<Output = ()> + Unpin,
-    ) -> Result<Option<Ports>> {
+    ) -> Result<Served> {
         // A standby serves duplicates of its listeners and keeps the originals, so that the ports
         // stay bound if a new copy replaces the keyspace.
         let (ports, mut kept_ports) = match self.standby {
@@ -160,6 +171,8 @@ impl Serving<'_> {
         let mut failure = None;
         let shutdown = async {
             failure = self.wait_for_end(&instance, &wish, &mut stop).await;
+            // A standby whose keyspace was replaced goes on with the new copy, so it keeps its
+            // ports and its role in the cluster. In every other case, the server is shutting down.
             if kept_ports.is_some() && instance.is_replaced().await {
                 return;
             }
@@ -184,15 +197,17 @@ impl Serving<'_> {
         drop(node);
 
         // The ports are still kept only if the keyspace has ended because it was replaced.
-        if kept_ports.is_some() && failure.is_some() {
+        if failure.is_some()
+            && let Some(ports) = kept_ports
+        {
             self.witness.forget();
             instance.close().await;
-            return Ok(kept_ports);
+            return Ok(Served::Replaced(ports));
         }
 
         self.shut_down(&instance).await;
         self.witness.note(&instance, 0);
-        failure.map_or(Ok(None), Err)
+        failure.map_or(Ok(Served::Stopped), Err)
     }
 
     /// Waits until the server must stop serving `instance`, and returns the reason. Returns `None`
@@ -384,7 +399,8 @@ impl Serving<'_> {
                 }
                 Ok(Some(_)) => {}
                 Err(error) if error.is_transient() => {}
-                // The failed read has started a repair.
+                // A Raft member that reads corrupt data starts to repair its state, so a later
+                // attempt can succeed.
                 Err(Error::Store(StoreError::Unreadable(_)))
                     if member.is_some_and(|raft| raft.can_repair()) => {}
                 Err(error) => {
@@ -413,7 +429,8 @@ impl Serving<'_> {
         }
         instance.close().await;
 
-        // The first transfer may have failed, or the member may have been elected since.
+        // The member has already stepped down when the shutdown began. But that transfer of the
+        // leadership may have failed, or the member may have been elected again since.
         if let Some(raft) = self.store.member() {
             raft.decline_transfers();
             raft.step_down().await;
@@ -493,7 +510,9 @@ impl Serving<'_> {
                     tracing::warn!(%error, "opening the keyspace again");
                     tokio::time::sleep(OPEN_PAUSE).await;
                 }
-                // The failed read has started a repair.
+                // A Raft member that reads corrupt data starts to repair its state, so a later
+                // attempt can succeed. The count shows whether this attempt made such a read. If it
+                // did not, the error has another cause, and retrying would never end.
                 Err(Error::Store(StoreError::Unreadable(_)))
                     if self.store.member().map(|raft| raft.corrupt_reads())
                         != corrupt_reads_before

@@ -1,7 +1,11 @@
 //! Restores `--restore-from` into a separate store, which later takes the place of the data
 //! directory's own.
+//!
+//! `--restore-from` names a snapshot file or an archive. The archive of a cluster without tenants
+//! holds one instance, directly at its root. With tenants, the root has a manifest that lists the
+//! instances, and each of them has an archive of its own. `Contents` describes both kinds.
 
-use super::recover::{RESTORED_ARCHIVE_WAIT, Replaced};
+use super::recover::{RESTORED_ARCHIVE_WAIT, Replacement};
 use super::{Manager, request::while_awaited};
 use crate::backup::restore::{Latest, latest, restore};
 use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
@@ -47,8 +51,12 @@ pub(super) struct Contents {
 }
 
 impl Contents {
-    /// Keeps a restore that no operator has asked for from choosing a timeline that went back. If
-    /// that concerns the server's own instance, this fails. A tenant is marked as damaged instead.
+    /// Keeps an automatic restore from choosing between two timelines.
+    ///
+    /// If the source of a backup went back to an earlier revision, the archive holds the states
+    /// from before and after that, and only the operator knows which is right. For the server's own
+    /// instance, this function then fails. A tenant is marked as damaged instead, so that the rest
+    /// of the cluster can start.
     fn refuse_rollbacks(&mut self) -> Result<()> {
         for part in &mut self.instances {
             let Some(rollback) = part.end().and_then(|end| end.rollback) else {
@@ -188,6 +196,8 @@ impl Manager {
                 }
             };
 
+            // If the backup at the root is the newest, tenants were off when the archive ended.
+            // What the manifest says about the origin and the tenancy is then out of date.
             if let Some((archive, end)) = &backup
                 && archive.url == root.url
             {
@@ -215,17 +225,20 @@ impl Manager {
     /// Builds the store of the only member `own` of a new generation, for `aside::finish_restore`.
     /// Returns `false` if there is nothing to restore.
     ///
-    /// `replaced` is set if `force-new-cluster --online` asks for the restore in place of a stopped
-    /// member. That member's states then show which revisions clients may have seen.
+    /// `replacement` is set if `force-new-cluster --online` asks for the restore in place of a
+    /// stopped member. That member's states then show which revisions clients may have seen.
     pub(super) async fn restore(
         &self,
         own: &Member,
-        replaced: Option<Replaced<'_>>,
+        replacement: Option<Replacement<'_>>,
     ) -> Result<bool> {
         let Some(options) = &self.membership.restore else {
             return Ok(false);
         };
-        let (pending, abandoned) = replaced.unzip();
+        let (pending, abandoned) = match replacement {
+            Some(Replacement { pending, abandoned }) => (Some(pending), abandoned),
+            None => (None, Vec::new()),
+        };
         let replaced_states = match pending {
             Some(_) => self.on_disk(|path| Stopped::open(path)?.states()).await?,
             None => States::new(),
@@ -251,6 +264,9 @@ impl Manager {
             if options.at.is_none() && pending.is_none() {
                 contents.refuse_rollbacks()?;
             }
+            // The replaced member may have instances that the archive lacks. Each gets a part
+            // without a backup, so that it is suspended and keeps a minimum revision instead of
+            // vanishing.
             for name in contents.missing(&replaced_states) {
                 contents.instances.push(Part {
                     name,
@@ -289,7 +305,7 @@ impl Manager {
 
         let contents = source.map(|(.., contents)| contents);
         let (cluster, mut generation) = self.restored_generation(own, contents, options);
-        generation.abandoned = abandoned.unwrap_or_default();
+        generation.abandoned = abandoned;
 
         let id = own.id;
         let members = Members::initial(cluster, std::slice::from_ref(own));
@@ -348,7 +364,8 @@ impl Manager {
             }
         }
 
-        // A server with another --instance-from would give the tenants other keys, or each other's.
+        // The record of how the cluster selects tenants is restored too. Without it, a server could
+        // start with another --instance-from, and send a client to the wrong tenant's keys.
         if let Some(record) = &contents.tenancy {
             store
                 .instance_prefix(&self.instance)
@@ -399,6 +416,7 @@ async fn load_part(
                     let state = state?;
                     let data = database(&file)?.0;
                     let description = state.to_string();
+                    // `bump_revision` includes the margin, which `load_instance` adds again.
                     let highest = state.revision + state.bump_revision - BUMP_MARGIN;
                     load_instance(store, name, data, highest.max(seen_revision), &description)
                         .await?;

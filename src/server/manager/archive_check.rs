@@ -1,10 +1,16 @@
-//! Compares `--restore-from` with the server's member.
+//! Compares `--restore-from` (the *archive*) with the server's member. That serves three purposes:
+//!
+//! - `compare_archive` finds out which of the two is newer, for a recovery and before a sole voter
+//!   starts.
+//! - `watch_backup` notices that the archive is still being written while this member has no
+//!   leader. The rest of the cluster may then be alive, so a recovery refuses.
+//! - `check_archive` warns while the cluster runs if the archive could not bring it back.
 
 use super::archive::{Contents, Part, open, snapshot_of, state_of, within};
 use super::decide::recovery::{Archived, Backup};
 use super::request::{Pending, while_awaited};
 use super::{Manager, Subject};
-use crate::backup::Rollback;
+use crate::backup::{Rollback, Time};
 use crate::server::settings::membership::Restore;
 use crate::store::directory::{self, States};
 use crate::store::raft::{Generation, Raft, Stopped};
@@ -21,6 +27,16 @@ const CHECK_PAUSE_MIN: Duration = Duration::from_secs(5);
 const CHECK_PAUSE_MAX: Duration = Duration::from_secs(300);
 /// How long a check waits for each read.
 const CHECK_WAIT: Duration = Duration::from_secs(60);
+
+/// Where the backup of one instance ends. The order of the fields makes the latest end the
+/// greatest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct BackupEnd {
+    time: Time,
+    revision: i64,
+    /// The revision that the member has for the same instance.
+    own_revision: i64,
+}
 
 /// Compares an archive with the instances of a member whose log ends at `last_index`.
 ///
@@ -42,10 +58,9 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
         ..Backup::default()
     };
 
-    // The time and the revision of the backup that ends last, and the member's revision there.
-    let mut last = None;
+    let mut latest = None;
     for part in &contents.instances {
-        // The damaged archive may have had writes that this server lacks.
+        // A corrupt backup may have had writes that this server lacks, so it cannot be skipped.
         if let Some(damage) = &part.damage {
             bail!("the instance {}: {damage:#}", some_of(&[&part.name]));
         }
@@ -65,12 +80,21 @@ fn compare(contents: &Contents, states: &States, last_index: u64) -> Result<Back
             backup.is_behind |= state.auth.is_after(end.auth);
             backup.has_later_index |= end.raft_index > last_index;
         }
-        last = last.max(Some((end.time, end.revision, own_revision)));
+        latest = latest.max(Some(BackupEnd {
+            time: end.time,
+            revision: end.revision,
+            own_revision,
+        }));
     }
 
-    if let Some((time, revision, own)) = last {
+    if let Some(BackupEnd {
+        time,
+        revision,
+        own_revision,
+    }) = latest
+    {
         backup.time_ms = time.millis();
-        backup.end = format!("revision {revision} of {time}, where this server has {own}");
+        backup.end = format!("revision {revision} of {time}, where this server has {own_revision}");
     }
     Ok(backup)
 }
@@ -82,8 +106,10 @@ async fn applied(raft: &Raft) -> Result<States> {
     Ok(directory::states(&view).await?)
 }
 
-/// Waits for `pause`. The cluster's first tenant ends the wait early, because the backup may run
-/// without `--all-tenants`.
+/// Waits for `pause`, or until the cluster gets its first tenant.
+///
+/// A backup that runs without `--all-tenants` is complete only while the server's own instance is
+/// the only one. The operator should learn soon that this is no longer so.
 async fn wait_for_next_check(raft: &Raft, pause: Duration, had_tenants: bool) {
     let due = Instant::now() + pause;
     while Instant::now() < due {
@@ -156,7 +182,8 @@ impl Manager {
         Ok(Some(backup))
     }
 
-    /// Follows the time of the archive's latest state, whenever the member has no leader.
+    /// Keeps recording when the archive was last written, whenever the member has no leader. A
+    /// backup that still advances suggests that the cluster works without this member.
     pub(super) async fn watch_backup(&self, subject: Subject<'_>) -> Infallible {
         loop {
             sleep(CHECK_PAUSE_MIN).await;
@@ -199,7 +226,8 @@ impl Manager {
         liveness.archived_ms = time_ms.max(liveness.archived_ms);
     }
 
-    /// Returns `--restore-from`, unless it only names the data of which this cluster is a copy.
+    /// Returns `--restore-from` if it is meant to hold this cluster's ongoing backup. A snapshot or
+    /// a fixed point in time only provides the initial data, so there is nothing to compare with.
     fn own_archive(&self) -> Option<&Restore> {
         let options = self.membership.restore.as_ref();
         options.filter(|options| options.at.is_none() && snapshot_of(options).is_none())

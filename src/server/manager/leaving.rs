@@ -1,4 +1,8 @@
 //! Delays the exit of a server with `--shutdown-wait` until the cluster can spare it.
+//!
+//! Two flags in the server's report coordinate this. `is_stopping` is set from the signal on.
+//! `is_leaving` tells the others not to count on this server: it is set while the server asks them
+//! whether it may go, and cleared again if it has to stay.
 
 use super::decide::departure::{is_connected, may_leave, successor};
 use super::decide::survey::Survey;
@@ -11,10 +15,21 @@ use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
-/// Two voters can never spare one, so a server waits only as long as a smaller size takes to arrive.
+/// How long a server waits in a cluster of two voters. Their quorum is two, so neither can ever be
+/// spared. Waiting helps only if the cluster is being shrunk and is about to remove this member, so
+/// the limit is the time that a smaller size may take to arrive.
 const PAIR_WAIT_MAX: Duration = Duration::from_secs(150);
 /// How long a name may lead to the address that a server had before its restart.
 const DNS_CACHE_TIME: Duration = Duration::from_secs(60);
+
+/// What a server that is to stop concludes from one survey.
+enum Departure {
+    Leave,
+    /// The cluster still needs the server. `successor` is a voter that can take over as the leader.
+    Stay {
+        successor: Option<u64>,
+    },
+}
 
 fn leads(raft: &Raft) -> bool {
     raft.leadership().borrow().leads()
@@ -22,7 +37,7 @@ fn leads(raft: &Raft) -> bool {
 
 impl Manager {
     /// Completes when the server may exit, after it has got a signal.
-    pub(in crate::server) async fn spared(&self) {
+    pub(in crate::server) async fn wait_until_spared(&self) {
         let wait = self.membership.shutdown_wait;
         if wait.is_zero() {
             return;
@@ -77,15 +92,25 @@ impl Manager {
                 let are_names_fresh = started.elapsed() > DNS_CACHE_TIME;
                 let is_spared = may_leave(survey, applied_at_signal, are_names_fresh)
                     || pair_since.is_some_and(|start| start.elapsed() > PAIR_WAIT_MAX);
-                (is_spared, successor(survey))
+                if is_spared {
+                    Departure::Leave
+                } else {
+                    Departure::Stay {
+                        successor: successor(survey),
+                    }
+                }
             };
-            let Some((false, successor)) = self.decide_among_members(raft, decide).await else {
+
+            // Without a decision, the member has already stopped, so there is nothing to wait for.
+            let departure = self.decide_among_members(raft, decide).await;
+            let Some(Departure::Stay { successor }) = departure else {
                 self.advance(Event::Spared);
                 return pending().await;
             };
 
             self.status.is_leaving.store(false, SeqCst);
-            // Only a leader that stays is sure to learn a new size.
+            // The leader removes members when the size shrinks, but a server that is being stopped
+            // may never learn the new size. So it transfers the leadership to one that stays.
             if let Some(id) = successor
                 && leads(raft)
             {
@@ -101,8 +126,9 @@ impl Manager {
         }
     }
 
-    /// Waits until this member can stand in for any other.
-    pub(super) async fn connected(&self, raft: &Raft) {
+    /// Waits until this member is connected to every voter that is up. In a rolling restart, the
+    /// next server stops once this one is ready, and the quorum then depends on those connections.
+    pub(super) async fn wait_until_connected(&self, raft: &Raft) {
         let connecting = async {
             while self.decide_among_members(raft, is_connected).await == Some(false) {
                 sleep(POLL_INTERVAL).await;

@@ -164,22 +164,23 @@ impl Manager {
         blocks: BlockCache,
         may_repair: bool,
     ) -> Result<(Raft, PeerPort)> {
-        // This call reads the desired size and publishes it to the peers.
-        self.desired();
+        self.refresh_desired();
+
+        // The server may have run another member before, whose status no longer applies.
         self.status.shortfall.lock().take();
         self.status.no_space.lock().take();
         self.status.revision.lock().take();
         *self.status.committed_elsewhere.lock() = (0, 0);
 
         let mut identity = loop {
-            while request::is_borrowed(&self.path) {
+            while request::is_held_by_old_command(&self.path) {
                 sleep(POLL_INTERVAL).await;
             }
 
             self.on_disk(replaced::finish).await?;
             let contents = self.on_disk(Contents::of).await?;
             self.status.liveness.lock().served_ms = load_served(&self.path);
-            self.take_requests();
+            self.lock_for_requests();
 
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
@@ -306,7 +307,7 @@ impl Manager {
 
     /// Returns whether all desired servers have responded.
     fn is_complete(&self, survey: &Survey<'_>) -> bool {
-        self.desired()
+        self.refresh_desired()
             .iter()
             .all(|server| survey.get(server).is_some())
     }
@@ -329,8 +330,9 @@ impl Manager {
         *known = entry.max(*known);
     }
 
-    /// Locks the data directory, unless this server has done so. A mounted volume needs a new lock.
-    fn take_requests(&self) {
+    /// Locks the data directory, which shows `force-new-cluster --online` that a server takes its
+    /// requests. The call is repeated, because a volume that is mounted later needs a new lock.
+    fn lock_for_requests(&self) {
         if self.restarts_itself()
             && let Some(lock) = request::lock_directory(&self.path)
         {
@@ -343,8 +345,9 @@ impl Manager {
         !self.is_in_memory && self.config.initial.contains_key(&self.server.name)
     }
 
-    /// Returns the servers that should be members, and publishes them to the peers.
-    fn desired(&self) -> &[Server] {
+    /// Returns the servers that should be members. It first reads the size again if that comes from
+    /// a file, and updates the hash by which the peers check that they desire the same servers.
+    fn refresh_desired(&self) -> &[Server] {
         let Membership {
             servers, size_file, ..
         } = &self.membership;
@@ -392,7 +395,7 @@ impl Manager {
         }
 
         self.advance(Event::Ready);
-        self.connected(raft).await;
+        self.wait_until_connected(raft).await;
     }
 
     /// Refuses clients with the reason why the server is not ready, until the future is dropped.
@@ -423,14 +426,14 @@ impl Manager {
     }
 
     /// Completes when the server must stop its member, and then start again.
-    pub(super) async fn released(&self) {
+    pub(super) async fn wait_for_release(&self) {
         let mut phase = self.phase.subscribe();
         let _ = phase.wait_for(|phase| *phase == Phase::Stopping).await;
         tracing::warn!("stopping the member, to compare its data with that of the other servers");
     }
 
     /// Prepares the next start, if the server goes on without the stopped member.
-    pub(super) fn stopped(&self, raft: &Raft) {
+    pub(super) fn note_stopped(&self, raft: &Raft) {
         self.status.connected.lock().clear();
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
         if self.restarts_itself() && (is_marked || raft.was_removed()) {
@@ -440,8 +443,9 @@ impl Manager {
         }
     }
 
-    /// Returns whether the server should start again.
-    pub(super) fn restarts(&self) -> bool {
+    /// Resets the phase after a member has stopped, and returns whether the server should start
+    /// again. Because of that reset, a second call returns `false`.
+    pub(super) fn take_restart(&self) -> bool {
         self.advance(Event::Reset) == Phase::Restarting
     }
 
@@ -462,7 +466,7 @@ impl Manager {
     async fn restore(
         &self,
         _: &crate::store::raft::Member,
-        _: Option<recover::Replaced<'_>>,
+        _: Option<recover::Replacement<'_>>,
     ) -> Result<bool> {
         Ok(false)
     }
@@ -485,8 +489,12 @@ impl Manager {
     }
 }
 
-/// Fails if the member in `path` is the only voter by its own account, but a listed server has gone on
-/// with it as one of several. This applies to a server without `--cluster-size`.
+/// Fails if the member in `path` is an old copy from a time when it was the only voter.
+///
+/// Suppose that a cluster has grown from one member to three, and the first server is then started
+/// from an early copy of its directory. It would elect itself and take writes beside the real
+/// cluster. So it first asks the servers in `--initial-cluster`. This check is for a server without
+/// `--cluster-size`, which has no manager to review its member.
 pub(super) async fn check_sole_voter(
     path: &Path,
     name: &str,

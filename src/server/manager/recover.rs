@@ -1,5 +1,9 @@
-//! Responds to `force-new-cluster --online`. A running member stops only for a plan that is to be
-//! carried out. The server then decides again, because only now is its log final.
+//! Responds to `force-new-cluster --online`.
+//!
+//! A server whose member runs decides twice. The first decision is made with the member running, so
+//! that a refusal or a dry run disturbs nothing. If it yields a plan, the server stops the member
+//! and leaves the request without a response. It then finds the same request again and decides
+//! anew, because the log could grow until the member had stopped. Only that plan is carried out.
 
 use super::decide::advice::{Choice, choices, explain};
 use super::decide::recovery::{Archived, Keep, Plan, Refusal, has_recent_contact, plan};
@@ -18,11 +22,13 @@ use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// How long the command waits for each read of the archive, depending on how much it needs it.
+/// How long the command waits for each read of the archive, if the plan does not depend on it.
 const UNUSED_ARCHIVE_WAIT: Duration = Duration::from_secs(3);
+/// The same limit if the command must find out whether the archive is newer than the member.
 const COMPARED_ARCHIVE_WAIT: Duration = Duration::from_secs(15);
+/// The same limit if the archive is to be restored.
 pub(super) const RESTORED_ARCHIVE_WAIT: Duration = Duration::from_secs(300);
-/// How long it waits for the other servers to report a revision that has just been raised.
+/// How long the command waits for the other servers to report a revision that has just been raised.
 const REVISION_WAIT: Duration = Duration::from_secs(5);
 
 /// The member that the server compares with the others.
@@ -32,8 +38,13 @@ pub(super) enum Subject<'a> {
     Stopped(&'a Facts),
 }
 
-/// The command for which a restore replaces the stopped member, and the data that it gives up.
-pub(super) type Replaced<'a> = (&'a Pending, Vec<Abandoned>);
+/// Describes a restore that takes the place of the stopped member.
+pub(super) struct Replacement<'a> {
+    /// The command that has asked for the restore.
+    pub(super) pending: &'a Pending,
+    /// The data of other servers that the operator gives up with it.
+    pub(super) abandoned: Vec<Abandoned>,
+}
 
 impl Manager {
     /// Fails if a running member has stopped.
@@ -83,7 +94,10 @@ impl Manager {
     }
 
     /// Returns the plan and its expected result, and fills `history_choices` for the operator.
-    /// Fails with the refusal, unless that may soon cease to apply and so is worth a retry.
+    /// Those are filled through an argument, because the response lists them after a refusal too.
+    ///
+    /// Fails with the text of the refusal. If its cause may pass within seconds, the server first
+    /// repeats the survey for a while.
     async fn decide(
         &self,
         subject: Subject<'_>,
@@ -101,13 +115,14 @@ impl Manager {
             let mut survey = Survey::new(&self.server, &described, &replies);
             self.probe(&mut survey).await;
 
-            pending.check_awaited()?;
+            pending.keep_alive()?;
             *history_choices = choices(&survey, archived);
             match plan(&survey, pending.request, archived) {
                 // The others may just have failed, or may be restarting for the same command.
                 Err(Refusal::Alive(_)) if may_wait && has_recent_contact(&survey) => {}
                 // The running cluster may have missed one survey, or be electing a leader.
                 Err(Refusal::NothingToJoin) if may_wait => {}
+                // The operator may just have raised the revision, which is reported with a delay.
                 Err(Refusal::RevisionBehind) if started.elapsed() < REVISION_WAIT => {}
                 Err(refusal) => bail!(explain(&survey, refusal)),
                 Ok(plan) => {
@@ -157,7 +172,8 @@ impl Manager {
                     peer_urls: self.server.urls.clone(),
                     ..Member::default()
                 };
-                let is_built = self.restore(&own, Some((pending, abandoned))).await?;
+                let replacement = Replacement { pending, abandoned };
+                let is_built = self.restore(&own, Some(replacement)).await?;
                 ensure!(is_built, "the archive holds no backup");
 
                 // The other members may have come back during the restore.

@@ -131,7 +131,8 @@ impl Pending {
             .ok()?;
 
         let text = io::read_to_string((&file).take(FILE_BYTES_MAX as u64)).ok()?;
-        // A file that also has a response does not parse.
+        // The whole file is parsed as one JSON value. That fails once a response has been appended,
+        // so a request is never carried out again.
         let request = serde_json::from_str(&text).ok()?;
         is_held(&file).then_some(Self { request, file })
     }
@@ -142,8 +143,9 @@ impl Pending {
         Ok(modified.elapsed().unwrap_or_default())
     }
 
-    /// Fails unless the command still waits.
-    pub(super) fn check_awaited(&self) -> Result<()> {
+    /// Updates the time of the file, which shows the command that the server is still at work.
+    /// Fails if the command no longer waits, so that an interrupted one changes nothing more.
+    pub(super) fn keep_alive(&self) -> Result<()> {
         ensure!(is_held(&self.file), "the command was interrupted");
         Ok(self.file.set_modified(SystemTime::now())?)
     }
@@ -157,7 +159,8 @@ impl Pending {
     }
 }
 
-/// Returns the lock of a server that takes requests, unless the directory is locked already.
+/// Locks the directory, to show that its server takes requests. The lock lasts until the file is
+/// dropped. Returns `None` if the directory cannot be opened, or is locked already.
 pub(super) fn lock_directory(path: &Path) -> Option<File> {
     File::open(path)
         .ok()
@@ -173,7 +176,7 @@ pub(super) async fn while_awaited<T>(
     let mut work = Box::pin(work);
     loop {
         if let Some(pending) = pending {
-            pending.check_awaited()?;
+            pending.keep_alive()?;
         }
         if let Ok(result) = tokio::time::timeout(super::POLL_INTERVAL, &mut work).await {
             return result;
@@ -181,8 +184,10 @@ pub(super) async fn while_awaited<T>(
     }
 }
 
-/// Returns whether the command of an earlier release keeps the server out of `path`.
-pub(super) fn is_borrowed(path: &Path) -> bool {
+/// Returns whether the `force-new-cluster --online` of an earlier release is using `path`. That
+/// command sends no request, but keeps an empty `RELEASE` file locked. The server must stay out of
+/// the directory until the lock is gone.
+pub(super) fn is_held_by_old_command(path: &Path) -> bool {
     let release = path.join(RELEASE);
     release.metadata().is_ok_and(|metadata| metadata.len() == 0) && is_locked(&release)
 }

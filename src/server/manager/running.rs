@@ -21,8 +21,9 @@ use tokio::time::{Instant, sleep};
 
 /// How often a member confirms that it has a quorum.
 const QUORUM_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a shortfall may last before the status reports it, and how long a join may take.
+/// How long the cluster may differ from the desired one before the status reports a shortfall.
 const SHORTFALL_GRACE: Duration = Duration::from_secs(15);
+/// The same limit while a server is joining, which takes long if there is much data to copy.
 const JOIN_GRACE: Duration = Duration::from_secs(600);
 
 impl Manager {
@@ -53,7 +54,7 @@ impl Manager {
         let leader = Leader {
             id: raft.id(),
             cluster: &cluster,
-            desired: self.desired(),
+            desired: self.refresh_desired(),
             keeps_all: self.is_in_memory,
             connected: &Vec::from_iter(connected.map(|(id, _)| *id)),
             earlier,
@@ -87,7 +88,9 @@ impl Manager {
         let was_removing = self.status.is_removing.swap(is_removing, SeqCst);
         match removal {
             Removal::None => refusal,
-            // The leader must report the removal before the survey on which it acts.
+            // A server that is about to stop may be counting on the voter that is to be removed. So
+            // the first round only announces the removal, and a later one acts on a new survey.
+            // Then either that server sees the announcement, or the leader sees that it is leaving.
             Removal::Remove(_) if !was_removing => refusal,
             Removal::Wait(problem) => Some(problem),
             Removal::TransferTo(id) => raft
@@ -111,14 +114,15 @@ impl Manager {
         let mut warnings = Warnings::default();
         let mut shortfall_since = None;
         loop {
-            let desired = self.desired();
+            let desired = self.refresh_desired();
             let replies = self.survey_in_time(raft.id()).await;
             let Ok(described) = Described::of(raft).await else {
                 return pending().await;
             };
             let mut survey = Survey::new(&self.server, &described, &replies);
 
-            // The server decides again once the member has stopped, when its log no longer grows.
+            // The log of a running member can grow after the comparison, so this verdict only stops
+            // the member. What becomes of its data is decided by another review after that.
             if review(&survey, self.is_complete(&survey)) != Verdict::Run {
                 return self.stop(raft).await;
             }
@@ -173,8 +177,11 @@ impl Manager {
         *self.status.shortfall.lock() = is_overdue.then(|| short.text.clone());
     }
 
-    /// Records when the member last had a quorum. Only a read proves that, because a process that
-    /// was frozen still knows a leader.
+    /// Keeps recording when the member last had a quorum. After a `force-new-cluster` elsewhere,
+    /// that time shows whether this side has gone on serving.
+    ///
+    /// Knowing a leader proves nothing, because a process that was frozen still remembers one when
+    /// it resumes. So the member makes a linearizable read, which a quorum must confirm.
     pub(super) async fn note_quorum(&self, raft: &Raft) -> Infallible {
         loop {
             let time_ms = now_ms();
@@ -193,7 +200,8 @@ impl Manager {
         }
     }
 
-    /// Returns the revision of the server's own instance, unless that follows a source.
+    /// Returns the revision of the server's own instance. Returns `None` if it cannot be read, or
+    /// if the instance is a standby that has not been promoted.
     async fn revision_in(&self, raft: &Raft, view: &View) -> Option<i64> {
         let store = Store::Raft(raft.clone());
         let layout = Layout::new(store.find_instance(&self.instance).await.ok()??);
@@ -212,14 +220,15 @@ impl Manager {
     /// changes.
     async fn pause(&self, raft: &Raft, is_settled: bool) {
         let due = Instant::now() + timers::SURVEY_INTERVAL.get();
-        let size = self.desired().len();
+        let size = self.refresh_desired().len();
         let voters = || raft.members().borrow().voters().count();
         loop {
-            self.take_requests();
+            self.lock_for_requests();
             sleep(POLL_INTERVAL).await;
 
-            let is_unchanged =
-                raft.has_current_leader() && self.desired().len() == size && voters() >= size;
+            let is_unchanged = raft.has_current_leader()
+                && self.refresh_desired().len() == size
+                && voters() >= size;
             if !is_settled || !is_unchanged || due <= Instant::now() {
                 return;
             }

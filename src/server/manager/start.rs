@@ -102,7 +102,7 @@ impl Manager {
         let has_directory_changed = || aside::identity(&self.path) != directory_identity;
 
         loop {
-            let desired = self.desired();
+            let desired = self.refresh_desired();
             let replies = self.survey(own.id, |_| true).await;
             if has_directory_changed() {
                 tracing::info!("the data directory has changed, so the server reads it again");
@@ -172,7 +172,7 @@ impl Manager {
             let refusal = anyhow!("this server has no member: {problem}");
             pending.respond(Err(refusal), Vec::new());
         }
-        self.take_requests();
+        self.lock_for_requests();
         *self.status.problem.lock() = Some(problem.to_owned());
     }
 

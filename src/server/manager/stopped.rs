@@ -18,7 +18,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-/// The contents of the files that keep a member from starting, for people.
+/// The texts in the marker files that keep a member from starting. They are meant for the operator.
 const FORKED: &str = "Another server has a history that may lack entries of this member.";
 const OUTDATED: &str = "Other servers have gone on without this member.";
 /// How long an unavailable archive delays the start of a sole voter.
@@ -29,8 +29,9 @@ impl Manager {
     /// at its data directory again.
     pub(super) async fn review_member(&self, listeners: &[Listener]) -> Result<Option<Identity>> {
         let Ok(facts) = self.on_disk(Stopped::facts).await else {
-            // The leader has shown that it has more than this member, whose state does not open
-            // either. A backup that is copied over the directory leads to this.
+            // The member's state does not open. That can happen after a backup was copied over the
+            // directory. If the member is also marked as rolled back, the leader has already shown
+            // that it has more, so the server can start empty instead of waiting for a repair.
             let is_outdated = marker::is_rolled_back(&self.path) && !marker::is_forked(&self.path);
             if is_outdated && Stopped::is_waiting_for_repair(&self.path) {
                 return self.set_aside(Reason::OutdatedCopy).await.map(|()| None);
@@ -59,7 +60,7 @@ impl Manager {
         let mut warnings = Warnings::default();
         let directory_identity = aside::identity(&self.path);
         loop {
-            self.take_requests();
+            self.lock_for_requests();
             let replies = self.survey_in_time(facts.id).await;
             if aside::identity(&self.path) != directory_identity || self.was_forced(&facts).await {
                 return Ok(None);
@@ -95,7 +96,8 @@ impl Manager {
         }
     }
 
-    /// A sole voter may have no server to ask whether its directory is an old copy.
+    /// Returns whether the member is the only voter, and the archive shows that its directory is an
+    /// old copy. Other members learn that from their peers, but a sole voter may have none to ask.
     async fn is_behind_archive(&self, survey: &Survey<'_>, facts: &Facts) -> bool {
         let is_sole_voter = facts.members.voters().map(|voter| voter.id).eq([facts.id]);
         if !is_sole_voter {
@@ -106,14 +108,16 @@ impl Manager {
         is_rolled_back(survey.own, &archived.await)
     }
 
-    /// Returns whether the offline command has changed a member that waits, and removed its markers.
+    /// Returns whether the offline `force-new-cluster` has changed the member while it was waiting.
+    /// That command removes the marker files, and `facts` is then out of date.
     async fn was_forced(&self, facts: &Facts) -> bool {
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
         let was_marked = facts.is_forked || facts.is_outdated;
         if is_marked || !was_marked {
             return false;
         }
-        // The marker is also missing if the disk is full.
+        // A missing marker is no proof, because writing it fails on a full disk. So the history
+        // must have changed too.
         let current = self.on_disk(Stopped::facts).await;
         current.is_ok_and(|current| current.history != facts.history)
     }

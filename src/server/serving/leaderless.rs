@@ -67,7 +67,11 @@ impl Serving<'_> {
         }
     }
 
-    /// Returns `None` if the copy would admit other clients than the settings do.
+    /// Opens the keyspace as this member has it, without a leader. Returns `None` if there is none,
+    /// or if it is not safe to serve.
+    ///
+    /// An ordinary start applies `--root-password-file` and checks `--instance-from`, which needs a
+    /// quorum. A copy that does not match those settings yet could admit the wrong clients.
     async fn open_copy(&self, options: &Options) -> Result<Option<Instance>> {
         let open = Instance::open_leaderless(
             &self.store,

@@ -9,6 +9,9 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 use std::path::{Path, PathBuf};
 
+/// The start of the name of every setting's environment variable.
+const VARIABLE_PREFIX: &str = "KVTOOL_";
+
 /// The source of a setting's value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Source {
@@ -81,7 +84,7 @@ impl Layers {
     ///
     /// Fails if a variable is not UTF-8, or the config file is unreadable or invalid.
     pub fn of_process(flags: &RawSettings, config_file: Option<&Path>) -> Result<Self, UsageError> {
-        let variables = variables(&variable(""))?;
+        let variables = variables(VARIABLE_PREFIX)?;
         Self::merge(flags, |name| variables.get(name).cloned(), config_file)
     }
 
@@ -95,6 +98,8 @@ impl Layers {
         environment: impl Fn(&str) -> Option<String>,
         config_file: Option<&Path>,
     ) -> Result<Self, UsageError> {
+        // `RawSettings` has a field for each flag. As a JSON object, it can be indexed by the name
+        // of a flag, which yields a string only if that flag was given.
         let flags = serde_json::to_value(flags).unwrap_or_default();
         let config_file = match config_file {
             Some(path) => Some((path, file::read(path)?)),
@@ -102,14 +107,16 @@ impl Layers {
         };
 
         let mut layers = Self::of(|key| {
-            let flag = flags[key].as_str();
-            flag.map(|text| (text.to_owned(), Source::Flag))
-                .or_else(|| from_environment(&environment, variable(key)))
-                .or_else(|| {
-                    let (path, file) = config_file.as_ref()?;
-                    let text = file.settings.get(key)?.clone();
-                    Some((text, Source::File(path.to_path_buf())))
-                })
+            if let Some(text) = flags[key].as_str() {
+                return Some((text.to_owned(), Source::Flag));
+            }
+            if let Some(found) = from_environment(&environment, variable(key)) {
+                return Some(found);
+            }
+
+            let (path, file) = config_file.as_ref()?;
+            let text = file.settings.get(key)?.clone();
+            Some((text, Source::File(path.to_path_buf())))
         });
         if let Some((_, file)) = config_file {
             layers.warnings = file.warnings;
@@ -149,8 +156,11 @@ impl Layers {
         }
     }
 
-    /// Returns a setting with this key prefix that a flag or the config file sets explicitly. The
-    /// environment does not count, because several servers may share it.
+    /// Returns a setting with this key prefix that a flag or the config file sets explicitly.
+    ///
+    /// A file from `--print-config` lists every setting, so a value in a file counts only if it
+    /// differs from the default. The environment never counts, because several servers may share
+    /// it.
     pub(super) fn find_explicit(&self, prefix: &str) -> Option<&Setting> {
         let is_asked_for = |setting: &Setting| match setting.source {
             Source::Flag => true,
@@ -199,7 +209,7 @@ pub fn from_environment(
 
 /// Returns the name of a setting's environment variable.
 pub fn variable(key: &str) -> String {
-    format!("KVTOOL_{}", key.replace('-', "_").to_uppercase())
+    format!("{VARIABLE_PREFIX}{}", key.replace('-', "_").to_uppercase())
 }
 
 #[cfg(test)]

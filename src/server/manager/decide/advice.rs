@@ -1,7 +1,8 @@
 //! Explains the decisions of `recovery` to the operator.
 
 use super::recovery::{
-    Archived, Refusal, Sign, forks, is_in_quorum, is_newer, lacks, may_lack, newest, sign_of_life,
+    ArchiveAge, Archived, Refusal, Sign, archive_age, forks, is_in_quorum, lacks, may_lack, newest,
+    sign_of_life,
 };
 use super::survey::{Peer, Survey, names};
 use crate::advice::{copy_directory, raise_revision, save_snapshot};
@@ -12,7 +13,9 @@ use crate::store::raft::running::liveness::CONTACT_TIME;
 use crate::upstream::tenants::some_of;
 use serde::{Deserialize, Serialize};
 
-/// The clients of a server that has stopped may have seen higher revisions than its cluster has.
+/// The step to take before a server gives up its own history and joins a running cluster. Its
+/// clients may have seen higher revisions than that cluster has, and must not see them a second
+/// time.
 pub(crate) const BUMP_ADVICE: &str = concat!(
     raise_revision!(),
     " (add --all-tenants to both if it has tenants)"
@@ -122,7 +125,8 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         text += &format!("; there is no response from {silent}");
     }
 
-    // A member that is healthy, but has other certificates, is silent too.
+    // A healthy member is silent too if its certificates do not match. The text includes the cause
+    // for one silent voter, so that the operator does not mistake that for a lost server.
     if let Some((server, cause)) = survey.silent.iter().find(|(server, _)| hosts_voter(server)) {
         text += &format!(" ({}: {cause})", server.name);
     }
@@ -174,7 +178,8 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
             command(survey.own, " --keep archive"),
             keep_own(survey.own)
         ),
-        // The cause may be transient, so there is no command to paste.
+        // The cause may be transient. This text therefore has no complete command that an operator
+        // could paste, and so discard the archive's writes in haste.
         ArchiveUnreadable(cause) => format!(
             "the archive may be newer than this server, but one of them cannot be read ({cause}): \
              remove the cause, and repeat this command. `kvtool backup list URL` shows what the \
@@ -211,7 +216,7 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
     let own = survey.own;
     let name = &own.server.name;
     let backup = match archived {
-        Archived::Found(backup) => Some((backup, is_newer(backup, own))),
+        Archived::Found(backup) => Some((backup, archive_age(backup, own))),
         _ => None,
     };
     let is_unread = matches!(archived, Archived::Unreadable(_));
@@ -225,7 +230,9 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         let ahead = survey.survivors().filter(|other| lacks(peer, *other));
         let in_doubt =
             (survey.survivors()).filter(|other| may_lack(peer, *other) || may_lack(*other, peer));
-        let is_behind_archive = backup.is_some_and(|(_, is_newer)| is_newer != Some(false))
+        // The archive was compared only with this server. What it has beyond this server is also
+        // taken to be missing on a survivor that has nothing more than this server.
+        let is_behind_archive = backup.is_some_and(|(_, age)| age != ArchiveAge::NotNewer)
             && (peer.server == own.server || !lacks(own, peer));
 
         let (term, index) = peer.last();
@@ -247,11 +254,12 @@ pub(in crate::server) fn choices(survey: &Survey<'_>, archived: &Archived) -> Ve
         }
     };
 
-    let archive_choice = backup.map(|(backup, is_newer)| Choice {
+    let archive_choice = backup.map(|(backup, age)| Choice {
         source: "archive".into(),
         has: backup.end.clone(),
         loses: loses(&[
-            (backup.is_behind || is_newer.is_none()).then(|| format!("writes that {name} has")),
+            (backup.is_behind || age == ArchiveAge::Forked)
+                .then(|| format!("writes that {name} has")),
             (!backup.missing.is_empty())
                 .then(|| format!("the tenants {}", some_of(&backup.missing))),
             (!survey.silent.is_empty())

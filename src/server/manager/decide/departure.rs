@@ -7,7 +7,8 @@
 use super::survey::{Peer, Survey};
 use crate::store::raft::quorum;
 
-/// Returns whether `one` can send to the member `other`. A server of 0.3.0 does not report that.
+/// Returns whether `one` can send to the member `other`. A server of release 0.3.0 reports no
+/// connections at all, and is assumed to reach every member.
 fn reaches(one: Peer<'_>, other: u64) -> bool {
     one.report.connected.is_empty() || one.report.connected.contains(&other)
 }
@@ -29,9 +30,11 @@ pub(in crate::server) fn successor(survey: &Survey<'_>) -> Option<u64> {
         .map(Peer::id)
 }
 
-/// Returns whether this server can stop without taking the quorum from a server that stays. The other
-/// voters count only if they have applied the entry `since`. `are_names_fresh` is whether the DNS
-/// caches have expired since the signal.
+/// Returns whether this server can stop without taking the quorum from a server that stays.
+///
+/// `since` is the index that this member had applied when it got the signal to stop. Other voters
+/// count only if they have caught up with it. `are_names_fresh` is whether the DNS caches have
+/// expired since that signal.
 pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fresh: bool) -> bool {
     let own = survey.own;
     let voters = own.cluster.voters().count();
@@ -40,9 +43,16 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
         return true;
     }
 
-    // If no voter that responds is going to stay, the whole cluster is being stopped. But a voter
-    // that this server cannot ask may stay, as long as some member is connected to it. If its name
-    // is still unknown once the DNS caches have expired, the cluster's records have been deleted.
+    is_whole_cluster_stopping(survey, are_names_fresh) || has_quorum_without_own(survey, since)
+}
+
+/// Returns whether no voter is going to stay, so that there is no quorum to protect.
+///
+/// A voter that has just restarted may be silent only because its name still resolves to its old
+/// address. As long as some member is connected to it, it is assumed to stay. If it is still silent
+/// once the DNS caches have expired, the cluster's records are taken to have been deleted.
+fn is_whole_cluster_stopping(survey: &Survey<'_>, are_names_fresh: bool) -> bool {
+    let own = survey.own;
     let has_responded = |id| id == own.id() || other_voters(survey).any(|peer| peer.id() == id);
     let is_silent_but_connected = |id| {
         !has_responded(id)
@@ -55,14 +65,18 @@ pub(in crate::server) fn may_leave(survey: &Survey<'_>, since: u64, are_names_fr
             .cluster
             .voters()
             .any(|voter| is_silent_but_connected(voter.id));
-    if successor(survey).is_none() && !may_silent_voter_stay {
-        return true;
-    }
+    successor(survey).is_none() && !may_silent_voter_stay
+}
 
-    // Otherwise one of the remaining voters must be linked, in both directions, to enough of them
-    // to form a quorum of all voters.
+/// Returns whether one of the remaining voters is linked, in both directions, to enough of them to
+/// form a quorum. This server still counts towards the size of that quorum, because a member that
+/// stops remains a voter: of three voters, both of the others are needed.
+fn has_quorum_without_own(survey: &Survey<'_>, since: u64) -> bool {
+    let own = survey.own;
+    let voters = own.cluster.voters().count();
     let is_current = |peer: &Peer<'_>| peer.report.has_leader && peer.report.applied >= Some(since);
-    // This server may not have applied a removal yet.
+    // This server may not have applied a removal yet, and would then count on a former voter. So a
+    // voter counts only if every member on this side still lists it.
     let is_listed = |id| (survey.side_of(own)).all(|peer| peer.cluster.members.contains_key(&id));
     let remaining = other_voters(survey)
         .filter(|peer| !peer.report.is_leaving && is_listed(peer.id()))

@@ -1,5 +1,10 @@
 //! The changes with which the leader brings the membership to the desired servers.
 //!
+//! The *desired* servers are the first `--cluster-size` of those in `--initial-cluster`. In each
+//! round, the leader asks the servers for their state and takes them one step further: an empty
+//! server becomes a learner, and a learner that has caught up becomes a voter. Once all desired
+//! servers vote, it removes the other (*surplus*) members, one in each round.
+//!
 //! Raft's strict checks refuse each change that would leave no quorum of healthy members. The next
 //! round then tries again.
 
@@ -18,7 +23,8 @@ pub(in crate::server) struct Leader<'a> {
     pub(in crate::server) keeps_all: bool,
     /// The IDs of the members to which the leader has a connection.
     pub(in crate::server) connected: &'a [u64],
-    /// A learner is promoted once it has applied this entry, which the leader had a round ago.
+    /// The index that the leader had applied a round ago. A learner is promoted once it has applied
+    /// that entry. Under a steady load, it might never reach the leader's current index.
     pub(in crate::server) earlier: u64,
 }
 
@@ -35,7 +41,7 @@ pub(in crate::server) enum Removal {
 impl Leader<'_> {
     /// Returns the next member to remove. Those that are down go first, because each of them counts
     /// against the quorum. The leader itself goes last.
-    fn surplus(&self) -> Option<&Member> {
+    fn next_surplus(&self) -> Option<&Member> {
         let is_desired = |member: &Member| {
             self.keeps_all || self.desired.iter().any(|server| server.hosts(member))
         };
@@ -57,7 +63,9 @@ impl Leader<'_> {
     pub(in crate::server) fn must_ask(&self, server: &Server) -> bool {
         let is_settled =
             (self.voter_at(server)).is_some_and(|voter| self.connected.contains(&voter.id));
-        match self.surplus() {
+        // A removal needs the agreement of the desired servers and of the present members. Without
+        // one, only a desired server that is not yet a connected voter can need a change.
+        match self.next_surplus() {
             Some(_) => self.desired.contains(server) || server.member_in(self.cluster).is_some(),
             None => self.desired.contains(server) && !is_settled,
         }
@@ -109,36 +117,14 @@ impl Leader<'_> {
     /// server is a voter.
     pub(in crate::server) fn removal(&self, survey: &Survey<'_>) -> Removal {
         let voters = self.desired.iter().map(|server| self.voter_at(server));
-        let Some((surplus, voters)) = self.surplus().zip(voters.collect::<Option<Vec<_>>>()) else {
+        let Some(surplus) = self.next_surplus() else {
+            return Removal::None;
+        };
+        let Some(voters) = voters.collect::<Option<Vec<_>>>() else {
             return Removal::None;
         };
 
-        // While a new size spreads, the leader may still have the old one, or a mistyped one. All
-        // servers that stay must therefore agree, and so must a quorum of the present voters.
-        // A server that is being stopped consents, since it may never learn the new size.
-        let consents =
-            |peer: &Peer<'_>| peer.report.is_stopping && !self.desired.contains(peer.server);
-        let agrees = |peer: &Peer<'_>| {
-            peer.waiting().is_none()
-                && (peer.report.desired == survey.own.report.desired || consents(peer))
-        };
-        let agreeing = || survey.responding().filter(agrees);
-        let votes = agreeing().filter(|peer| self.voter_at(peer.server).is_some());
-        let has_quorum = votes.count() >= quorum(self.cluster.voters().count());
-
-        let is_awaited = |server: &&Server| {
-            !agreeing().any(|peer| peer.server == *server)
-                && (self.desired.contains(server) || !has_quorum)
-        };
-        let asked = survey.others().map(|peer| peer.server);
-        let asked = asked.chain(survey.silent.iter().map(|(server, _)| *server));
-        let awaited = Vec::from_iter(asked.filter(is_awaited).map(|server| server.name.as_str()));
-        if !awaited.is_empty() || !has_quorum {
-            let others = if awaited.is_empty() {
-                "a quorum of the members".to_owned()
-            } else {
-                awaited.join(", ")
-            };
+        if let Some(others) = self.missing_agreement(survey) {
             return Removal::Wait(format!(
                 "no member is removed until the same --cluster-size, --initial-cluster and \
                  --restore-from are in effect on {others}"
@@ -157,6 +143,42 @@ impl Leader<'_> {
             ));
         }
         Removal::Remove(surplus.id)
+    }
+
+    /// Names the servers that must still adopt the leader's settings before it removes a member.
+    /// Returns `None` if enough of them agree.
+    ///
+    /// A new size reaches the servers one by one, so the leader may still have the old one, or a
+    /// mistyped one. If it acted alone, successive leaders would undo each other's changes, and one
+    /// typo could remove a majority. All desired servers must therefore agree, and so must a quorum
+    /// of the present voters.
+    fn missing_agreement(&self, survey: &Survey<'_>) -> Option<String> {
+        // A surplus server that is being stopped consents. It may never learn the new size, because
+        // a kubelet no longer updates the files of a pod that is being deleted.
+        let consents =
+            |peer: &Peer<'_>| peer.report.is_stopping && !self.desired.contains(peer.server);
+        let agrees = |peer: &Peer<'_>| {
+            peer.waiting().is_none()
+                && (peer.report.desired == survey.own.report.desired || consents(peer))
+        };
+        let agreeing = || survey.responding().filter(agrees);
+        let votes = agreeing().filter(|peer| self.voter_at(peer.server).is_some());
+        let has_quorum = votes.count() >= quorum(self.cluster.voters().count());
+
+        let is_awaited = |server: &&Server| {
+            !agreeing().any(|peer| peer.server == *server)
+                && (self.desired.contains(server) || !has_quorum)
+        };
+        let asked = survey.others().map(|peer| peer.server);
+        let asked = asked.chain(survey.silent.iter().map(|(server, _)| *server));
+        let awaited = Vec::from_iter(asked.filter(is_awaited).map(|server| server.name.as_str()));
+        if !awaited.is_empty() {
+            return Some(awaited.join(", "));
+        }
+        if !has_quorum {
+            return Some("a quorum of the members".to_owned());
+        }
+        None
     }
 }
 

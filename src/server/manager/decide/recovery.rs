@@ -1,4 +1,13 @@
 //! Decides what `force-new-cluster --online` does. No server repairs a lost quorum by itself.
+//!
+//! A cluster that has lost most of its members cannot elect a leader. The operator then runs the
+//! command on a server that is left, and the cluster continues from one history: that server's log,
+//! or the backup in `--restore-from` (the *archive*). [`plan`] guards against two mistakes:
+//!
+//! - The missing members may only be unreachable, so that two clusters would take writes.
+//! - Another server or the archive may have committed writes that the chosen history lacks.
+//!
+//! The module `survey` defines the terms *survivor*, *silent*, *generation*, *side* and *working*.
 
 use super::survey::{Peer, Survey};
 use crate::mvcc::keyspace::bump::clock_revision;
@@ -45,8 +54,9 @@ pub(in crate::server) struct Backup {
     pub(in crate::server) generation: Option<u64>,
     /// The ancestors of that generation, unless it is a copy that ran on other servers.
     pub(in crate::server) ancestors: Vec<u64>,
-    /// Whether the keys or the users of an instance are newer in the archive, and whether any are older.
+    /// Whether the archive has newer keys or users than the member, for any instance.
     pub(in crate::server) is_ahead: bool,
+    /// Whether it has older ones for any instance. An archive can be both ahead and behind.
     pub(in crate::server) is_behind: bool,
     /// Whether the backup has seen entries after the end of the log. They may have changed leases.
     pub(in crate::server) has_later_index: bool,
@@ -94,32 +104,45 @@ pub(in crate::server) enum Sign<'a> {
     RecentContact,
 }
 
+/// Orders survivors of different generations, whose terms and indexes cannot be compared. The first
+/// field that differs decides, and the greater value counts as newer.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct GenerationRank {
+    /// Whether the survivor's own membership lists it at its server's address. A volume that was
+    /// mounted from another installation fails this test, however recent its data is.
+    is_at_own_address: bool,
+    /// Whether any survivor of the generation is not marked as forked.
+    has_unforked_member: bool,
+    /// The start time and the ID of the generation.
+    generation: Option<(i64, u64)>,
+    /// Breaks a tie in the same way on all servers.
+    cluster_id: u64,
+}
+
+impl GenerationRank {
+    fn of(survey: &Survey<'_>, peer: Peer<'_>) -> Self {
+        let listed = peer.server.member_in(&peer.cluster);
+        let has_unforked_member = survey
+            .survivors()
+            .any(|member| member.has_generation_of(peer) && !member.report.is_forked);
+
+        Self {
+            is_at_own_address: listed.is_some_and(|member| member.id == peer.id()),
+            has_unforked_member,
+            generation: peer
+                .generation()
+                .map(|generation| (generation.started_ms, generation.id)),
+            cluster_id: peer.cluster.cluster_id,
+        }
+    }
+}
+
 /// Orders two survivors, so that the one with the newer history is greater.
-fn by_age(survey: &Survey<'_>, one: &Peer<'_>, other: &Peer<'_>) -> Ordering {
-    if one.has_generation_of(*other) {
+fn compare_recency(survey: &Survey<'_>, one: Peer<'_>, other: Peer<'_>) -> Ordering {
+    if one.has_generation_of(other) {
         return one.last().cmp(&other.last());
     }
-
-    // Between generations, the first of these values that differs decides.
-    let rank = |peer: &Peer<'_>| {
-        // A volume from another installation has members at other addresses.
-        let listed = peer.server.member_in(&peer.cluster);
-        let is_at_own_address = listed.is_some_and(|member| member.id == peer.id());
-        let started = peer
-            .generation()
-            .map(|generation| (generation.started_ms, generation.id));
-        let mut members = survey
-            .survivors()
-            .filter(|member| member.has_generation_of(*peer));
-        let have_all_forked = members.all(|member| member.report.is_forked);
-        (
-            is_at_own_address,
-            !have_all_forked,
-            started,
-            peer.cluster.cluster_id,
-        )
-    };
-    rank(one).cmp(&rank(other))
+    GenerationRank::of(survey, one).cmp(&GenerationRank::of(survey, other))
 }
 
 /// Returns whether the log of `keeper` lacks entries that `other` has committed. `keeper` is the
@@ -129,6 +152,9 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     let is_in_log = match keeper.compare(other) {
         Relation::Contains => true,
         Relation::Forked => false,
+        // `compare` covers only the entries that a member knows to be committed. A follower often
+        // has more: it may have stored entry 10, and lost its leader before it learned that 10 was
+        // committed. So the end of the log decides, as it does in a Raft election.
         Relation::Behind | Relation::Unknown => {
             let (_, keeper_last_index) = keeper.last();
             let (_, other_committed_index) = other.committed();
@@ -140,19 +166,22 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     !is_in_log && !keeper.abandons(other)
 }
 
-/// Returns whether only Raft's election restriction suggests that the uncommitted end of `keeper`'s
-/// log has what `other` has committed. Old copies can elect a leader that lacks those entries, so
-/// they are certain to be there only if that end continues a term which both members have recorded.
+/// Returns whether [`lacks`] finds nothing missing in the log of `keeper`, but cannot be sure.
+///
+/// Suppose that `other` has committed up to entry 10 in term 2. `keeper` has committed up to 8, and
+/// its log ends at 12 in term 3. In Raft, the leader of term 3 must have had entries 9 and 10. But
+/// members that were started from old copies of their disks can elect a leader without them. The
+/// entries are certain to be there only if the log ends in a term that both members have recorded.
 pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     let (keeper_last_term, _) = keeper.last();
     let (other_committed_term, _) = other.committed();
-    let is_one_term = keeper.report.history.as_ref().is_some_and(|history| {
+    let ends_in_shared_term = keeper.report.history.as_ref().is_some_and(|history| {
         history.has_batch_of_term()
             && keeper_last_term == history.term()
             && other_committed_term == history.term()
     });
     keeper.compare(other) == Relation::Behind
-        && !(is_one_term || lacks(keeper, other) || keeper.abandons(other))
+        && !(ends_in_shared_term || lacks(keeper, other) || keeper.abandons(other))
 }
 
 /// Returns the survivors of the same cluster that have committed entries which `keeper` may lack.
@@ -166,13 +195,15 @@ pub(super) fn forks<'a>(survey: &Survey<'a>, keeper: Peer<'a>) -> impl Iterator<
 pub(super) fn newest<'a>(survey: &Survey<'a>) -> Option<Peer<'a>> {
     survey
         .survivors()
-        .max_by(|one, other| by_age(survey, one, other))
+        .max_by(|one, other| compare_recency(survey, *one, *other))
 }
 
 /// Returns whether the server's member belongs to a cluster that has a quorum.
 pub(super) fn is_in_quorum(survey: &Survey<'_>) -> bool {
     let own = survey.own;
-    // A cluster that an earlier release has forced or restored has no generation of its own.
+    // A cluster that an earlier release has forced or restored has no generation of its own, so it
+    // seems to be on the side of the members that it has left behind. A peer that has a leader
+    // therefore counts only if its membership still lists this member.
     let includes_own =
         |peer: Peer<'_>| !peer.report.has_leader || peer.cluster.members.contains_key(&own.id());
     !own.is_out() && (survey.working()).any(|peer| peer.is_on_side_of(own) && includes_own(peer))
@@ -211,9 +242,13 @@ pub(super) fn sign_of_life<'a>(survey: &Survey<'a>) -> Option<Sign<'a>> {
     has_recent_contact(survey).then_some(Sign::RecentContact)
 }
 
-/// Returns whether a recovery has raised this server's revision, and nothing has raised that of the
-/// working cluster since.
-fn would_go_back(survey: &Survey<'_>) -> bool {
+/// Returns whether this server's clients would see the revision go back if it joined the working
+/// cluster.
+///
+/// A recovery raises the revision to a value that it derives from the clock. If this server was
+/// recovered while the original cluster kept running, its clients have seen revisions far above
+/// those of that cluster. That holds until the cluster's revision has been raised as well.
+fn would_lower_revision(survey: &Survey<'_>) -> bool {
     let own = survey.own;
     let recovered_generation = own
         .generation()
@@ -255,18 +290,18 @@ pub(in crate::server) fn plan<'a>(
         return Err(Refusal::HasQuorum);
     }
 
-    let has_rival = survey.working().any(|peer| peer.server != own.server);
+    let has_quorum_elsewhere = survey.working().any(|peer| peer.server != own.server);
     if request.keep == Keep::Cluster {
-        if would_go_back(survey) {
+        if would_lower_revision(survey) {
             return Err(Refusal::RevisionBehind);
         }
-        if !has_rival {
+        if !has_quorum_elsewhere {
             return Err(Refusal::NothingToJoin);
         }
         return Ok(Plan::Join);
     }
 
-    if !has_rival
+    if !has_quorum_elsewhere
         && !request.even_if_alive
         && let Some(sign) = sign_of_life(survey)
     {
@@ -278,7 +313,7 @@ pub(in crate::server) fn plan<'a>(
         return Ok(Plan::Force(abandon(survey, others)));
     }
 
-    if has_rival {
+    if has_quorum_elsewhere {
         return Err(Refusal::HasQuorum);
     }
     let is_newest = newest(survey).is_some_and(|peer| peer.server == own.server);
@@ -295,7 +330,11 @@ pub(in crate::server) fn plan<'a>(
         Archived::Nothing if insists_on_archive => return Err(Refusal::NoBackup),
         Archived::Nothing => false,
         Archived::Found(_) if insists_on_archive => true,
-        Archived::Found(backup) => is_newer(backup, own).ok_or(Refusal::ArchiveForked)?,
+        Archived::Found(backup) => match archive_age(backup, own) {
+            ArchiveAge::Newer => true,
+            ArchiveAge::NotNewer => false,
+            ArchiveAge::Forked => return Err(Refusal::ArchiveForked),
+        },
     };
     if !takes_archive {
         return Ok(Plan::Force(Vec::new()));
@@ -305,25 +344,43 @@ pub(in crate::server) fn plan<'a>(
     Ok(Plan::Restore(abandon(survey, related)))
 }
 
-/// Returns whether the archive is newer than the member `own`, or `None` if neither history is known
-/// to replace the other.
-pub(super) fn is_newer(backup: &Backup, own: Peer<'_>) -> Option<bool> {
+/// How the history in the archive relates to that of a member.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ArchiveAge {
+    Newer,
+    NotNewer,
+    /// Each may have writes that the other lacks, so the operator must choose.
+    Forked,
+}
+
+/// Compares the archive with the member `own`.
+pub(super) fn archive_age(backup: &Backup, own: Peer<'_>) -> ArchiveAge {
     if let Some((archived, generation)) = backup.generation.zip(own.generation()) {
-        // The member's generation replaces an ancestor, unless that ancestor has gone on.
+        // The archive may still hold the generation from which this member was recovered. That is
+        // normally just an old backup. But if it is ahead, or was written after the recovery, then
+        // the old cluster has gone on, and each history may have writes that the other lacks.
         if generation.ancestors.contains(&archived) {
             let has_gone_on = backup.is_ahead || backup.time_ms > generation.started_ms;
-            return if has_gone_on { None } else { Some(false) };
+            if has_gone_on {
+                return ArchiveAge::Forked;
+            }
+            return ArchiveAge::NotNewer;
         }
         if archived != generation.id {
-            return None;
+            return ArchiveAge::Forked;
         }
     }
 
     let lacks_writes = backup.is_behind || !backup.missing.is_empty();
-    if lacks_writes {
-        return if backup.is_ahead { None } else { Some(false) };
+    if lacks_writes && backup.is_ahead {
+        ArchiveAge::Forked
+    } else if lacks_writes {
+        ArchiveAge::NotNewer
+    } else if backup.is_ahead || backup.has_later_index {
+        ArchiveAge::Newer
+    } else {
+        ArchiveAge::NotNewer
     }
-    Some(backup.is_ahead || backup.has_later_index)
 }
 
 /// Returns whether the archive shows that a sole voter is an old copy. Nothing is committed without
@@ -337,8 +394,11 @@ pub(in crate::server) fn is_rolled_back(own: Peer<'_>, archived: &Archived) -> b
     is_ahead || backup.ancestors.contains(&own.id)
 }
 
-/// Returns the data that the operator gives up with `peers`. A cluster with a quorum is given up as
-/// a whole.
+/// Returns the data that the operator gives up with `peers`.
+///
+/// A member without a quorum is given up only as far as it has committed now, so that the decision
+/// does not cover writes that the operator could not know of. A cluster with a quorum may commit
+/// more at any moment, so all of its members are given up, whatever their index.
 fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Vec<Abandoned> {
     let mut abandoned = Vec::new();
     for peer in peers {

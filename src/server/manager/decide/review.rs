@@ -1,5 +1,13 @@
 //! Decides whether a member may run. A server asks before it starts its member, and again while that
 //! member runs.
+//!
+//! Raft assumes that there is one history and that no disk goes back in time. Both can fail: an
+//! operator may force a new cluster while the old one is only unreachable, or start a server from
+//! an old copy of its data directory. A member that finds itself on the losing side stops. Its
+//! server then *sets it aside* (moves its data to the directory `replaced`, and joins as an empty
+//! server), or waits for the operator if that could lose writes.
+//!
+//! The module `survey` defines the terms *survivor*, *out*, *generation* and *side*.
 
 use super::survey::{Peer, Survey};
 use crate::store::raft::{Member, Relation, quorum};
@@ -86,7 +94,9 @@ fn review_outranked(own: Peer<'_>, superiors: &[Peer<'_>]) -> Verdict {
         return Verdict::SetAside(Reason::Abandoned);
     }
 
-    // An earlier generation has lower revisions, which the operator may have to raise.
+    // A recovery raises the revision. If this member joined a generation that began before its own,
+    // its clients could see the revision go back, even though no entry is lost. It therefore waits
+    // for the operator, who may have to raise the other side's revision first.
     let started = |peer: Peer<'_>| peer.generation().map(|generation| generation.started_ms);
     let can_take_over = |peer: &Peer<'_>| peer.can_replace(own) && started(*peer) >= started(own);
     if superiors.iter().any(can_take_over) {
@@ -116,7 +126,9 @@ fn review_within_side(survey: &Survey<'_>) -> Verdict {
     }
 
     let has_entries = |peer: Peer<'_>| match peer.compare(own) {
-        // Within one generation, only an old copy of a directory can cause a fork.
+        // The recorded terms do not reach back far enough to compare the logs. Within a generation,
+        // only an old copy of a directory can cause a fork. So unless this member is marked as
+        // forked, the committed indexes decide.
         Relation::Unknown => !own.report.is_forked && peer.committed().1 >= own.committed().1,
         relation => relation == Relation::Contains,
     };
@@ -187,11 +199,15 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
 fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let side = || survey.side_of(old);
 
-    // 0.4.0 lacks this rule, and both sides must agree on which of them stops.
+    // Both sides must agree on which of them stops. A server of release 0.4.0 ranks the sides
+    // without this rule, and can be recognized because it reports no `served_ms`.
     let do_all_know_rule = side()
         .chain([forced])
         .all(|peer| peer.report.served_ms.is_some());
 
+    // `served_ms` is when a member last confirmed a quorum, and it is only updated from time to
+    // time. A side that is serving right now gets the benefit of that lag: if the other side was
+    // forced at 12:00:10, a confirmation at 12:00:06 counts.
     let can_elect = survey.can_elect(old);
     let lag_ms = if can_elect && survey.has_leader(old) {
         SERVED_LAG_MS
@@ -203,10 +219,13 @@ fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
         .map(|generation| generation.started_ms - lag_ms);
     let has_served = side().any(|peer| peer.report.served_ms > forced_ms);
 
-    // A quorum may commit at any moment, so what it has now must not decide.
+    // Stopping the old side loses writes if it has entries that the forced member lacks. A side
+    // with a leader may commit such an entry at any moment, so it counts even if it has none yet.
     let may_lose_writes = survey.has_leader(old) || side().any(|peer| !forced.can_replace(peer));
 
-    // An old copy has no claim once the servers of its quorum belong to the new generation.
+    // The old side may be just an old copy of a directory, whose fellow voters have long since
+    // joined the new generation. It has a claim only while a quorum of its voters has not done so.
+    // A server that is only a learner there has not left, if the old side can still elect a leader.
     let has_left = |voter: &Member| {
         let mut members = forced.cluster.members.values();
         members.any(|new_member| {

@@ -25,7 +25,9 @@ impl<'a> Reply<'a> {
     /// Takes what has come from the URLs of `server`. It counts only if that server has sent it.
     pub(in crate::server) fn new(server: &'a Server, outcome: Result<Described, String>) -> Self {
         let outcome = outcome.and_then(|described| {
-            // A server of 0.3.0 names its URLs only while it waits to become a member.
+            // An outdated DNS record can lead to another server, whose reply would then be counted
+            // twice. So a reply names the URLs of its sender. One without URLs is accepted, because
+            // a server of release 0.3.0 names them only while it waits to become a member.
             let waiting = described.waiting().map(|member| &member.peer_urls);
             let urls = waiting.unwrap_or(&described.report.urls);
             if urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
@@ -86,7 +88,8 @@ impl<'a> Peer<'a> {
         (self.report.last_term, self.report.last_index)
     }
 
-    /// Returns the member ID. A server of 0.3.0 does not report it.
+    /// Returns the member ID, or 0 if it is unknown. A server of release 0.3.0 does not report its
+    /// ID, which is then looked up in its membership by its address.
     pub(super) fn id(self) -> u64 {
         match self.report.id {
             0 => self
@@ -137,7 +140,8 @@ impl<'a> Peer<'a> {
         })
     }
 
-    /// Returns whether `other` loses nothing that it should keep if it joins this member.
+    /// Returns whether `other` may drop its data and join this member. That requires that this
+    /// member has all that `other` has committed, or that the operator has given that data up.
     pub(super) fn can_replace(self, other: Self) -> bool {
         self.compare(other) == Relation::Contains || self.abandons(other)
     }
@@ -216,6 +220,9 @@ impl<'a> Survey<'a> {
     }
 
     /// Returns the peer and client URLs of the silent servers, if the survivors have no quorum.
+    ///
+    /// The caller tries to connect to them. A server that accepts a connection may be alive
+    /// although it does not respond, so a recovery must not take it for lost.
     pub(in crate::server) fn missing_urls(&self) -> Vec<(&'a Server, &'a str)> {
         let is_lost = self.survivors().next().is_some() && self.working().next().is_none();
         if !is_lost {
@@ -243,7 +250,8 @@ impl<'a> Survey<'a> {
         let side = Vec::from_iter(self.side_of(peer));
         let can_win = |candidate: &Peer<'_>| {
             // As in Raft, a member votes only for a log that is at least as up to date as its own.
-            // It may also report a `least` entry, before which the candidate's log must not end.
+            // A member may also know that another server has committed a later entry (`least`). It
+            // then refuses its vote to a candidate whose log ends before that entry.
             let would_vote = |id| {
                 side.iter().any(|member| {
                     let least = (member.report.least_term, member.report.least_index);
