@@ -86,7 +86,9 @@ impl Registry {
         let urls = texts(&config.advertised);
         let id = member_id(&urls, &self.token, None);
         let entries: Vec<_> = urls.iter().map(|url| format!("{name}={url}")).collect();
-        let (size, initial_cluster) = self.find(&format!("{id:x}"), &entries.join(",")).await?;
+        let (size, initial_cluster) = self
+            .register(&format!("{id:x}"), &entries.join(","))
+            .await?;
         tracing::info!(founders = initial_cluster, "discovered the cluster members");
 
         let discovered = config
@@ -103,11 +105,11 @@ impl Registry {
 
     /// Registers a member and waits for the others. Returns the cluster size and the members'
     /// entries.
-    async fn find(&self, id: &str, entry: &str) -> Result<(usize, String)> {
+    async fn register(&self, id: &str, entry: &str) -> Result<(usize, String)> {
         let dialer = Dialer::new(&self.servers).context("discovery")?;
         let mut failures = 0;
         loop {
-            match self.try_find(&dialer, id, entry, &mut failures).await {
+            match self.try_register(&dialer, id, entry, &mut failures).await {
                 Err(error) if is_transient(&error) => {
                     failures = DOUBLINGS_MAX.min(failures + 1);
                     let pause = Duration::from_secs(1 << failures);
@@ -121,9 +123,9 @@ impl Registry {
         }
     }
 
-    /// Makes one attempt of [`find`](Self::find). Each successful read after the registration
+    /// Makes one attempt of `register`. Each successful read after the registration
     /// resets `failures`, so that the next retry has a short pause again.
-    async fn try_find(
+    async fn try_register(
         &self,
         dialer: &Dialer,
         id: &str,
@@ -131,7 +133,9 @@ impl Registry {
         failures: &mut u32,
     ) -> Result<(usize, String)> {
         let mut client = dialer.connect().await?;
-        self.read(&client).await?.check(id)?;
+        // A member that comes too late leaves no key behind. Others may still register between this
+        // read and the put, so the check is repeated after it.
+        self.read(&client).await?.check_not_full(id)?;
 
         let put = PutRequest {
             key: self.key(&format!("members/{id}")).into(),
@@ -142,7 +146,7 @@ impl Registry {
 
         loop {
             let registered = self.read(&client).await?;
-            registered.check(id)?;
+            registered.check_not_full(id)?;
             *failures = 0;
             if let Some(initial_cluster) = registered.initial_members() {
                 return Ok((registered.size, initial_cluster));
@@ -153,7 +157,7 @@ impl Registry {
                 size = registered.size,
                 "waiting for other members to register"
             );
-            self.changed(&client, registered.revision).await?;
+            self.wait_for_change(&client, registered.revision).await?;
             client = dialer.connect_again(&client).await?;
         }
     }
@@ -177,7 +181,7 @@ impl Registry {
     }
 
     /// Waits until the registered members may have changed since `revision`.
-    async fn changed(&self, client: &Client, revision: i64) -> Result<()> {
+    async fn wait_for_change(&self, client: &Client, revision: i64) -> Result<()> {
         let range = KeyRange::prefix(self.key("members/").as_bytes());
         let mut watch = client.watch.clone();
         let (_requests, mut responses) =
@@ -232,6 +236,8 @@ impl Registered {
         let valid_size = size.parse().ok().filter(|size| *size > 0);
         let size = valid_size.with_context(|| format!("size key is bad: {size}: {}", advice()))?;
 
+        // Sorting by the create revision gives all members the same order of registration, so that
+        // they agree on which of them are the first.
         members.sort_unstable();
         let members = members.into_iter().map(|(_, id, entry)| (id, entry));
         Ok(Self {
@@ -242,7 +248,7 @@ impl Registered {
     }
 
     /// Fails if the cluster is already full without this member.
-    fn check(&self, id: &str) -> Result<()> {
+    fn check_not_full(&self, id: &str) -> Result<()> {
         let mut initial = self.members.iter().take(self.size);
         if self.members.len() < self.size || initial.any(|(member, _)| member == id) {
             return Ok(());
@@ -310,7 +316,7 @@ mod tests {
         let found = registered(&keys).unwrap();
         assert_eq!(found.initial_members().as_deref(), Some(expected));
         for (id, has_place) in [("1", true), ("3", true), ("2", false), ("4", false)] {
-            let checked = found.check(id).map_err(|error| error.to_string());
+            let checked = found.check_not_full(id).map_err(|error| error.to_string());
             let is_full = checked.is_err_and(|error| error.starts_with("cluster is full: 2 "));
             assert_eq!(is_full, !has_place, "{id}");
         }
@@ -321,7 +327,7 @@ mod tests {
         let found = registered(&[("_config/size", "2", 3), ("members/1", "b=http://b:1", 6)]);
         let found = found.unwrap();
         assert_eq!(found.initial_members(), None);
-        assert!(found.check("1").is_ok() && found.check("2").is_ok());
+        assert!(found.check_not_full("1").is_ok() && found.check_not_full("2").is_ok());
     }
 
     #[tokio::test]
@@ -341,7 +347,7 @@ mod tests {
             server.put(&key, "b=http://b:1").await;
             anyhow::Ok(())
         };
-        let found = tokio::try_join!(registry.find("1", "a=http://a:1"), other);
+        let found = tokio::try_join!(registry.register("1", "a=http://a:1"), other);
         let ((size, initial_cluster), ()) = found.unwrap();
         assert_eq!((size, &*initial_cluster), (2, "a=http://a:1,b=http://b:1"));
     }

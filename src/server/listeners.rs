@@ -61,6 +61,7 @@ pub(super) async fn bind_all(
 
     let mut listeners = Vec::with_capacity(urls.len());
     for (index, url) in urls.iter().enumerate() {
+        // The first URL with a port binds it, on behalf of the later ones too.
         let shares_port = |other: &HostUrl| other.shares_port(url);
         if urls[..index].iter().any(shares_port) {
             continue;

@@ -95,14 +95,16 @@ impl LogFile {
 
         let permissions = self.file.metadata()?.permissions();
         match fs::rename(&self.path, &rotated) {
-            // An operator has deleted the file.
+            // If an operator has deleted the file, there is nothing to rename. The log still needs
+            // a new file.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             renamed => renamed?,
         }
         self.file = Self::open(&self.path, None)?.file;
         self.file.set_permissions(permissions)?;
 
-        // The next lines must not wait for the compression.
+        // Compressing a large file is slow, and logging would block for that long. So it runs on a
+        // thread of its own.
         let compress_and_prune = move || {
             let compressed = if rotation.compress {
                 compress(&rotated)

@@ -1,4 +1,14 @@
 //! Starts a Raft member by bootstrapping, joining or restarting.
+//!
+//! A member needs its own ID and the addresses of its peers. They come from one of three places:
+//!
+//! - To *bootstrap*, each initial member derives all IDs from `--initial-cluster` and the token.
+//! - To *join*, a member that was added to a running cluster fetches the membership from a peer,
+//!   and finds itself there by its peer URLs.
+//! - To *restart*, a member reads both from its data directory.
+//!
+//! A member that has lost its data must not start under its old ID, because it has forgotten its
+//! votes. The first two ways therefore ask the peers whether that ID has started before.
 
 use super::listeners::texts;
 use super::peer_urls;
@@ -143,9 +153,12 @@ pub(super) async fn start(
     let member = raft.clone();
     crate::runtime::task::spawn(async move {
         let follow = || Arc::clone(&links).follow(member.id(), peer_view.clone(), member.members());
-        // `follow` returns true if a peer reports that this member was removed.
+        // `follow` returns true if a peer reports that this member was removed. That report may
+        // come from a member on which `force-new-cluster` was run, which takes all others for
+        // removed even if their cluster still works. A server with a manager therefore keeps going,
+        // and leaves it to the manager to compare the histories. Any other server believes the
+        // report.
         while follow().await {
-            // A forced member reports all others as removed, so a manager compares the histories.
             if member.management().is_none() {
                 return member.expel().await;
             }
@@ -348,7 +361,9 @@ pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64
         .iter()
         .map(|url| Box::pin(fetch_members(&dialer, url)));
     let (known, _) = select_ok(requests).await.ok()?;
-    // An ordinary restart must not wait for outdated names in the flags to resolve.
+    // `check_membership` may wait for the names in the flags to resolve, and those can be outdated.
+    // An ordinary restart must not be delayed by that, so the check is skipped unless the cluster
+    // waits for some member.
     unstarted(&known).next()?;
     check_membership(config, own, known)
         .await
@@ -417,7 +432,8 @@ async fn check_new(own_id: u64, cluster: &Members, dialer: &Dialer) -> Result<()
     Ok(())
 }
 
-/// Returns whether the cluster has seen this member start before, or has removed it.
+/// Returns whether the cluster has seen this member start before, or has removed it. A member is
+/// added with only its peer URLs, and publishes its client URLs when it first starts.
 fn has_started(id: u64, cluster: &Members) -> bool {
     let member = cluster.members.get(&id);
     member.is_none_or(|member| !member.client_urls.is_empty())
@@ -434,8 +450,11 @@ fn peer_urls_of(member: &Member) -> Vec<HostUrl> {
     urls.filter_map(|url| url.parse().ok()).collect()
 }
 
-/// Returns the URLs of each member in `--initial-cluster`. Only the cluster knows which of the URLs
-/// without a name belong together.
+/// Returns the URLs of each member in `--initial-cluster`.
+///
+/// A member that has not started yet has no name, so the flag can read `a=URL1,=URL2,=URL3`. That
+/// does not show whether the last two URLs belong to one member or to two. Neighboring URLs without
+/// a name are therefore grouped by the member of `known` that has them.
 fn listed_members<'a>(config: &'a ClusterConfig, known: &Members) -> Vec<&'a [HostUrl]> {
     let owner = |url: &HostUrl| {
         known
@@ -484,7 +503,9 @@ async fn check_membership(
         .map(|member| (member.id, peer_urls_of(member)))
         .unzip();
 
-    // Pair the equal texts first, so that the names of those members need not resolve.
+    // Each listed member is paired with one actual member, which then leaves the candidates. Those
+    // whose URLs are spelled the same go first. Their host names then never have to be resolved,
+    // which could fail for a member that is down.
     listed.sort_by_key(|urls| peer_urls::find_literally(urls, &actual).is_none());
     let mut own_id = 0;
     for urls in listed {

@@ -57,6 +57,8 @@ pub(super) fn find_now(
         return Ok(Some(index));
     }
 
+    // A name that does not resolve must not hide a later candidate that matches. So its error is
+    // kept, and returned only if no candidate does.
     let mut unresolved = None;
     let mut is_same_host = |one: &str, other: &str| {
         let compared = share_an_address(one, other);
@@ -107,8 +109,8 @@ fn is_literally_same(one: &str, other: &str) -> bool {
     }
 }
 
-/// etcd compares only the first address of each host. Any address counts here, because resolvers
-/// order them differently.
+/// Returns whether two hosts have an IP address in common. etcd compares only the first address of
+/// each host. Any address counts here, because resolvers order them differently.
 fn share_an_address(one: &str, other: &str) -> Result<bool, Unresolved> {
     let is_local = |host: &str| host.eq_ignore_ascii_case("localhost");
     if is_literally_same(one, other) || is_local(one) || is_local(other) {

@@ -165,6 +165,8 @@ impl InitialMembersArgs {
             &self.initial_advertise_peer_urls,
             &self.initial_cluster_token,
         ];
+        // clap fills `initial_cluster` from the flag or from the variable. The value is known to
+        // come from the flag only if it differs from the variable.
         let is_list_from_flag = members.is_some() && members != variable.as_ref();
         is_list_from_flag || others.into_iter().any(Option::is_some)
     }
@@ -189,6 +191,8 @@ impl InitialMembers {
         }
 
         let (members, unlisted) = Self::validate(&layers, &name, &advertised, false)?;
+        // `unlisted` results from comparing the URLs as text. It stands only if they also differ
+        // once their names are resolved.
         let listed = Vec::from_iter(members.initial.get(&name).cloned());
         match (unlisted, peer_urls::find_now(&advertised, &listed)) {
             (Some(unlisted), Ok(None)) => Err(unlisted),
@@ -207,8 +211,9 @@ impl InitialMembers {
         let cluster = layers.get("initial-cluster");
         let is_name_character = |letter: char| letter.is_alphanumeric() || ".-_".contains(letter);
         let mut initial = match parse(cluster, initial_cluster) {
-            // A member with data ignores a value that is only a word. A list of addresses must
-            // still be valid, because it shows whether this member is outdated.
+            // A member with data reads its membership from disk, so it can ignore a placeholder
+            // such as `none`. A malformed list of addresses is still an error, because the member
+            // asks the servers in that list whether its own data is outdated.
             Err(error) if is_restart && cluster.text.chars().all(is_name_character) => {
                 tracing::warn!(%error, "ignoring --initial-cluster, because this member has data");
                 BTreeMap::new()

@@ -1,4 +1,13 @@
 //! Divides the memory limit between the caches, the store and the clients (ADR 59).
+//!
+//! The limit is divided in three steps:
+//!
+//! 1. The store and the server itself get what they need under full load (`store_bytes`).
+//! 2. The key caches usually get a half to three quarters of what is left (`all_caches_bytes`).
+//! 3. The clients get three fifths of what the caches do not hold (`client_bytes`).
+//!
+//! For example, if 800 MiB are left after the store and the caches hold 400 MiB, the clients get
+//! 240 MiB. The other 160 MiB stay free.
 
 use super::{Backend, Layers, Settings, parse};
 use crate::error::UsageError;
@@ -80,7 +89,8 @@ impl MemoryPlan {
         } else {
             0
         };
-        // The disk cache's index takes up to 24 MiB per GiB.
+        // Besides a fixed part, the disk cache needs memory for its index. That takes up to 24 MiB
+        // for each GiB on disk, which is about 1/42 of the capacity.
         let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
 
         let cache = layers.get("cache-bytes");
@@ -96,8 +106,9 @@ impl MemoryPlan {
         }))
     }
 
-    /// Returns what the store can take, with the server itself. It has three memtables and the
-    /// batches in progress.
+    /// Returns the memory that the store and the server itself can take. A store with tables is
+    /// allowed the size of four memtables: three for memtables, and one for the batches in
+    /// progress.
     pub(crate) fn store_bytes(&self) -> usize {
         let eighth = self.limit_bytes / 8;
         let tables = if self.has_tables {

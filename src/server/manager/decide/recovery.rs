@@ -2,7 +2,7 @@
 //!
 //! A cluster that has lost most of its members cannot elect a leader. The operator then runs the
 //! command on a server that is left, and the cluster continues from one history: that server's log,
-//! or the backup in `--restore-from` (the *archive*). [`plan`] guards against two mistakes:
+//! or the backup in `--restore-from` (the *archive*). `plan` guards against two mistakes:
 //!
 //! - The missing members may only be unreachable, so that two clusters would take writes.
 //! - Another server or the archive may have committed writes that the chosen history lacks.
@@ -166,7 +166,7 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
     !is_in_log && !keeper.abandons(other)
 }
 
-/// Returns whether [`lacks`] finds nothing missing in the log of `keeper`, but cannot be sure.
+/// Returns whether `lacks` finds nothing missing in the log of `keeper`, but cannot be sure.
 ///
 /// Suppose that `other` has committed up to entry 10 in term 2. `keeper` has committed up to 8, and
 /// its log ends at 12 in term 3. In Raft, the leader of term 3 must have had entries 9 and 10. But
