@@ -1,5 +1,15 @@
 //! Measures the live data after deletions, and returns the space of dead data to the file system
 //! (ADR 1).
+//!
+//! Deleting a key only writes a tombstone, so the files grow, and their size says little about the
+//! data in use. A background thread therefore repeats three steps:
+//!
+//! 1. It *measures* the live data by scanning the tables. It does so if a caller has *announced* a
+//!    deletion, or if many tombstones have been written without an announcement.
+//! 2. It deletes the files that were kept only for views that have ended.
+//! 3. After a measurement, it *shrinks* the trees that have too much dead data, by compacting them.
+//!
+//! Between measurements, the [`Ledger`] counts everything that is written as live.
 
 use super::Shared;
 use super::engine::Engine;
@@ -13,9 +23,9 @@ use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Instant;
 
-/// After a measurement, the next one waits N times as long as it took, up to
+/// After a measurement, the next one waits this many times as long as it took, up to
 /// [`timers::MEASUREMENT_PAUSE_MAX`]. A measurement that a write needs does not wait.
-const MEASUREMENT_SHARE: u32 = 20;
+const MEASUREMENT_PAUSE_FACTOR: u32 = 20;
 /// Unannounced deletions cause a measurement once there are this many, and once they are
 /// 1/[`TOMBSTONE_DIVISOR`] of the entries.
 const TOMBSTONES_MIN: u64 = 256;
@@ -37,8 +47,16 @@ pub(super) struct Ledger {
     written_bytes: AtomicU64,
     /// The deletions since the last measurement began.
     tombstones: AtomicU64,
-    /// The measurement of each tree, and `written_bytes` when it began.
-    last: Mutex<Option<(Vec<Measurement>, u64)>>,
+    last: Mutex<Option<Measured>>,
+}
+
+/// The result of one measurement of an engine.
+#[derive(Clone)]
+struct Measured {
+    /// One measurement for each tree, or a single one for all files if measuring has failed.
+    trees: Vec<Measurement>,
+    /// The value of [`Ledger::written_bytes`] when the measurement began.
+    written_before: u64,
 }
 
 impl Ledger {
@@ -58,11 +76,14 @@ impl Ledger {
     }
 
     /// Returns an upper bound of the live bytes, or `None` before the first measurement.
+    ///
+    /// If 100 MB were live at the last one and 5 MB have been written since, the result is 105 MB,
+    /// even if those writes have replaced other values.
     pub(super) fn live_bytes(&self) -> Option<u64> {
         let last = self.last.lock();
-        let (measurements, written_before) = last.as_ref()?;
-        let live: u64 = measurements.iter().map(Measurement::live_bytes).sum();
-        Some(live + self.written_bytes.load(Relaxed) - written_before)
+        let measured = last.as_ref()?;
+        let live: u64 = measured.trees.iter().map(Measurement::live_bytes).sum();
+        Some(live + self.written_bytes.load(Relaxed) - measured.written_before)
     }
 }
 
@@ -76,12 +97,13 @@ pub(super) struct Reclaimer {
     /// When the next measurement may begin if no write is waiting for it. It is locked during a
     /// measurement.
     next_measurement: Mutex<Option<Instant>>,
-    /// Held by the async caller that waits for a measurement, so that the others need no thread.
+    /// Held by the async caller that waits for a measurement. That wait blocks a thread, so further
+    /// callers queue here instead of blocking one each.
     pub(super) caller: Arc<tokio::sync::Mutex<()>>,
     /// Whether there was a measurement since the last successful round of compactions.
     is_shrink_due: AtomicBool,
     /// Whether the owner of the Raft log should check its size.
-    checks_log: AtomicBool,
+    is_log_check_due: AtomicBool,
 }
 
 impl Reclaimer {
@@ -107,7 +129,7 @@ impl Reclaimer {
     /// Returns whether the size of the Raft log should be checked, which is true once for each
     /// round of compactions.
     pub(super) fn take_log_check(&self) -> bool {
-        self.checks_log.swap(false, Relaxed)
+        self.is_log_check_due.swap(false, Relaxed)
     }
 
     /// Waits for a running measurement to end.
@@ -142,17 +164,22 @@ impl Shared {
         }
 
         let tombstone_threshold = TOMBSTONES_MIN.max(engine.tree.entry_count() / TOMBSTONE_DIVISOR);
-        let is_announced = reclaimer.is_announced.swap(false, Relaxed);
-        if !is_announced && last.lock().is_some() && tombstones.load(Relaxed) < tombstone_threshold
-        {
+        let was_announced = reclaimer.is_announced.swap(false, Relaxed);
+        let is_outdated = was_announced
+            || last.lock().is_none()
+            || tombstones.load(Relaxed) >= tombstone_threshold;
+        if !is_outdated {
             return;
         }
 
         tombstones.store(0, Relaxed);
         let written_before = written_bytes.load(Relaxed);
         match engine.tree.measure() {
-            Ok(Some(measurements)) => {
-                *last.lock() = Some((measurements, written_before));
+            Ok(Some(trees)) => {
+                *last.lock() = Some(Measured {
+                    trees,
+                    written_before,
+                });
                 reclaimer.is_shrink_due.store(true, Relaxed);
             }
             // The tree is shutting down.
@@ -160,14 +187,18 @@ impl Shared {
             Err(error) => {
                 engine.tree.trees().suspicion.note(&error);
                 tracing::warn!(%error, "cannot measure the live data; the size in use may include deleted data");
-                // All files count as live, so that no write repeats the measurement.
+                // Without a result, the size could stay outdated, and every write that needs it
+                // would repeat the failing measurement. So all files count as live.
                 let all = Measurement::of_live(engine.tree.bytes());
-                *last.lock() = Some((vec![all], written_before));
+                *last.lock() = Some(Measured {
+                    trees: vec![all],
+                    written_before,
+                });
             }
         }
 
         let pause_max = timers::MEASUREMENT_PAUSE_MAX.get();
-        let pause = pause_max.min(started.elapsed() * MEASUREMENT_SHARE);
+        let pause = pause_max.min(started.elapsed() * MEASUREMENT_PAUSE_FACTOR);
         *next_measurement = Some(Instant::now() + pause);
     }
 
@@ -180,7 +211,7 @@ impl Shared {
         };
 
         let last = engine.ledger.last.lock().clone();
-        let Some((measurements, _)) = last else {
+        let Some(measured) = last else {
             return false;
         };
         // A compaction would fail at a corrupt file.
@@ -188,7 +219,7 @@ impl Shared {
             return false;
         }
 
-        let shrunk = engine.tree.shrink(&measurements, &|| engine.flush());
+        let shrunk = engine.tree.shrink(&measured.trees, &|| engine.flush());
         shrunk.unwrap_or_else(|error| {
             if !engine.tree.is_shutting_down() {
                 let error = match error {
@@ -222,16 +253,18 @@ fn run(shared: &Weak<Shared>, wakeups: &mpsc::Receiver<()>) {
         != Err(RecvTimeoutError::Disconnected)
         && let Some(shared) = shared.upgrade()
     {
-        let is_full = shared.is_nearly_full();
+        let is_nearly_full = shared.is_nearly_full();
         shared.measure(Urgency::Routine);
         shared.release_old_versions();
 
-        let may_shrink =
-            is_full || shrunk_at.is_none_or(|at| at.elapsed() >= timers::SHRINK_INTERVAL.get());
+        // Shrinking rewrites live data too, so after a round that had work, the next one waits,
+        // unless the disk is running out of space.
+        let may_shrink = is_nearly_full
+            || shrunk_at.is_none_or(|at| at.elapsed() >= timers::SHRINK_INTERVAL.get());
         if may_shrink && shared.reclaimer.is_shrink_due.swap(false, Relaxed) {
             let started = Instant::now();
             // The Raft log is shortened first, because that needs no free disk space.
-            shared.reclaimer.checks_log.store(true, Relaxed);
+            shared.reclaimer.is_log_check_due.store(true, Relaxed);
             let had_work = shared.shrink();
             shrunk_at = had_work.then_some(started);
         }

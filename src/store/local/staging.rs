@@ -50,7 +50,8 @@ impl Staged {
         }
         let last_key = last_key.clone();
 
-        // These counters belong to the sender's directory.
+        // A snapshot has all of the sender's keys, including two counters that describe the
+        // sender's directory and not the cluster's data. They are left out.
         let is_counter = |key: &[u8]| key == TERM_KEY || key == COMMIT_KEY;
         let kept = items.into_iter().filter(|(key, _)| !is_counter(key));
         self.write(kept.map(|(key, value)| (key, Some(value))).collect())?;
@@ -60,7 +61,8 @@ impl Staged {
 
     /// Writes changes to any keys.
     pub(in crate::store) fn write(&mut self, changes: ChangeSet) -> Result<(), StoreError> {
-        // Check first, because a full disk would stop the member.
+        // A flush that finds the disk full would stop the member. So the snapshot is refused while
+        // there is still space for the memtables and a reserve.
         spare_bytes(&self.dir, self.tree.memtable_bytes()).map_err(|error| {
             let message = format!("not enough disk space for a Raft snapshot: {error}");
             StoreError::Unavailable(message.into())

@@ -1,4 +1,9 @@
 //! Finds appended keys in the records that a store returns, some of which are packs.
+//!
+//! A *record* is a key and value as the store has them. A *pack* is a record that holds several
+//! appended keys, and its own key is not before any of them. The record with a given key's value is
+//! therefore the first one at or after that key. For the same reason, a read of a range must also
+//! fetch the first record after the range, which may be a pack with the range's last keys.
 
 use super::{Appended, prune};
 use crate::store::{Direction, Op, Page, PageLimit, StoreError, collect};
@@ -144,7 +149,8 @@ pub(in crate::store) trait ReadRecords {
             }
 
             // Stop once the range ends, or once there is an item beyond the page, which shows that
-            // more follow.
+            // more follow. By size, the last item is beyond the page if those before it have
+            // already reached the limit.
             let last_bytes = items.last().map_or(0, size);
             let is_past_bytes = items.len() > 1 && bytes - last_bytes >= limit.bytes;
             let is_past_items = items.len() > limit.items.max(1);
@@ -160,7 +166,8 @@ pub(in crate::store) trait ReadRecords {
         collect(items.into_iter().map(Ok), limit)
     }
 
-    /// Returns the operations that delete appended keys, of which those in `[start, end)` may be packed.
+    /// Returns the operations that delete appended keys, of which those in `[start, end)` may be
+    /// packed.
     async fn prune_packed(
         &self,
         appended: &Appended,

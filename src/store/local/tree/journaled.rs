@@ -63,8 +63,8 @@ pub(in super::super) struct Tree {
     is_stalled: AtomicBool,
     /// Held from checking the memtable count until the rotation.
     rotation: Mutex<Rotation>,
-    /// The snapshots before `latest` that a view may still hold, oldest first. It is locked while
-    /// writing.
+    /// The snapshots before `latest` that a view may still hold, oldest first. This lock is also
+    /// held during each write, so that no snapshot is taken in the middle of one.
     writing: Mutex<Vec<Weak<Snapshot>>>,
     /// The snapshot taken after the last write.
     latest: RwLock<Arc<Snapshot>>,
@@ -215,8 +215,11 @@ impl Tree {
         earlier_snapshots.retain(|snapshot| snapshot.strong_count() > 0);
     }
 
-    /// Returns the sequence number of the oldest open view. The engine updates its own record of
-    /// that only at a rotation, which an idle tree never has.
+    /// Returns the sequence number of the oldest open view, after taking a new snapshot for later
+    /// views.
+    ///
+    /// The engine has its own record of the oldest snapshot, but updates it only at a rotation. An
+    /// idle tree never rotates, so by that record its replaced files would be kept forever.
     pub(super) fn oldest_view(&self) -> SeqNo {
         let mut earlier_snapshots = self.writing.lock();
         self.publish(&mut earlier_snapshots);
@@ -288,10 +291,16 @@ impl Tree {
             self.wait()?;
         }
 
-        let tree = &self.keyspace.tree;
         self.keyspace.rotate_memtable()?;
         rotation.memtables += 1;
+        self.start_major_compaction_if_due(rotation);
+        Ok(())
+    }
 
+    /// Starts a major compaction on a thread of its own if one is due, unless the last one is still
+    /// running or the tree is too large.
+    fn start_major_compaction_if_due(&self, rotation: &mut Rotation) {
+        let tree = &self.keyspace.tree;
         let last_merge = rotation.merge.as_ref();
         if last_merge.is_none_or(JoinHandle::is_finished)
             && tree.disk_space() < AUTO_MAJOR_COMPACTION_BYTES_MAX
@@ -309,7 +318,6 @@ impl Tree {
             // If the thread cannot start, the garbage remains until the next major compaction.
             rotation.merge = thread.spawn(merge).ok();
         }
-        Ok(())
     }
 
     /// Sleeps briefly, then checks whether the engine has failed, in which case `persist` fails.

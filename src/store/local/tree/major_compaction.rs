@@ -29,7 +29,7 @@ const TABLE_REWRITE_DIVISOR: u64 = 4;
 const RESERVE_BYTES_MIN: u64 = 64 << 20;
 const RESERVE_BYTES_MAX: u64 = 1 << 30;
 
-/// The memtable count at which the next major compaction may start.
+/// The number of memtables that must have been flushed before the next major compaction may start.
 #[derive(Default)]
 pub(super) struct MajorCompactionSchedule(u64);
 

@@ -69,8 +69,11 @@ impl Versions {
         }
     }
 
-    /// Adds a newer version. The replaced one is kept if a view at or below `newest_view` may see
-    /// it.
+    /// Adds a newer version, and keeps the replaced one if an open view may see it.
+    ///
+    /// A view sees the writes below its own number. If the newest open view has the number 10, a
+    /// replaced version from write 7 is kept. One from write 12 is dropped: no open view sees it,
+    /// and every later view sees the new version.
     fn add(&mut self, version: Version, newest_view: Option<SeqNo>) {
         let replaced = std::mem::replace(&mut self.newest, version);
         if newest_view.is_some_and(|view| replaced.seqno < view) {
@@ -179,8 +182,8 @@ impl Keys {
 }
 
 impl Memtable {
-    /// Applies the write numbered `seqno`. Replaced versions are kept for views at or below
-    /// `newest_view`. Any later view must see this write.
+    /// Applies the write numbered `seqno`. `newest_view` is the number of the newest open view, for
+    /// which replaced versions are kept. The caller must let no view open during the write.
     pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, newest_view: Option<SeqNo>) {
         let mut bytes = 0;
         let mut keys = self.keys.write();
@@ -192,7 +195,8 @@ impl Memtable {
         self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Returns the newest version of a key below `seqno`. The inner `None` is a tombstone.
+    /// Returns the newest version of a key below `seqno`. `Some(None)` means that the key is
+    /// deleted. `None` means that this memtable has no such version, so older data must be read.
     pub(super) fn get(&self, key: &[u8], seqno: SeqNo) -> Option<Option<Bytes>> {
         self.keys.read().get(key)?.before(seqno).cloned()
     }

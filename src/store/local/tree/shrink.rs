@@ -1,5 +1,17 @@
 //! Removes the dead data that a [`Measurement`] has found, with as little free disk space as
 //! possible.
+//!
+//! A compaction writes its new files before it deletes the old ones, so freeing space needs space.
+//! A tree is shrunk in three steps:
+//!
+//! 1. Blob files that are entirely dead are deleted, which needs no space.
+//! 2. The tables are compacted. One major compaction does that if the disk has space for it.
+//!    Otherwise they are *pushed down* to the last level in small merges, each of which frees space
+//!    for the next.
+//! 3. Blob files that are partly dead are rewritten, some in each round.
+//!
+//! *Stale* blobs are the dead ones that the engine knows of, because a compaction has dropped the
+//! entries that referred to them.
 
 use super::major_compaction::{
     major_compaction_bytes, rewritten_blob_bytes, spare_bytes, spare_bytes_at_least, tables_bytes,
@@ -12,16 +24,18 @@ use lsm_tree::compaction::{CompactionStrategy, PullDown};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A tree is left alone while its dead bytes are at most 1/N of its live bytes. The engine does not
-/// rewrite a blob file with fewer.
+/// A tree is left alone while its dead bytes are at most 1/N of its live bytes. A lower limit could
+/// not be reached, because the engine rewrites a blob file only once a quarter of it is dead, which
+/// is one dead byte for three live ones.
 const DEAD_DIVISOR: u64 = 3;
 /// Dead bytes that are tolerated in addition. Smaller in tests.
 const SLACK_BYTES: u64 = if cfg!(test) { 64 << 10 } else { 4 << 20 };
 /// Maximum number of compactions that rewrite blob files. Each rewrites up to a quarter of the
 /// partly dead files.
 const BLOB_ROUNDS_MAX: usize = 32;
-/// A merge of two levels reads at most 50 tables of its target size from the lower level, so the
-/// target is 1/N of the free space.
+/// A merge of two levels reads at most 50 tables of its target size from the lower level. With a
+/// target of 1/N of the free space, what it writes therefore fits: 640 MiB of free space give a
+/// target of 10 MiB, and those 50 tables have 500 MiB.
 const STEP_DIVISOR: u64 = 64;
 /// The tables above the last level are smaller by this factor. A table of tombstones would
 /// otherwise overlap more of the last level than one merge can read.
@@ -34,6 +48,28 @@ type Flush<'a> = dyn Fn() -> fjall::Result<()> + 'a;
 
 fn is_excessive(dead_bytes: u64, live_bytes: u64) -> bool {
     dead_bytes > live_bytes / DEAD_DIVISOR + SLACK_BYTES
+}
+
+/// Returns whether `tree` still has too much dead data.
+///
+/// Compactions may have removed some of it since the measurement. If that found 100 MB of live and
+/// 80 MB of dead data, and the files now have 120 MB, then only 20 MB count as dead.
+fn needs_shrinking(tree: &AnyTree, measurement: &Measurement) -> bool {
+    let live_in_files = measurement.table_bytes + measurement.blob_bytes;
+    let dead_bytes_max = tree.disk_space().saturating_sub(live_in_files);
+    let dead_bytes = measurement.dead_bytes.min(dead_bytes_max);
+    is_excessive(dead_bytes, measurement.live_bytes())
+}
+
+/// Returns the target table size for the next step of [`Tree::push_down`], given the `spare` bytes
+/// on the disk.
+fn step_table_bytes(tree: &AnyTree, last_level: usize, spare: u64) -> u64 {
+    let target = (spare / STEP_DIVISOR).min(target_table_bytes(tree));
+    if table_count(tree, last_level - 1) == 0 {
+        // Nothing is ready to be merged into the last level, so the step writes upper tables.
+        return target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
+    }
+    target
 }
 
 /// Returns the number of tables in a level.
@@ -50,16 +86,11 @@ impl Tree {
         flush: &Flush<'_>,
     ) -> fjall::Result<bool> {
         let trees = self.trees().each().zip(measurements);
-        let mut due_trees = Vec::from_iter(trees.filter(|(tree, measurement)| {
-            // Compactions may have removed some of the dead data since the measurement.
-            let stored = measurement.table_bytes + measurement.blob_bytes;
-            let dead = measurement
-                .dead_bytes
-                .min(tree.disk_space().saturating_sub(stored));
-            is_excessive(dead, measurement.live_bytes())
-        }));
+        let mut due_trees =
+            Vec::from_iter(trees.filter(|(tree, measurement)| needs_shrinking(tree, measurement)));
 
-        // The tombstones may still be in a memtable. An old journal is deleted by the next flush.
+        // A compaction sees only tables, and the tombstones may still be in a memtable. A flush
+        // also deletes an old journal, so it frees space even if no tree is due.
         let is_any_due = !due_trees.is_empty();
         if is_any_due || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
             flush()?;
@@ -76,6 +107,7 @@ impl Tree {
         result.map(|()| is_any_due)
     }
 
+    /// Shrinks one tree, in the three steps that the module's comment lists.
     fn shrink_tree(
         &self,
         tree: &AnyTree,
@@ -87,13 +119,15 @@ impl Tree {
 
         let live_tables =
             tables_bytes(tree).min(measurement.table_bytes + measurement.memtable_bytes);
+        // A journaled tree stalls writes during a long major compaction, so a large one is pushed
+        // down even if the disk has space.
         let stalls_writes = matches!(self, Self::Journaled(_))
             && tree.disk_space() >= journaled::AUTO_MAJOR_COMPACTION_BYTES_MAX;
         match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
             Ok(spare) if !stalls_writes => self.major_compact_tree(tree, spare)?,
             _ => {
                 // The engine moves a single table out of level 0 whole, but splits two that
-                // overlap.
+                // overlap. The flush adds a table, so that the steps get small tables to work on.
                 flush()?;
                 if !self.push_down(tree)? {
                     // No step fits on the disk, so a major compaction runs with the smallest
@@ -140,10 +174,11 @@ impl Tree {
     /// is that small.
     fn push_down(&self, tree: &AnyTree) -> fjall::Result<bool> {
         let path = &tree.tree_config().path;
-        let last = usize::from(tree.tree_config().level_count) - 1;
+        let last_level = usize::from(tree.tree_config().level_count) - 1;
         let is_empty_from =
-            |first_level| (first_level..last).all(|level| table_count(tree, level) == 0);
-        // Level 0 is emptied only once, because writes may keep filling it.
+            |first_level| (first_level..last_level).all(|level| table_count(tree, level) == 0);
+        // Writes may keep adding tables to level 0, and the loop would then never end. So it waits
+        // only for the tables that are there now, which have lower IDs than any later one.
         let first_new_id = tree.get_next_table_id();
         let has_old_l0 = || {
             let version = tree.current_version();
@@ -153,10 +188,7 @@ impl Tree {
         let mut pauses = 0;
         while has_old_l0() || !is_empty_from(1) {
             let spare = spare_bytes_at_least(path, 0)?;
-            let mut target = (spare / STEP_DIVISOR).min(target_table_bytes(tree));
-            if table_count(tree, last - 1) == 0 {
-                target = target.min(TABLE_BYTES) / UPPER_TABLE_DIVISOR;
-            }
+            let target = step_table_bytes(tree, last_level, spare);
 
             let version_before = tree.current_version().id();
             // With this threshold, every level but the last counts as overfull.

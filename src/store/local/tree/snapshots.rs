@@ -19,6 +19,8 @@ struct State {
     count: BTreeMap<SeqNo, usize>,
     /// The active memtable followed by the sealed, unflushed ones, newest first.
     memtables: Vec<Arc<Memtable>>,
+    /// The tables that new views read. The tree owns them, so a view that stays open does not keep
+    /// them alive through this reference.
     pinned: Weak<Pinned>,
 }
 
@@ -59,7 +61,8 @@ impl Views {
     /// Calls `notify`, writes the changes and makes them visible to new views.
     pub(super) fn write(&self, changes: ChangeSet, seqno: SeqNo, notify: impl FnOnce()) {
         let mut state = self.0.lock();
-        // The lock is held throughout, so a new view sees all of the changes or none.
+        // `notify` may wake a reader before the changes are written. The reader needs this lock to
+        // open a view, so it waits for the write, and sees all of the changes.
         notify();
         let newest_view = state.count.keys().next_back().copied();
         state.memtables[0].write(changes, seqno, newest_view);

@@ -3,6 +3,10 @@
 //! Appended keys hold an instance's history: they are written once, in ascending order, and deleted
 //! later. Tables of ascending keys never overlap, so in their own tree they are written only once.
 //! Mixed with other keys, they would be rewritten by every compaction.
+//!
+//! Tables can be read in two ways. *Pinned* tables are those of one version of a tree, and are read
+//! without the engine's lock, but they hold only a reference to each value in a blob file. Such
+//! values, and everything for a caller without pinned tables, are read through the engine.
 
 use super::blobs;
 use super::corruption::Suspicion;
@@ -106,6 +110,8 @@ impl Placement {
         }
     }
 
+    /// Returns the trees that a range may have keys in. `Either` is always correct, and only costs
+    /// a scan of both trees, so it is the result for every range of an unusual kind.
     fn of_range((start, end): Range<'_>) -> Self {
         let (Bound::Included(start) | Bound::Excluded(start), Bound::Excluded(end)) = (start, end)
         else {

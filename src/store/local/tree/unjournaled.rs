@@ -9,6 +9,11 @@
 //! file is garbage. Appended keys are stored in a second tree, which shares writes and views with
 //! the main tree and is flushed first. A tree created without these features keeps its layout.
 //!
+//! ### Write stalls
+//! A full memtable is *sealed*: it accepts no more writes, and waits for the flush thread, which
+//! turns it into tables in level 0. Sealing blocks while too many memtables wait, or while level 0
+//! has too many tables. That keeps the writer from outrunning the two threads.
+//!
 //! ### Visibility
 //! Each write has a sequence number and becomes visible once all of it is in the memtable. A view
 //! has the number of the first write that it does not see, and reads the newest version of each key
@@ -68,8 +73,8 @@ pub(in super::super) fn memtable_bytes() -> u64 {
 /// Additional level 0 tables (about 2.5 GB) allowed during a major compaction, which blocks all
 /// other compactions, if the disk has space.
 const L0_EXTRA_TABLES: usize = 80;
-/// More level 0 tables than this indicate corruption in an earlier run: writes stall at fewer, and
-/// each restart adds only a few.
+/// Writes stall at fewer level 0 tables than this, and each restart adds only a few. More of them
+/// indicate that an earlier run found corruption, stopped compacting and went on flushing.
 const L0_HEALTHY_TABLES: usize = 120;
 /// Flushes fail at this many level 0 tables, because the engine counts them in one byte and would
 /// lose all of them at 256.
@@ -144,18 +149,19 @@ struct Work {
     /// The number of level 0 runs. This and `version` are copies of the engine's state, because the
     /// writer must not wait for the engine's lock.
     l0_runs: usize,
-    /// The sum of the numbers of the trees' table lists, which increases whenever a table is added
-    /// or removed.
+    /// The sum of the numbers of the trees' table lists. The engine writes a list with a higher
+    /// number whenever it adds or removes a table, so the sum shows whether any tree has changed.
     version: u64,
     /// Number of major compactions running or waiting.
-    reclaiming: usize,
+    major_compactions: usize,
     /// Level 0 tables allowed beyond [`L0_STALL_TABLES`], during a major compaction and until they
     /// are compacted.
     l0_extra: usize,
-    /// Whether flushing has been stopped.
-    has_ended: bool,
-    /// Whether compaction has stopped because of corrupt tables.
+    /// Whether the flush thread has been asked to end.
+    are_flushes_stopped: bool,
+    /// Whether compaction has stopped until the next start. See [`Compaction::Stopped`].
     is_corrupt: bool,
+    /// Whether a background thread has ended with an error or a panic.
     has_failed: bool,
     /// The cause of the failure, until it has been reported once.
     failure: Option<fjall::Error>,
@@ -164,8 +170,18 @@ struct Work {
     is_stalled: bool,
 }
 
+/// Whether the compaction thread goes on after a round.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Compaction {
+    Continues,
+    /// A table is corrupt, or the disk has no space to compact the tables that piled up after an
+    /// earlier corruption. Reads and flushes go on, and the next start tries again.
+    Stopped,
+}
+
 impl Work {
-    fn check(&mut self) -> fjall::Result<()> {
+    /// Fails if a background thread has failed. Only the first caller gets the cause.
+    fn report_failure(&mut self) -> fjall::Result<()> {
         if self.has_failed {
             return Err(self.failure.take().unwrap_or(fjall::Error::Poisoned));
         }
@@ -198,6 +214,9 @@ fn blob_options(
     threshold_bytes: u32,
 ) -> fjall::Result<KvSeparationOptions> {
     let blob_files = fs::read_dir(folder).map_or(0, Iterator::count);
+    // A compaction needs a descriptor for each blob file that it rewrites. With 100 descriptors for
+    // that purpose and 1,000 files, it may rewrite a tenth of them. A tree that is marked as
+    // corrupt rewrites none.
     let rewritten_part = if corruption::is_marked(data)? {
         0.0
     } else {
@@ -235,8 +254,9 @@ fn open_lsm_tree(
         PartitioningPolicy::new([in_upper_levels, in_upper_levels, in_upper_levels, true]);
 
     let folder = data.join(BLOBS_FOLDER);
-    // Without the folder, the engine assumes that there never were blobs. With an empty one, it
-    // detects that they are missing.
+    // If an existing tree has lost its folder of blob files, the engine assumes that there never
+    // were blobs. With an empty folder, it detects that they are missing. The folder is removed
+    // again below if the engine rejects the tree.
     let has_no_folder = data.join(CURRENT).try_exists()? && !folder.try_exists()?;
     if has_no_folder {
         fs::create_dir(&folder)?;
@@ -302,8 +322,8 @@ impl Tree {
         // Create the tree first, so that if the second thread fails to start, dropping it stops the
         // first.
         let mut opened = Self::open_read_only(data, blocks, is_ordered)?;
-        opened.start("kvtool-flushes", Shared::flush)?;
-        opened.start("kvtool-merges", Shared::compact)?;
+        opened.start("kvtool-flushes", Shared::run_flushes)?;
+        opened.start("kvtool-merges", Shared::run_compactions)?;
         Ok(opened)
     }
 
@@ -391,7 +411,7 @@ impl Tree {
     /// Stops the background threads. The tree remains readable, but writes no longer become
     /// durable.
     pub(super) fn stop_threads(&self) {
-        self.shared.work.lock().has_ended = true;
+        self.shared.work.lock().are_flushes_stopped = true;
         self.cancel_compactions();
         for worker in self.workers.lock().drain(..) {
             // A panic in the thread is reported through `work`.
@@ -444,8 +464,9 @@ impl Tree {
     /// Seals the memtable and returns its number if `memtable_bytes` were written since this
     /// function last did so. Blocks while the background threads are behind.
     ///
-    /// The owner truncates its log by these numbers. Bytes sealed by explicit flushes therefore
-    /// count too, because with frequent flushes no memtable would ever be full.
+    /// The owner truncates its log once a memtable with a returned number is flushed. If it also
+    /// calls [`Self::flush`] often, no memtable is ever full, and the log would grow without limit.
+    /// The bytes that those flushes have sealed therefore count too.
     pub(in super::super) fn rotate_if_full(
         &self,
         memtable_bytes: u64,
@@ -490,8 +511,9 @@ impl Tree {
         self.shared.trees.sum(|tree| pinned(tree) as u64)
     }
 
-    /// Returns whether the files `current` name earlier table lists than the ones in use. Only
-    /// another process can have written them, because the engine stores a list before it uses it.
+    /// Returns whether the files `current` name earlier table lists than the ones in use. The
+    /// engine stores a list before it uses it, so another process must then have replaced those
+    /// files, for example by copying a backup over the directory.
     pub(in super::super) fn has_outdated_lists(&self) -> bool {
         let sum_in_use = self.shared.work.lock().version;
 
@@ -511,10 +533,11 @@ impl Tree {
     }
 
     /// Seals the active memtable unless it is empty, and returns the number of the last sealed one.
+    /// Blocks while the background threads are behind.
     fn seal(&self) -> fjall::Result<u64> {
         let mut work = self.shared.work.lock();
         loop {
-            work.check()?;
+            work.report_failure()?;
             if !self.shared.is_behind(&work) {
                 break;
             }
@@ -537,7 +560,7 @@ impl Tree {
         let number = self.seal()?;
         let mut work = self.shared.work.lock();
         while work.flushed < number {
-            work.check()?;
+            work.report_failure()?;
             self.shared.changed.wait(&mut work);
         }
         Ok(())
@@ -576,28 +599,11 @@ impl Tree {
         self.shared.major_compact_tree(tree, spare_bytes)
     }
 
+    /// Defragments each tree: compacts all of its tables, and then rewrites its blob files.
     pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
-        let shared = &self.shared;
-        for tree in shared.trees.each() {
-            shared.major_compact_tree(tree, spare_bytes)?;
-
-            // Stale blobs are known only after the first compaction, and each further one rewrites
-            // a fraction of the blob files.
-            let mut stale = tree.stale_blob_bytes();
-            let mut compactions = 1;
-            while stale > 0 && compactions < MAJOR_COMPACTIONS_MAX {
-                // Check free space each time, because open views may pin the files that earlier
-                // compactions replaced.
-                reclaim(tree, &shared.shutdown, |spare| {
-                    shared.major_compact_tree(tree, spare)
-                });
-                compactions += 1;
-                let still_stale = tree.stale_blob_bytes();
-                if still_stale >= stale || still_stale * STALE_BLOB_DIVISOR <= tree.disk_space() {
-                    break;
-                }
-                stale = still_stale;
-            }
+        for tree in self.shared.trees.each() {
+            self.shared.major_compact_tree(tree, spare_bytes)?;
+            self.shared.rewrite_stale_blobs(tree);
         }
         Ok(())
     }
@@ -646,11 +652,11 @@ impl Shared {
     }
 
     /// Runs the flush loop until shutdown.
-    fn flush(&self) -> fjall::Result<()> {
+    fn run_flushes(&self) -> fjall::Result<()> {
         let mut work = self.work.lock();
         loop {
             let sealed = loop {
-                if work.has_ended {
+                if work.are_flushes_stopped {
                     return Ok(());
                 }
                 match work.pop() {
@@ -665,6 +671,8 @@ impl Shared {
                          corrupt";
                     return Err(io::Error::new(ErrorKind::InvalidData, message).into());
                 }
+                // The tables are published before the memtable is removed, so that a view that
+                // opens in between finds the data in at least one of them.
                 self.make_tables(&sealed)?;
                 self.release_old_versions();
                 self.views.remove(&sealed.memtable);
@@ -690,29 +698,30 @@ impl Shared {
     }
 
     /// Runs the compaction loop until shutdown, starting with any backlog.
-    fn compact(&self) -> fjall::Result<()> {
+    fn run_compactions(&self) -> fjall::Result<()> {
         let mut schedules = <[MajorCompactionSchedule; 2]>::default();
         let mut work = self.work.lock();
         while !self.shutdown.has_begun() {
             let version_before = work.version;
             let flushed = work.flushed;
-            let is_reclaiming = work.reclaiming > 0;
-            let may_continue = MutexGuard::unlocked(&mut work, || {
+            let is_reclaiming = work.major_compactions > 0;
+            let outcome = MutexGuard::unlocked(&mut work, || {
                 self.compact_trees(&mut schedules, flushed, is_reclaiming)
             });
 
             if self.shutdown.has_begun() {
                 break;
             }
-            work.is_corrupt = !may_continue?;
+            work.is_corrupt = outcome? == Compaction::Stopped;
             if work.is_corrupt {
                 self.notify();
                 break;
             }
 
-            // Once the major compactions have ended, withdraw the extra allowance gradually, as the
-            // level 0 tables that piled up are compacted.
-            if work.reclaiming == 0 {
+            // Tables pile up in level 0 during a major compaction. If the extra allowance ended
+            // with it, writes would stall until that backlog is compacted. So the allowance shrinks
+            // with the backlog: at 30 tables above the usual limit, it is at most 60.
+            if work.major_compactions == 0 {
                 let excess = work.l0_runs.saturating_sub(L0_STALL_TABLES);
                 work.l0_extra = work.l0_extra.min(2 * excess);
             }
@@ -726,16 +735,17 @@ impl Shared {
         Ok(())
     }
 
-    /// Runs the compactions that are due in each tree. Returns `false` if compaction must stop until
-    /// the next start.
+    /// Runs the compactions that are due in each tree. `flushed` is the number of memtables flushed
+    /// so far, and `is_reclaiming` says whether another thread is in a major compaction.
     fn compact_trees(
         &self,
         schedules: &mut [MajorCompactionSchedule],
         flushed: u64,
         is_reclaiming: bool,
-    ) -> fjall::Result<bool> {
+    ) -> fjall::Result<Compaction> {
         for (tree, schedule) in self.trees.each().zip(schedules) {
-            // Tables that stall writes have priority. A shutdown may have left many of them.
+            // A major compaction blocks the regular ones, so none starts while level 0 has enough
+            // tables to stall writes. A shutdown may have left that many.
             let may_reclaim = !is_reclaiming && self.trees.l0_runs() < L0_STALL_TABLES;
             if may_reclaim && schedule.start_if_due(tree, flushed) {
                 reclaim(tree, &self.shutdown, |spare| {
@@ -748,11 +758,11 @@ impl Shared {
                     spare_bytes(&tree.tree_config().path, major_compaction_bytes(tree))
             {
                 tracing::error!(%error, "not enough disk space; compaction is stopped until the next start");
-                return Ok(false);
+                return Ok(Compaction::Stopped);
             }
 
-            // A compaction that fills the disk stops the store, so it waits until it fits
-            // or writes depend on it.
+            // A compaction that fills the disk stops the store. One that may not fit is therefore
+            // put off until level 0 is so full that writes would stall without it.
             if tree.l0_run_count() < L0_STALL_TABLES && !fits_regular_compaction(tree) {
                 continue;
             }
@@ -765,12 +775,12 @@ impl Shared {
                 self.trees.suspicion.note(&error.into());
                 let path = tree.tree_config().path.display();
                 tracing::error!(%path, "data is corrupt; compaction is stopped until the next start");
-                return Ok(false);
+                return Ok(Compaction::Stopped);
             }
         }
 
         self.release_old_versions();
-        Ok(true)
+        Ok(Compaction::Continues)
     }
 
     /// Runs a major compaction of one tree. Concurrent writes may use up to `spare_bytes` of disk
@@ -778,7 +788,7 @@ impl Shared {
     fn major_compact_tree(&self, tree: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
         {
             let mut work = self.work.lock();
-            work.reclaiming += 1;
+            work.major_compactions += 1;
             let tables_that_fit = spare_bytes / MEMTABLE_BYTES;
             work.l0_extra = L0_EXTRA_TABLES.min(tables_that_fit as usize);
         }
@@ -787,7 +797,7 @@ impl Shared {
         let merged = tree.major_compact(target_table_bytes(tree), self.views.oldest());
         // Delete the replaced files now, so that the next compaction sees the freed space.
         self.release_old_versions();
-        self.work.lock().reclaiming -= 1;
+        self.work.lock().major_compactions -= 1;
         self.notify();
 
         merged.map_err(|error| {
@@ -798,12 +808,38 @@ impl Shared {
         })
     }
 
+    /// Follows a first major compaction of `tree` with more, until few stale blobs remain or a
+    /// compaction frees none.
+    ///
+    /// The engine learns which blobs are stale only from that first compaction, and each further
+    /// one rewrites a fraction of the blob files.
+    fn rewrite_stale_blobs(&self, tree: &AnyTree) {
+        let mut stale = tree.stale_blob_bytes();
+        let mut compactions = 1;
+        while stale > 0 && compactions < MAJOR_COMPACTIONS_MAX {
+            // `reclaim` checks the free space each time, because open views may pin the files that
+            // earlier compactions replaced.
+            reclaim(tree, &self.shutdown, |spare| {
+                self.major_compact_tree(tree, spare)
+            });
+            compactions += 1;
+
+            let still_stale = tree.stale_blob_bytes();
+            if still_stale >= stale || still_stale * STALE_BLOB_DIVISOR <= tree.disk_space() {
+                break;
+            }
+            stale = still_stale;
+        }
+    }
+
     /// Makes the newest tables visible and releases those that no view needs.
     fn release_old_versions(&self) {
         self.publish_tables();
         self.trees.release_before(self.views.oldest());
     }
 
+    /// Makes new views read the engine's newest tables, and updates the copies of its state in
+    /// `work`.
     fn publish_tables(&self) {
         let mut pinned = self.pinned.lock();
         let newest = Arc::new(self.trees.pin());

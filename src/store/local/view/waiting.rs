@@ -23,7 +23,8 @@ pub(in crate::store) enum Waiting {
     Blocks,
     /// The read runs on another thread, and the caller awaits it for as long as it takes.
     Suspends,
-    /// Like `Suspends`, but the view expires if the disk hangs and a new view would not need it.
+    /// Like `Suspends`, but if the disk hangs while another member can serve reads, the read fails
+    /// with [`StoreError::ViewExpired`]. The caller then opens a new view, which reads from there.
     Expires,
 }
 
@@ -41,6 +42,7 @@ impl LocalView {
         }
     }
 
+    /// Reads one key. A key that the memtables have needs no disk access, and so no other thread.
     pub(in crate::store) async fn read_one(&self, key: &[u8]) -> Result<Option<Bytes>, StoreError> {
         if self.waiting == Waiting::Blocks {
             return self.get(key);
@@ -139,6 +141,7 @@ impl LocalView {
         })
     }
 
+    /// Returns whether to give up a read in progress, as [`Waiting::Expires`] describes.
     fn should_expire(&self) -> bool {
         self.shared.longest_read() >= HUNG_AFTER
             && self.waiting == Waiting::Expires

@@ -1,4 +1,8 @@
 //! Initializes a member's data directory and checks its consistency at startup.
+//!
+//! The directory holds the Raft *log*, and the *state* that results from applying it. The state
+//! records its *point*: the index and term of its last applied entry, and the membership there. It
+//! is not synced with each entry, so after a crash the log is replayed from that point.
 
 use super::{marker, position};
 use crate::store::StoreError;
@@ -128,7 +132,8 @@ impl DataDir {
             return Err(log_lost().into());
         }
 
-        // Applied entries were committed, unless an interrupted force-new-cluster applied them.
+        // The stored commit index may lag, but an entry that was applied must have been committed.
+        // The exception is an interrupted force-new-cluster, which applies uncommitted entries too.
         if !log.is_half_forced(&point) {
             hard_state.commit = hard_state.commit.max(max_applied);
         }
@@ -208,8 +213,11 @@ pub(in crate::store::raft) fn load_history(
     Ok(Some(history))
 }
 
-/// Returns the highest index that any part of the state may have applied. The whole store must
-/// catch up to it before serving reads.
+/// Returns the highest index that any part of the state may have applied.
+///
+/// The state's two trees are flushed one after the other. A crash in between can leave one at entry
+/// 200 and the other, which has the point, at 100. The member must then replay the log up to 200
+/// before it serves reads.
 fn max_applied_index(engine: &Engine) -> Result<u64, StoreError> {
     let record = engine.watermark();
     let record =

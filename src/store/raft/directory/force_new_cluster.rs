@@ -1,4 +1,9 @@
 //! Recovers from permanent quorum loss by turning one member into a single-member cluster.
+//!
+//! The member is stopped, and no quorum can commit a membership change, so the change is written
+//! straight into its state. All entries of its log are applied first, even those that it does not
+//! know to be committed: the lost quorum may have committed them and responded to their clients.
+//! The same write makes the member the only voter, and starts a new generation of its history.
 
 use super::data_dir::{DataDir, unreadable};
 use super::stopped::{Stopped, to_committed};
@@ -49,8 +54,9 @@ pub(crate) struct Force {
     pub(crate) even_if_alone: bool,
     pub(crate) raise_revision: Option<RaiseRevision>,
     /// The lowest term that the member may have afterwards. The others may have held elections
-    /// without it.
+    /// without it, so their terms may be higher than its own.
     pub(crate) term: u64,
+    /// The data of other members that the operator gives up, which the new generation records.
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
@@ -145,6 +151,8 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
         is_learner: false,
         ..this_member.clone()
     };
+    // The entries up to the stored commit index, and those that are applied, are known to be
+    // committed. With a commit index of 95, 97 applied entries and 100 in the log, 3 are uncertain.
     let uncertain = last_index - hard_state.commit.clamp(point.index, last_index);
 
     let committed = Vec::from_iter(entries.into_iter().map(to_committed));
@@ -162,6 +170,8 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     let new_members = record_new_cluster(&mut outcome, id, &this_member, &known_members, &history);
 
     if !options.dry_run {
+        // The log records the attempt before the state changes. If the commit below is interrupted,
+        // the state may hold uncommitted entries, and this record keeps the member from starting.
         stopped.wal.force(GROUP, last_index)?;
         stopped.wal.raise_term(GROUP, hard_state, options.term)?;
         let written = stopped.engine.commit(outcome.changes);

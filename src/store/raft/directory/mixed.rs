@@ -1,9 +1,15 @@
 //! Recognizes a member's directory that mixes the files of two states, and separates them.
 //!
-//! A copy over an existing directory replaces the files whose names both states have, such as
-//! `ACKNOWLEDGED`, each `current` and the first log files. The later table lists, their tables and
-//! the later log files have names of their own, and are called *leftovers* here. The *older* state
-//! is the directory without them, and the *newer* state is that of the newest lists.
+//! Suppose that an operator copies Monday's backup of a directory over the directory itself on
+//! Friday. The copy replaces the files whose names both states have, such as `ACKNOWLEDGED`, each
+//! `current` and the first log files. Friday's table lists, their tables and the later log files
+//! have names of their own, so they remain, and are called *leftovers* here. The *older* state is
+//! the directory without them, and the *newer* state is that of the newest lists. The module
+//! `later_lists` explains table lists.
+//!
+//! [`Directory::sign`] looks for evidence of such a mix. The `open_*` methods open either state in
+//! a temporary copy, so that the caller can compare them. Only [`Directory::keep_older`] and
+//! [`Directory::keep_newer`] change the member's own files.
 
 use super::data_dir::unreadable;
 use super::{marker, offline, position};
@@ -62,13 +68,20 @@ pub(crate) struct Candidate {
     pub(crate) extent: Extent,
     /// Whether the state includes every entry of its log. Some may not be known to be committed.
     pub(crate) has_applied_all: bool,
-    /// Whether the later log files belong to this state.
-    has_later_log: bool,
+    later_log: LaterLog,
     scratch: Scratch,
 }
 
+/// Whether a state was opened with the later log files.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LaterLog {
+    Included,
+    Omitted,
+}
+
 impl Directory {
-    /// Fails if a file cannot be read.
+    /// Reads the table lists, log files and saved position in `path`. Fails if a file cannot be
+    /// read.
     pub(crate) fn inspect(path: &Path) -> io::Result<Self> {
         let log = wal::survey(&path.join(LOG))?;
         let owns_log = |voters: &[u64]| log.extent.is_none_or(|log| voters == [log.owner]);
@@ -90,25 +103,29 @@ impl Directory {
         if self.has_log_gap() {
             return Some(Sign::LogGap);
         }
-
-        // A crash can leave the next list, but that is then the last file of its tree to be
-        // written.
-        for list in &self.later_lists {
-            let in_use = list.current_files().unwrap_or_default();
-            if !list.is_next || were_written_after(in_use.iter(), [&list.path].into_iter()) {
-                return Some(Sign::LaterLists);
-            }
+        if self.later_lists.iter().any(is_leftover) {
+            return Some(Sign::LaterLists);
         }
+        self.compare_tables_with_log()
+    }
 
-        // The remaining signs compare the tables with the log, which proves nothing in two cases.
+    /// Returns a sign if the tables end after the log, or before the log begins.
+    fn compare_tables_with_log(&self) -> Option<Sign> {
         // A member with peers may apply entries that its own log has not synced, and may receive a
-        // snapshot. And an operator who cuts off a corrupt log deletes ACKNOWLEDGED.
-        if !self.is_sole_voter || !self.log.is_acknowledged {
+        // snapshot, so its tables can be ahead of its log after an ordinary crash.
+        if !self.is_sole_voter {
             return None;
         }
+        // An operator who cuts off a corrupt log deletes ACKNOWLEDGED, and the log is then short on
+        // purpose.
+        if !self.log.is_acknowledged {
+            return None;
+        }
+
         let log = self.log.extent?;
         let applied = later_lists::applied_index(&self.path);
-        if applied.max(later_lists::flushing_index(&self.path)) > Some(log.last_index()) {
+        let flushing = later_lists::flushing_index(&self.path);
+        if applied.max(flushing) > Some(log.last_index()) {
             return Some(Sign::LogBehind);
         }
         if applied? < log.cut {
@@ -154,16 +171,17 @@ impl Directory {
 
     /// Opens the state that an ordinary start would serve.
     pub(crate) fn open_unchanged(&self) -> Result<Candidate, StoreError> {
-        Candidate::open(self.copy_without(&[])?, true)
+        Candidate::open(self.copy_without(&[])?, LaterLog::Included)
     }
 
     /// Opens the state and the log that remain without the leftovers.
     pub(crate) fn open_older(&self) -> Result<Candidate, StoreError> {
         let mut leftovers = self.log.later_files.clone();
         leftovers.extend(self.later_lists.iter().map(|list| list.path.clone()));
-        let mut older = Candidate::open(self.copy_without(&leftovers)?, false)?;
+        let mut older = Candidate::open(self.copy_without(&leftovers)?, LaterLog::Omitted)?;
 
-        // The tables may be from before the last change of membership.
+        // The tables may be from before the last change of membership, and the saved position may
+        // then know of more members.
         if let Some((_, saved)) = position::load(&self.path) {
             older.extent.members = older.extent.members.max(saved.members.len());
         }
@@ -172,15 +190,21 @@ impl Directory {
 
     /// Opens the state of the newest table lists, with as much of the log as continues it.
     pub(crate) fn open_newer(&self) -> Result<Candidate, StoreError> {
-        let open_without = |log_files: &[PathBuf]| {
-            let scratch = self.copy_without(log_files)?;
+        let open_with = |later_log: LaterLog| {
+            let omitted: &[PathBuf] = match later_log {
+                LaterLog::Included => &[],
+                LaterLog::Omitted => &self.log.later_files,
+            };
+            let scratch = self.copy_without(omitted)?;
             later_lists::adopt(&scratch.path()).map_err(failed)?;
-            Candidate::open(scratch, log_files.is_empty())
+            Candidate::open(scratch, later_log)
         };
 
-        match open_without(&[]) {
+        // The backup has replaced the first log files, so the later ones may not continue them. The
+        // newer tables may still be usable without the later files.
+        match open_with(LaterLog::Included) {
             Err(StoreError::Unreadable(_)) if !self.log.later_files.is_empty() => {
-                open_without(&self.log.later_files)
+                open_with(LaterLog::Omitted)
             }
             opened => opened,
         }
@@ -207,7 +231,7 @@ impl Directory {
         let newer = newer.map(Candidate::close);
         let aside_dir = aside::keep_copy(&self.path, newer.as_ref().map(Scratch::path).as_deref())?;
 
-        self.mark()?;
+        self.mark_rolled_back()?;
         self.move_later_log(&aside_dir).map_err(failed)?;
         self.forget_other_state().map_err(failed)?;
         Ok(aside_dir)
@@ -215,14 +239,15 @@ impl Directory {
 
     /// Leaves only the state `newer`, marked as rolled back, because it may lack its last writes.
     pub(crate) fn keep_newer(&self, newer: Candidate) -> Result<(), StoreError> {
-        let has_later_log = newer.has_later_log;
+        let later_log = newer.later_log;
         let _lock = newer.close();
 
-        // The marker comes second, because it stands for the choice of the lists that are in use.
+        // The marker means that the lists in use are those of the chosen state. If it were written
+        // first, a crash between the two steps would leave it beside the older state's lists.
         later_lists::adopt(&self.path).map_err(failed)?;
-        self.mark()?;
+        self.mark_rolled_back()?;
 
-        if !has_later_log {
+        if later_log == LaterLog::Omitted {
             let aside_dir = aside::keep_copy(&self.path, None)?;
             self.move_later_log(&aside_dir).map_err(failed)?;
         }
@@ -230,7 +255,7 @@ impl Directory {
     }
 
     /// Keeps the member from starting until its revision has been raised.
-    fn mark(&self) -> Result<(), StoreError> {
+    fn mark_rolled_back(&self) -> Result<(), StoreError> {
         let reason = "The files of two states were mixed in this directory.";
         marker::try_write(&self.path, marker::ROLLED_BACK, reason).map_err(failed)
     }
@@ -257,7 +282,7 @@ impl Directory {
 
 impl Candidate {
     /// Opens the member in `scratch` with all checks of a start, and replays its log in memory.
-    fn open(scratch: Scratch, has_later_log: bool) -> Result<Self, StoreError> {
+    fn open(scratch: Scratch, later_log: LaterLog) -> Result<Self, StoreError> {
         let local = Local::open_for_replay(&scratch.path())?;
         let view = local.view()?;
         let point_record = view.get(POINT_KEY)?;
@@ -280,7 +305,7 @@ impl Candidate {
             local,
             extent,
             has_applied_all: replayed.applied_index == replayed.last_index,
-            has_later_log,
+            later_log,
             scratch,
         })
     }
@@ -289,6 +314,15 @@ impl Candidate {
     pub(crate) fn close(self) -> Scratch {
         self.scratch
     }
+}
+
+/// Returns whether a later list must be a leftover, because no crash can have left it.
+///
+/// The engine stores a new list before `current` names it. A crash in between leaves a later list,
+/// but only the next one, and it is then the last file of its tree to have been written.
+fn is_leftover(list: &LaterList) -> bool {
+    let in_use = list.current_files().unwrap_or_default();
+    !list.is_next || were_written_after(in_use.iter(), [&list.path].into_iter())
 }
 
 /// Returns whether there are files of both kinds, and each of `later` was modified after each of

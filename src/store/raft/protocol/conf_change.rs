@@ -3,6 +3,10 @@
 //! The leader validates each change against the current membership. Only one change is in progress
 //! at a time, so the checks still hold when the entry is applied. The rules match etcd's, with or
 //! without strict reconfiguration checks.
+//!
+//! The strict checks keep a change from costing the cluster its quorum. They count two kinds of
+//! voters. A *started* voter has run at least once, and has published its name. A *steady* voter is
+//! active now, and has been connected to the leader for some time.
 
 use super::members::{Member, Members};
 use crate::store::raft::NotProposed;
@@ -150,6 +154,14 @@ pub(in crate::store::raft) struct PeerHealth {
     pub(in crate::store::raft) in_sync: BTreeSet<u64>,
 }
 
+/// The number of voters in a membership.
+#[derive(Default)]
+struct VoterCount {
+    all: usize,
+    /// Those that have ever started.
+    started: usize,
+}
+
 impl Change {
     /// Encodes the change for forwarding to the leader.
     pub(in crate::store::raft) fn to_bytes(&self) -> Vec<u8> {
@@ -165,6 +177,9 @@ impl Change {
 
 impl Members {
     /// Validates a change and returns the data of the log entry that applies it.
+    ///
+    /// Raft knows only IDs and roles, so the member's record travels in the entry's context. A
+    /// change of only URLs or the name is proposed as adding the member in the role that it has.
     pub(in crate::store::raft) fn plan(
         &self,
         change: Change,
@@ -189,13 +204,11 @@ impl Members {
             Change::Update(Member { id, peer_urls, .. }) => {
                 let before = self.get(id)?.clone();
                 self.check_urls(id, &peer_urls)?;
-                (
-                    role(&before),
-                    Member {
-                        peer_urls,
-                        ..before
-                    },
-                )
+                let after = Member {
+                    peer_urls,
+                    ..before
+                };
+                (role(&after), after)
             }
             Change::Publish(Member {
                 id,
@@ -231,12 +244,15 @@ impl Members {
         health: &PeerHealth,
         policy: Policy,
     ) -> Result<(), Refused> {
-        // Always allow a second voter: it may be needed to recover a cluster that lost all other
-        // members.
-        let (started_voters, voters) = self.started(None);
-        let is_second_voter = started_voters == 1 && voters == 1;
+        // A new voter raises the quorum before it has started. With three voters of which two have
+        // started, a fourth would raise the quorum to three, and stop the cluster. A second voter
+        // is always allowed, because a cluster of one could otherwise never grow, for example after
+        // it has lost all other members.
+        let voters = self.count_voters(None);
+        let new_quorum = quorum(voters.all + 1);
+        let is_second_voter = voters.started == 1 && voters.all == 1;
         let has_enough_started =
-            added.is_learner || is_second_voter || started_voters >= quorum(voters + 1);
+            added.is_learner || is_second_voter || voters.started >= new_quorum;
         if policy.is_strict && !has_enough_started {
             return Err(Refused::NotEnoughStarted);
         }
@@ -245,7 +261,7 @@ impl Members {
         let steady = self
             .voters()
             .filter(|voter| health.steady.contains(&voter.id));
-        if policy.is_strict && voters > 1 && steady.count() < quorum(voters + 1) {
+        if policy.is_strict && voters.all > 1 && steady.count() < new_quorum {
             return Err(Refused::Unhealthy);
         }
 
@@ -254,7 +270,7 @@ impl Members {
         }
         self.check_urls(added.id, &added.peer_urls)?;
 
-        let learners = self.members.len() - voters;
+        let learners = self.members.len() - voters.all;
         if added.is_learner && learners >= policy.learners_max {
             return Err(Refused::TooManyLearners);
         }
@@ -266,24 +282,27 @@ impl Members {
             return Ok(());
         }
 
-        let (started_voters, voters) = self.started(Some(id));
-        if voters == 0 || (policy.is_strict && started_voters < quorum(voters)) {
+        let remaining = self.count_voters(Some(id));
+        let new_quorum = quorum(remaining.all);
+        if remaining.all == 0 || (policy.is_strict && remaining.started < new_quorum) {
             return Err(Refused::NotEnoughStarted);
         }
         if !policy.is_strict {
             return Ok(());
         }
 
-        // An inactive member does not contribute to the current quorum, so removing it is safe.
-        let is_steady = |voter: &&Member| health.steady.contains(&voter.id);
-        let remaining = self.voters().filter(|voter| voter.id != id);
-        let remaining = remaining.filter(is_steady);
-        if health.active.contains(&id) && remaining.count() < quorum(voters) {
+        // If the member is active, the steady voters must form a quorum without it. An inactive
+        // member does not contribute to the current quorum, so removing it is safe.
+        let steady_others = self
+            .voters()
+            .filter(|voter| voter.id != id && health.steady.contains(&voter.id));
+        if health.active.contains(&id) && steady_others.count() < new_quorum {
             return Err(Refused::Unhealthy);
         }
         Ok(())
     }
 
+    /// Validates the promotion of a learner, and returns its record as a voter.
     fn check_promoted(
         &self,
         id: u64,
@@ -298,9 +317,9 @@ impl Members {
             return Err(Refused::NotInSync);
         }
 
-        let (started_voters, voters) = self.started(None);
-        let started_voters = started_voters + usize::from(!learner.name.is_empty());
-        if policy.is_strict && started_voters < quorum(voters + 1) {
+        let voters = self.count_voters(None);
+        let started_afterwards = voters.started + usize::from(has_ever_started(learner));
+        if policy.is_strict && started_afterwards < quorum(voters.all + 1) {
             return Err(Refused::NotEnoughStarted);
         }
 
@@ -319,14 +338,20 @@ impl Members {
         Ok(())
     }
 
-    /// Returns the number of voters that have ever started and the total number of voters,
-    /// excluding `without`. A member has a name only once it has started.
-    fn started(&self, without: Option<u64>) -> (usize, usize) {
-        let voters = self.voters().filter(|voter| Some(voter.id) != without);
-        voters.fold((0, 0), |(started, all), voter| {
-            (started + usize::from(!voter.name.is_empty()), all + 1)
-        })
+    /// Counts the voters, except the one with the ID `without`.
+    fn count_voters(&self, without: Option<u64>) -> VoterCount {
+        let mut count = VoterCount::default();
+        for voter in self.voters().filter(|voter| Some(voter.id) != without) {
+            count.all += 1;
+            count.started += usize::from(has_ever_started(voter));
+        }
+        count
     }
+}
+
+/// A member is added without a name, and publishes one when it starts.
+fn has_ever_started(member: &Member) -> bool {
+    !member.name.is_empty()
 }
 
 /// Returns the type of change that gives a member its current role, as a voter or a learner.

@@ -1,12 +1,20 @@
 //! Detects that this member's history has forked from its leader's (ADR 38).
 //!
-//! Raft identifies an entry by its index and term. That fails once a member is started from an older
-//! copy of its directory: the cluster may then overwrite committed entries, even within one term.
-//! Each [`Fork`] contradicts a safety property of Raft, so none can occur while disks keep what was
+//! Raft identifies an entry by its index and term. That fails once a member is started from an
+//! older copy of its directory, because it has forgotten entries and votes that it had
+//! acknowledged. The cluster may then overwrite committed entries, even within one term. Each
+//! [`Fork`] contradicts a safety property of Raft, so none can occur while disks keep what was
 //! synced, whatever the timing.
 //!
+//! Two kinds of evidence reveal a fork that indexes and terms do not show:
+//!
+//! - An entry's *ID* is derived from its proposal ID, so two entries with the same index and term
+//!   can be told apart.
+//! - An entry's *guard* is the condition under which its batch is applied. Members with the same
+//!   history have the same state, so a guard holds on all of them or on none.
+//!
 //! The leader adds the evidence to its messages, in fields that raft-rs does not use for their type
-//! and that older members ignore:
+//! and that older members ignore. The table names the field that carries each value:
 //!
 //! | Message | Describes the entry at | Its term | Its ID | Last entry whose guard held |
 //! |---|---|---|---|---|
@@ -66,7 +74,8 @@ impl EntryId {
         }
     }
 
-    /// Returns the entry at `index`. Of the compacted entries, only the last one's term is known.
+    /// Returns the entry at `index`, or `None` if the log does not have it. Of the last compacted
+    /// entry, the log still knows the term, so that entry is returned with an unknown ID.
     fn at<L: Log>(log: &RaftLog<LogStorage<L>>, index: u64) -> Option<Self> {
         let first = log.first_index();
         if index == 0 || index > log.last_index() || index + 1 < first {
@@ -85,7 +94,8 @@ impl EntryId {
         entries.ok()?.first().map(Self::of)
     }
 
-    /// Compares this entry of the leader with the one at the same index of `log`.
+    /// Compares this entry of the leader with the one at the same index of `log`. Whatever one of
+    /// the two sides does not know is no evidence, and passes.
     fn compare<L: Log>(self, log: &RaftLog<LogStorage<L>>) -> Result<(), Fork> {
         let Self { index, term, id } = self;
         if term == UNKNOWN {
@@ -96,7 +106,8 @@ impl EntryId {
             return Ok(());
         };
 
-        // A leader may replace an uncommitted entry with one of another term.
+        // In Raft, a leader may replace an uncommitted entry with one of another term. Different
+        // terms are therefore a fork only if this member's entry is committed.
         if own.term != term && index <= log.committed {
             return Err(Fork::Term {
                 index,
@@ -134,14 +145,16 @@ fn described_index(message: &Message) -> Option<u64> {
 /// Adds evidence to a leader's messages, and checks it on the other members.
 #[derive(Default)]
 pub(in crate::store::raft) struct Detector {
-    /// The last applied entry whose guard held.
-    held: u64,
-    /// The latest applied entries whose guard failed, in order.
-    conflicts: VecDeque<u64>,
-    /// An entry whose guard held on the leader, kept until this member has applied it.
-    awaited: u64,
-    /// The entry of the last heartbeat, which an idle leader repeats.
-    repeated: EntryId,
+    /// The index of the last applied entry whose guard held. A leader reports it in heartbeats.
+    last_held_guard: u64,
+    /// The indexes of the latest applied entries whose guard failed, in ascending order.
+    failed_guards: VecDeque<u64>,
+    /// The index of an entry whose guard held on the leader. It is kept until this member has
+    /// applied the entry, and so knows whether the guard holds here too.
+    pending_report: u64,
+    /// The entry that the last checked heartbeat described. An idle leader describes the same entry
+    /// in every heartbeat, and the log is read only for the first of them.
+    last_heartbeat_entry: EntryId,
 }
 
 impl Detector {
@@ -149,14 +162,14 @@ impl Detector {
     pub(in crate::store::raft) fn record(&mut self, guards: &[(u64, bool)]) {
         for &(index, has_held) in guards {
             if has_held {
-                self.held = index;
+                self.last_held_guard = index;
             } else {
-                self.conflicts.push_back(index);
+                self.failed_guards.push_back(index);
             }
         }
 
-        let excess = self.conflicts.len().saturating_sub(CONFLICTS_MAX);
-        self.conflicts.drain(..excess);
+        let excess = self.failed_guards.len().saturating_sub(CONFLICTS_MAX);
+        self.failed_guards.drain(..excess);
     }
 
     /// Adds the evidence to the outgoing messages that can carry it.
@@ -171,18 +184,20 @@ impl Detector {
             };
             let kind = message.get_msg_type();
             if kind == MessageType::MsgHeartbeat {
-                message.index = self.held;
+                message.index = self.last_held_guard;
             }
 
-            let entry = match kind {
-                // A later leader may have replaced the entry since the message was queued.
-                MessageType::MsgAppend => {
-                    EntryId::at(log, index).filter(|entry| entry.term == message.log_term)
-                }
-                _ if log.store.log.is_recent(index) => EntryId::at(log, index),
+            let entry = if kind == MessageType::MsgAppend {
+                // Raft has already put the entry's term in the message. If the log now has another
+                // term there, a later leader has replaced the entry since the message was queued,
+                // and the message must not describe the new entry.
+                EntryId::at(log, index).filter(|entry| entry.term == message.log_term)
+            } else if log.store.log.is_recent(index) {
+                EntryId::at(log, index)
+            } else {
                 // The entry is not in memory. Describing it would read the disk for every heartbeat
                 // to a member that is down.
-                _ => None,
+                None
             };
             if let Some(entry) = entry {
                 message.log_term = entry.term;
@@ -212,21 +227,16 @@ impl Detector {
                 entries.try_for_each(|entry| EntryId::of(entry).compare(log))
             }
             MessageType::MsgHeartbeat => {
-                if described != self.repeated {
+                if described != self.last_heartbeat_entry {
                     described.compare(log)?;
-                    self.repeated = described;
+                    self.last_heartbeat_entry = described;
                 }
-                self.check_guard(message.index, log.store.point.index)
+                let applied = log.store.point.index;
+                self.check_guard(message.index, applied)
             }
             MessageType::MsgReadIndexResp => {
-                // The commit index may have advanced while the response was in transit, so the one
-                // from the start of the round counts.
-                let round = message.entries.first();
-                let own = round.and_then(|round| reads.committed_before(&round.data));
-                match (own, message.index) {
-                    (Some(own), leader) if leader < own => Err(Fork::ReadIndex { own, leader }),
-                    _ => described.compare(log),
-                }
+                check_read_index(reads, message)?;
+                described.compare(log)
             }
             MessageType::MsgSnapshot => {
                 let Point { index, term, .. } = Point::of(message.get_snapshot());
@@ -237,19 +247,39 @@ impl Detector {
         }
     }
 
-    /// Checks the leader's report that the guard of the entry `reported` held.
+    /// Checks the leader's report that the guard of the entry `reported` held. This member has
+    /// applied the log up to the index `applied`.
     fn check_guard(&mut self, reported: u64, applied: u64) -> Result<(), Fork> {
-        for index in [self.awaited, reported] {
-            if self.conflicts.binary_search(&index).is_ok() {
+        for index in [self.pending_report, reported] {
+            if self.failed_guards.binary_search(&index).is_ok() {
                 return Err(Fork::Guard { index });
             }
         }
 
-        // Under load, every report is about an entry that this member has yet to apply. One report
-        // is therefore kept until its entry has been applied, so that it can be checked.
-        if self.awaited <= applied {
-            self.awaited = reported;
+        // Under load, every report is about an entry that this member has yet to apply: the leader
+        // reports entry 100 while this member is at 90, and 120 while it is at 95. If each report
+        // replaced the one before, none might ever be checked. So the report of entry 100 is kept
+        // until the loop above has seen it with that entry applied.
+        if self.pending_report <= applied {
+            self.pending_report = reported;
         }
         Ok(())
     }
+}
+
+/// Checks that the leader's read index covers what this member had committed when it asked for it.
+///
+/// This member's present commit index would prove nothing, because it may have advanced past the
+/// read index while the response was in transit.
+fn check_read_index(reads: &Reads, response: &Message) -> Result<(), Fork> {
+    let round = response.entries.first();
+    let Some(own) = round.and_then(|round| reads.committed_before(&round.data)) else {
+        return Ok(());
+    };
+
+    let leader = response.index;
+    if leader < own {
+        return Err(Fork::ReadIndex { own, leader });
+    }
+    Ok(())
 }

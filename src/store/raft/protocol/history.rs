@@ -4,6 +4,14 @@
 //! election before it appends anything. A list of the terms therefore shows whether one log contains
 //! another. Each member derives that list from the entries that it applies, so the log's format is
 //! unchanged. `docs/LAYOUT.md` has the format of the record.
+//!
+//! A [`History`] has two parts:
+//!
+//! - The [`Generation`] says where the cluster comes from. A bootstrap starts one without a parent.
+//!   A restore starts a child with a new log, and `force-new-cluster` starts a child that
+//!   continues its parent's log.
+//! - The list of terms has the number, the first index and the *mark* of each term. The mark is a
+//!   checksum of the term's first *batch*, which is the first entry that carries a write.
 
 use crate::store::raft::{Committed, Payload, Point};
 use bytes::Bytes;
@@ -21,7 +29,8 @@ const CLOCK_ERROR_MS: i64 = 10_000;
 
 /// The mark of a term that has no batch yet.
 const NO_BATCH: u32 = 0;
-/// The mark of a term whose first batch an earlier release may have applied.
+/// The mark of a term whose first batch was not seen, because a release that does not update the
+/// record may have applied it. No checksum has this value or that of [`NO_BATCH`].
 const UNKNOWN: u32 = 1;
 
 /// A cluster from its bootstrap, restore or `force-new-cluster` until the next one.
@@ -36,13 +45,15 @@ pub(crate) struct Generation {
     /// The index of the parent's last entry that `force-new-cluster` has kept, or 0.
     #[prost(uint64, tag = "3")]
     pub(crate) branch_index: u64,
-    /// The generation that began the log. A restore begins a new one.
+    /// The ID of the generation that began the log. A restore begins a new log, so indexes and
+    /// terms can be compared only between generations that agree in this field.
     #[prost(fixed64, tag = "4")]
     pub(crate) log: u64,
     /// When the generation began, in Unix milliseconds, or 0 if that is unknown.
     #[prost(int64, tag = "5")]
     pub(crate) started_ms: i64,
-    /// The number of nearest ancestors whose backup archive this generation may continue.
+    /// The number of nearest ancestors whose backup archive this generation may continue. With 2,
+    /// for example, those are the parent and the grandparent.
     #[prost(uint32, tag = "6")]
     pub(crate) inherited: u32,
     /// The data that the operator has given up in favor of this generation.
@@ -50,7 +61,8 @@ pub(crate) struct Generation {
     pub(crate) abandoned: Vec<Abandoned>,
 }
 
-/// The entries of one member up to an index, or with [`Self::WHOLE`] those of its generation.
+/// Data that the operator has given up: the entries that `member` of `generation` has committed up
+/// to `index`, or with the index [`Self::WHOLE`] all entries of that generation.
 #[derive(Clone, Copy, PartialEq, Eq, Message)]
 pub(crate) struct Abandoned {
     #[prost(fixed64, tag = "1")]
@@ -62,9 +74,10 @@ pub(crate) struct Abandoned {
 }
 
 impl Abandoned {
-    /// The index for a cluster that has a quorum. Until its members notice that they were given up,
-    /// it goes on committing entries and adding members. Releases before 0.7.0 apply this index only
-    /// to the named member.
+    /// The index that gives up a whole generation. It is needed if that cluster still has a quorum.
+    /// Until its members notice that they were given up, it goes on committing entries and adding
+    /// members, so no fixed index or member would cover it. Releases before 0.7.0 apply this index
+    /// only to the named member.
     pub(crate) const WHOLE: u64 = u64::MAX;
 
     /// Returns whether this includes all that a member has committed.
@@ -108,8 +121,11 @@ impl Generation {
     }
 
     /// Returns whether this generation may continue an archive whose latest state is that of the
-    /// generation `owner` at the time `written_ms`. An ancestor that has outlived this generation's
-    /// start is still in use, or has writes that this one lacks.
+    /// generation `owner` at the time `written_ms`.
+    ///
+    /// An ancestor's archive may be continued only if the ancestor had stopped writing to it when
+    /// this generation began. Suppose that this one began at 12:00, and that its parent wrote to
+    /// the archive at 12:05. Then the parent is still in use, or has writes that this one lacks.
     pub(crate) fn may_continue(&self, owner: u64, written_ms: i64) -> bool {
         if owner == self.id {
             return true;
@@ -126,7 +142,8 @@ impl Generation {
 struct Term {
     #[prost(uint64, tag = "1")]
     number: u64,
-    /// The index of the term's first entry. With the mark [`UNKNOWN`], it may be a later one.
+    /// The index of the term's first entry. With the mark [`UNKNOWN`], the term may have begun
+    /// before this index.
     #[prost(uint64, tag = "2")]
     first: u64,
     /// A checksum of the term's first batch. A member that was rolled back can use a term's number
@@ -156,7 +173,8 @@ pub(crate) struct History {
     pub(crate) generation: Generation,
     #[prost(message, repeated, tag = "2")]
     terms: Vec<Term>,
-    /// The index of the last entry. In the stored record, it is behind the applied index.
+    /// The index of the last entry. The record is not stored again for every entry, so a stored one
+    /// may be behind the applied index. [`Self::load`] catches up.
     #[prost(uint64, tag = "3")]
     pub(crate) committed: u64,
 }
@@ -183,8 +201,9 @@ impl History {
         }
     }
 
-    /// Reads the record of a state that is at `point`. A missing record is that of an earlier
-    /// release. Returns `None` if the record is malformed or has a later format.
+    /// Reads the record of a state that is at `point`. A state without a record was written by a
+    /// release that kept none, and counts as a first generation. Returns `None` if the record is
+    /// malformed or has a later format.
     pub(in crate::store::raft) fn load(
         record: Option<Bytes>,
         cluster_id: u64,
@@ -206,7 +225,11 @@ impl History {
         [&[FORMAT], &self.encode_to_vec()[..]].concat().into()
     }
 
-    /// Moves to the entry `index`, past any entries that an earlier release has applied.
+    /// Moves to the entry `index` of the term `term`, without seeing the entries up to it.
+    ///
+    /// Usually the record already describes their term, and only the index changes. But a release
+    /// that does not update the record may have applied them, for example during a downgrade. What
+    /// the record may have missed is then marked as unknown.
     pub(crate) fn resume(&mut self, index: u64, term: u64) {
         match self.terms.last_mut().filter(|last| last.number == term) {
             // One of the skipped entries may have been the term's first batch.
@@ -236,6 +259,8 @@ impl History {
                 });
             }
 
+            // The record is stored with every entry up to the term's first batch. Otherwise
+            // `resume` would find skipped entries after a restart, and mark the term as unknown.
             if let Some(last) = self.terms.last_mut().filter(|last| last.mark == NO_BATCH) {
                 if let Payload::Data(batch) = &entry.payload {
                     last.mark = crc32c::crc32c(batch).max(UNKNOWN + 1);
@@ -274,14 +299,17 @@ impl History {
             (other, self, Relation::Behind)
         };
 
-        // Pair the terms from the newest to the oldest, starting where the shorter log ends.
+        // Pair the terms from the newest to the oldest, starting where the shorter log ends. If it
+        // ends at index 150, and the longer log's terms begin at 1, 100 and 200, then the term that
+        // begins at 100 must be the shorter log's last one.
         let shared = (longer.terms.iter().rev()).skip_while(|term| term.first > shorter.committed);
         let mut pairs = shared.zip(shorter.terms.iter().rev()).peekable();
         if pairs.peek().is_none() {
             return Relation::Unknown;
         }
 
-        // The last term does not suffice: two forks can each begin that term at the same index.
+        // Every pair is compared, and not only the newest. Two logs that forked in an earlier term
+        // can each begin a term with the same number at the same index.
         if pairs.all(|(of_longer, of_shorter)| of_longer.begins_like(of_shorter)) {
             agreement
         } else {
