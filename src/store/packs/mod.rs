@@ -3,6 +3,7 @@
 //! FoundationDB's cost per batch depends more on the number of records than on their size. So
 //! consecutive appended keys of one batch are stored as one record, called a pack. The pack's key
 //! is its last key plus a zero byte, so the first record at or after any of its keys is the pack.
+//! For example, the keys 5, 6 and 7 are stored under `7\0`, and a read from 6 finds that record.
 //!
 //! Keys that survive a compaction are rewritten as individual records ([`prune`]), so that each can
 //! be deleted separately later.
@@ -156,7 +157,9 @@ pub(super) fn prune(
     let mut ops = Vec::new();
     for (record_key, body) in packs {
         let entries = appended.unpack(&body)?;
-        // Rewriting a pack beyond the range could bring it back after another writer deleted it.
+        // The caller also reads the first record after the range, which may be a pack whose keys
+        // are all beyond the range. Such a pack is left alone: another writer may have deleted it
+        // in the meantime, and rewriting it would bring it back.
         if entries.first().is_some_and(|(key, _)| key.as_ref() >= end) {
             continue;
         }

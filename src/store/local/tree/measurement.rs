@@ -3,6 +3,9 @@
 //! The engine learns that an entry is dead only when a compaction meets the entry that replaces it.
 //! A measurement reads the tables in the order of a major compaction, but writes nothing and reads
 //! no blob.
+//!
+//! It merges the memtables and tables by key. The first entry of each key is the newest, and is
+//! live unless it is a tombstone. All other entries of that key are dead.
 
 use super::shutdown::ShutdownSignal;
 use fjall::{AbstractTree, AnyTree};
@@ -113,8 +116,9 @@ impl Measurement {
         }
         sources.extend(runs.map(|run| Source::of_run(run)));
 
-        // The sources are merged. `heads` holds the next entry of each, and `order` yields the
-        // source with the lowest key. Among equal keys, it yields the newest version first.
+        // `heads` holds the next entry of each source, and `order` yields the source with the
+        // lowest key. The sources are listed from the newest to the oldest. Among equal keys,
+        // `order` yields the lowest source index first, and so the newest version.
         let mut heads = Vec::with_capacity(sources.len());
         let mut order = BinaryHeap::new();
         for (source_index, source) in sources.iter_mut().enumerate() {
@@ -151,19 +155,24 @@ impl Measurement {
             previous_key = Some(key);
         }
 
-        let mut file_bytes = version.blob_files.on_disk_size();
-        for source in &sources {
+        measurement.add_sizes(&sources, version.blob_files.on_disk_size());
+        Ok(Some(measurement))
+    }
+
+    /// Adds the live bytes of `sources` that have been read to their end, and counts the rest of
+    /// the files as dead. `blob_file_bytes` is the size of all blob files.
+    fn add_sizes(&mut self, sources: &[Source<'_>], blob_file_bytes: u64) {
+        let mut file_bytes = blob_file_bytes;
+        for source in sources {
             match source.tables {
                 // A source without tables is a memtable.
-                [] => measurement.memtable_bytes += source.sizes[0].live,
-                _ => measurement.table_bytes += source.live_table_bytes(),
+                [] => self.memtable_bytes += source.sizes[0].live,
+                _ => self.table_bytes += source.live_table_bytes(),
             }
             let sizes = source.tables.iter().map(|table| table.metadata.file_size);
             file_bytes += sizes.sum::<u64>();
         }
-        measurement.dead_bytes =
-            file_bytes.saturating_sub(measurement.table_bytes + measurement.blob_bytes);
-        Ok(Some(measurement))
+        self.dead_bytes = file_bytes.saturating_sub(self.table_bytes + self.blob_bytes);
     }
 
     /// Returns the measurement of a tree whose `bytes` all count as live.

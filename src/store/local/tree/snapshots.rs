@@ -19,8 +19,8 @@ struct State {
     count: BTreeMap<SeqNo, usize>,
     /// The active memtable followed by the sealed, unflushed ones, newest first.
     memtables: Vec<Arc<Memtable>>,
-    /// The tables that new views read. The tree owns them, so a view that stays open does not keep
-    /// them alive through this reference.
+    /// The tables that new views read. The tree owns them, and `Contents::pinned` explains why a
+    /// view must not.
     pinned: Weak<Pinned>,
 }
 

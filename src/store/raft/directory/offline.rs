@@ -57,6 +57,8 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
     let commit = hard_state.commit.max(engine.acknowledged_entry());
 
     // The stored commit index may lag, but a sole voter commits every entry that it has written.
+    // That ends at the first entry that adds a voter. From there on, only the entries up to
+    // `commit` are known to be committed.
     let mut is_only_voter = point.members.voters == [log.owner];
     while point.index < log.last_index() {
         let entries = log.entries(point.index + 1, log.last_index() + 1, READ_BYTES);

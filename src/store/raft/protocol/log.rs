@@ -6,8 +6,11 @@ use raft::{GetEntriesContext, RaftState, Storage, StorageError};
 use std::error::Error;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The most messages of one `Ready` whose entries are read from the disk. The leader sends no
-/// heartbeat while it reads, and each response of a follower that catches up asks for more entries.
+/// The most messages of one `Ready` whose entries are read from the disk.
+///
+/// A follower that catches up needs entries that are no longer in memory, and each of its responses
+/// asks for more. The leader sends no heartbeat while it reads them, so without a limit the other
+/// followers could start an election.
 const DISK_READS_MAX: usize = 2;
 
 /// The log could not be read.
@@ -74,7 +77,9 @@ pub(in crate::store::raft) struct LogStorage<L> {
 
 /// Converts a read error for raft-rs.
 fn failed(error: LogError) -> raft::Error {
-    // raft-rs panics on any other error, even if it only wants to send an entry to a follower.
+    // A recorded failure is about to stop the member in an orderly way. It is reported as
+    // `Compacted`, because raft-rs panics on any other error, even if it only wants to send an
+    // entry to a follower.
     if error.0.is::<Recorded>() {
         return raft::Error::Store(StorageError::Compacted);
     }

@@ -1,5 +1,10 @@
 //! A Raft node that performs no I/O.
 //!
+//! The node wraps raft-rs. Inputs change only its memory. What must happen as a result, raft-rs
+//! collects in a `Ready`, which the caller handles in two phases: [`Node::begin`] returns what to
+//! write, and [`Node::end`] returns what had to wait for that write. The methods are called in this
+//! order:
+//!
 //! ```text
 //! tick, step, propose, read ...        inputs
 //! begin  -> ReadyBatch                 send `send`; make `write` durable
@@ -138,7 +143,7 @@ pub struct Node<L: Log> {
     last_status: NodeStatus,
     /// Whether the commit index has advanced since the last write.
     is_commit_unwritten: bool,
-    /// The term and the vote of the last write.
+    /// The term and the vote of the last write, in that order.
     written: (u64, u64),
     unsynced: Unsynced,
     disk: DiskMonitor,
@@ -251,10 +256,7 @@ impl<L: Log> Node<L> {
         validate::check(&message, &local)?;
 
         if message.term >= local.term && fork::is_from_leader(&message) {
-            // A rolled-back member can elect a second leader in one term. Following both would make
-            // this member's history differ from one of theirs.
-            let leader = self.status().leader;
-            if message.term == local.term && leader.is_some_and(|leader| leader != message.from) {
+            if self.is_from_second_leader(&message) {
                 return Ok(());
             }
             self.check_history(&message)?;
@@ -278,8 +280,8 @@ impl<L: Log> Node<L> {
             self.handle_forwarded(message);
             return Ok(());
         }
-        // raft-rs would forward the request under the original sender's ID. Drop it instead, and
-        // the sender retries.
+        // On a follower, raft-rs would forward a read index request to the leader, under the
+        // original sender's ID. The request is dropped instead, and its sender retries.
         if message.get_msg_type() == MessageType::MsgReadIndex && !local.is_leader {
             return Ok(());
         }
@@ -290,12 +292,34 @@ impl<L: Log> Node<L> {
             }
             self.fit_window(message.from, message.index);
         }
+
+        // A follower whose state is corrupt asks for a snapshot in its heartbeat responses. See
+        // `want_state`.
         let asks_for_repair = message.get_msg_type() == MessageType::MsgHeartbeatResponse
             && message.request_snapshot != 0;
         if asks_for_repair && local.is_leader && message.term == local.term {
             self.send_for_repair(message.from);
         }
 
+        self.step_without_acknowledging_commit(message);
+        self.override_timeout();
+        Ok(())
+    }
+
+    /// Returns whether a leader's message is of the current term, but from another member than the
+    /// leader that this one knows.
+    ///
+    /// Raft allows one leader in each term. But a member that was started from an older copy of its
+    /// directory has forgotten its vote, and can vote again and elect a second one. Following both
+    /// would mix their histories, so this member stays with the first.
+    fn is_from_second_leader(&self, message: &Message) -> bool {
+        let NodeStatus { leader, term, .. } = self.status();
+        message.term == term && leader.is_some_and(|leader| leader != message.from)
+    }
+
+    /// Passes a message to raft-rs, and drops the response if the message was an append without
+    /// entries that has advanced the commit index.
+    fn step_without_acknowledging_commit(&mut self, message: Message) {
         let is_empty_append =
             message.get_msg_type() == MessageType::MsgAppend && message.entries.is_empty();
         let committed_before = self.committed_index();
@@ -306,8 +330,6 @@ impl<L: Log> Node<L> {
             // acknowledgement, it repeats the append after the next heartbeat, and then gets one.
             self.raw.raft.msgs.truncate(queued_before);
         }
-        self.override_timeout();
-        Ok(())
     }
 
     /// Sets whether this member asks the leader for a snapshot, to repair its state. It still stores
@@ -326,7 +348,9 @@ impl<L: Log> Node<L> {
         let Err(fork) = self.detector.check(&raft.raft_log, &self.reads, message) else {
             return Ok(());
         };
-        // After force-new-cluster, an unknown sender may lead what is left of the old cluster.
+        // A fork stops this member, so only a member of its own cluster may cause that. After
+        // force-new-cluster, an unknown sender may lead what is left of the old cluster. Its
+        // message is refused, but this member keeps running.
         if raft.prs().get(message.from).is_some() {
             self.fork = Some(fork);
         }
@@ -392,9 +416,10 @@ impl<L: Log> Node<L> {
         let hard_state = must_write_hard_state.then(|| self.raw.raft.hard_state());
         self.is_commit_unwritten = false;
 
+        // raft-rs lets a leader send these messages before its own write is durable. But a sole
+        // voter becomes leader immediately, in a term that a crash could still undo. So if this
+        // write changes the term or the vote, the messages stay in `late`, and `end` returns them.
         let mut late = ready.take_messages();
-        // A sole voter becomes leader immediately, in a term that a crash could still undo. Hold
-        // its messages until the term and vote are durable.
         let term_and_vote = (self.raw.raft.term, self.raw.raft.vote);
         if self.written == term_and_vote {
             send.append(&mut late);
@@ -464,9 +489,12 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Converts the committed entries of a `Ready` that raft-rs has taken back.
+    /// Converts the committed entries of a `Ready` that raft-rs has taken back, and retries the
+    /// pending reads if the role, the leader or the term has changed.
     fn finish_ready(&mut self, entries: Vec<Entry>) -> Vec<Committed> {
-        let committed = entries.into_iter().map(|entry| self.committed(entry));
+        let committed = entries
+            .into_iter()
+            .map(|entry| self.process_committed(entry));
         let committed = committed.collect();
 
         let status = self.status();
@@ -485,7 +513,9 @@ impl<L: Log> Node<L> {
         self.proposals.lost(leader.map(|_| term))
     }
 
-    fn committed(&mut self, entry: Entry) -> Committed {
+    /// Prepares a committed entry for the caller to apply. This also resolves its proposal, and
+    /// makes a membership change take effect in raft-rs.
+    fn process_committed(&mut self, entry: Entry) -> Committed {
         let payload = match entry.get_entry_type() {
             EntryType::EntryNormal if entry.data.is_empty() => Payload::Nothing,
             EntryType::EntryNormal => Payload::Data(entry.data),
@@ -571,6 +601,8 @@ impl<L: Log> Node<L> {
     /// Starts the next ReadIndex round, if one is due and can succeed.
     fn request_read_index(&mut self) {
         let raft = &self.raw.raft;
+        // A new leader does not know the cluster's commit index until it has committed an entry of
+        // its own term. Any other member needs a leader to ask.
         let can_succeed = match raft.state {
             StateRole::Leader => raft.commit_to_current_term(),
             _ => raft.leader_id != 0,
@@ -584,8 +616,9 @@ impl<L: Log> Node<L> {
     /// have drawn a random one.
     fn override_timeout(&mut self) {
         self.election_timer.override_timeout(&mut self.raw.raft);
-        // A member with a slow disk lets the others campaign first. Only its first timeout is fixed,
-        // or two such members would split their votes forever.
+        // A member with a slow disk takes the longest timeout, so that the others campaign first
+        // when the leader fails. It does so only while it knows a leader. If its later timeouts
+        // were fixed too, two such members would split their votes forever.
         let raft = &mut self.raw.raft;
         if self.disk.is_slow() && raft.leader_id != 0 {
             raft.set_randomized_election_timeout(2 * raft.election_timeout() - 1);
