@@ -73,8 +73,11 @@ use writer::Work;
 #[doc(hidden)]
 pub use crate::store::compat::in_local::*;
 
-/// The key limit is the engine's 16-bit length field, minus one byte because a range end may be one
-/// byte longer than a key. A batch is held in memory several times while it is written.
+/// The size limits of a batch.
+///
+/// The engine stores a key's length in 16 bits. The key limit is one byte less, because the end of
+/// a range may be one byte longer than a key. Batches are limited because each is held in memory
+/// several times while it is written.
 pub(super) const LIMITS: Limits = Limits {
     batch_bytes: 64 << 20,
     key_bytes: u16::MAX as usize - 1,
@@ -106,7 +109,7 @@ pub(super) struct Shared {
     reclaiming: Mutex<()>,
     /// The start time of the last successful major compaction. The lock is held during each one,
     /// and is async so that waiters need no thread and can be cancelled.
-    reclaimed: Arc<tokio::sync::Mutex<Option<Instant>>>,
+    last_reclaim_start: Arc<tokio::sync::Mutex<Option<Instant>>>,
     reclaimer: Reclaimer,
     /// Incremented each time the engine is replaced, under the `engine` write lock.
     generation: AtomicU64,
@@ -127,7 +130,7 @@ impl Shared {
         Arc::new(Self {
             engine: RwLock::new(Ok(Arc::new(engine))),
             reclaiming: Mutex::default(),
-            reclaimed: Arc::default(),
+            last_reclaim_start: Arc::default(),
             reclaimer: Reclaimer::default(),
             generation: AtomicU64::new(0),
             corrupt_reads: AtomicU64::new(0),
@@ -232,7 +235,7 @@ impl Shared {
         self.reclaimer.take_log_check()
     }
 
-    /// Returns whether the disk is nearly full.
+    /// Checks whether the disk is nearly full, and keeps the result for [`Self::was_nearly_full`].
     pub(super) fn is_nearly_full(&self) -> bool {
         let mut disk = self.disk.lock();
         disk.refresh(|| self.table_bytes());
@@ -240,6 +243,7 @@ impl Shared {
         disk.is_full
     }
 
+    /// Returns the result of the last check, without a lock or disk access.
     pub(super) fn was_nearly_full(&self) -> bool {
         self.was_nearly_full.load(Ordering::Relaxed)
     }
@@ -266,8 +270,8 @@ impl Shared {
     /// Replaces the engine with a staged state, which expires all existing views. Only the writer
     /// may call this. Readers are blocked only briefly.
     pub(super) fn replace(&self, staged: Staged) -> Result<(), StoreError> {
-        // Otherwise a running major compaction would hold the lock until it finishes, which can
-        // take minutes.
+        // A running major compaction holds the lock `reclaiming`, and can take minutes, so it is
+        // cancelled first.
         self.cancel_compactions();
         let _reclaiming = self.reclaiming.lock();
         self.engine()
@@ -279,15 +283,7 @@ impl Shared {
             &mut *guard,
             Err("a Raft snapshot is being installed".into()),
         );
-        let mut engine = replaced.map_err(StoreError::Fatal)?;
-        // Long-running work may still hold a clone from `engine()`. Wait until it is dropped.
-        let engine = loop {
-            match Arc::try_unwrap(engine) {
-                Ok(engine) => break engine,
-                Err(still_shared) => engine = still_shared,
-            }
-            std::thread::sleep(REPLACE_POLL);
-        };
+        let engine = wait_until_unshared(replaced.map_err(StoreError::Fatal)?);
 
         let engine = Arc::new(engine.replace()?);
         *guard = Ok(engine.clone());
@@ -324,6 +320,18 @@ impl Shared {
         // Drop outside the lock, because this joins the engine's threads and releases the
         // directory.
         drop(engine);
+    }
+}
+
+/// Waits until all other clones of `engine` are dropped. Long-running work may still hold one from
+/// [`Shared::engine`].
+fn wait_until_unshared(mut engine: Arc<Engine>) -> Engine {
+    loop {
+        match Arc::try_unwrap(engine) {
+            Ok(engine) => return engine,
+            Err(still_shared) => engine = still_shared,
+        }
+        std::thread::sleep(REPLACE_POLL);
     }
 }
 
@@ -546,7 +554,7 @@ impl Local {
     /// stops the store.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
         let requested = Instant::now();
-        let mut last_start = self.shared.reclaimed.clone().lock_owned().await;
+        let mut last_start = self.shared.last_reclaim_start.clone().lock_owned().await;
         // A compaction that started after this request has already done the work.
         if last_start.is_some_and(|started| started > requested) {
             return Ok(());

@@ -38,11 +38,20 @@ pub struct LocalView {
 
 #[derive(Clone)]
 enum Source {
-    /// A snapshot, with the generation of the engine that it belongs to.
-    Own(Arc<Snapshot>, u64),
+    /// A snapshot of this store.
+    Own {
+        snapshot: Arc<Snapshot>,
+        /// How often the engine had been replaced when the snapshot was taken. The view expires at
+        /// the next replacement.
+        generation: u64,
+    },
     /// A view of another member. Only [`View`](crate::store::View) can read this, because its reads
-    /// are asynchronous. The duration limits an attempt to read this member's own disk instead.
-    Remote(Arc<dyn RemoteView>, Duration),
+    /// are asynchronous.
+    Remote {
+        view: Arc<dyn RemoteView>,
+        /// The time limit for an attempt to read this member's own disk instead.
+        wait_max: Duration,
+    },
 }
 
 impl LocalView {
@@ -53,15 +62,15 @@ impl LocalView {
     ) -> Self {
         Self {
             shared: shared.clone(),
-            source: Source::Remote(view, wait_max),
+            source: Source::Remote { view, wait_max },
             waiting: Waiting::Blocks,
         }
     }
 
     pub(in crate::store) fn remote(&self) -> Option<&dyn RemoteView> {
         match &self.source {
-            Source::Own(..) => None,
-            Source::Remote(view, _) => Some(&**view),
+            Source::Own { .. } => None,
+            Source::Remote { view, .. } => Some(&**view),
         }
     }
 
@@ -80,7 +89,10 @@ impl LocalView {
         shared.read(|engine| {
             Ok(Self {
                 shared: shared.clone(),
-                source: Source::Own(engine.snapshot(), shared.generation.load(Ordering::Relaxed)),
+                source: Source::Own {
+                    snapshot: engine.snapshot(),
+                    generation: shared.generation.load(Ordering::Relaxed),
+                },
                 waiting: Waiting::Blocks,
             })
         })
@@ -94,9 +106,10 @@ impl LocalView {
         self.shared.read(|engine| {
             let current = self.shared.generation.load(Ordering::Relaxed);
             match &self.source {
-                Source::Own(snapshot, generation) if *generation == current => {
-                    read(engine, snapshot)
-                }
+                Source::Own {
+                    snapshot,
+                    generation,
+                } if *generation == current => read(engine, snapshot),
                 _ => Err(StoreError::ViewExpired),
             }
         })

@@ -108,7 +108,7 @@ impl LocalView {
     /// Returns `None` if that fails or takes too long.
     pub(in crate::store) async fn read_own(&self, keys: &[Bytes]) -> Option<Vec<Option<Bytes>>> {
         match self.source {
-            Source::Remote(_, wait_max) if !wait_max.is_zero() && self.shared.reads_well() => {
+            Source::Remote { wait_max, .. } if !wait_max.is_zero() && self.shared.reads_well() => {
                 let own_view = Self::of(&self.shared).ok()?.waiting(Waiting::Suspends);
                 timeout(wait_max, own_view.read_many(keys)).await.ok()?.ok()
             }
