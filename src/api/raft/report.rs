@@ -1,5 +1,11 @@
-//! What a server reports to the peers that manage the membership. It travels in a header of `Describe`,
-//! which earlier releases ignore.
+//! What a server reports to the peers that manage the membership.
+//!
+//! The `Describe` call returns the membership. A caller that also wants a `Report` sends its own
+//! member ID in a header, and gets the report in a header of the response. Releases that have no
+//! reports ignore both headers.
+//!
+//! A *waiting* server runs no member yet. It responds too, and describes a cluster whose ID is
+//! `NO_CLUSTER` and whose only member is the one that it wants to become.
 
 use super::{FROM, wire};
 use crate::api::transport::dialer::{Dialer, failure};
@@ -17,7 +23,8 @@ const REPORT: &str = "kvtool-report-bin";
 /// The cluster ID in the description of a server that waits to become a member.
 const NO_CLUSTER: u64 = 0;
 
-/// A field has its default if the server has an earlier release. 0.3.0 sends the first eight.
+/// The state of one server. A server of an earlier release does not send the newer fields, which
+/// then have their defaults. For example, release 0.3.0 sends only the first eight.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct Report {
     /// A hash of the servers that this one desires, or 0 if it does not manage its membership.
@@ -57,7 +64,8 @@ pub(crate) struct Report {
     /// [`Management::no_space`].
     #[prost(string, optional, tag = "15")]
     pub(crate) no_space: Option<String>,
-    /// The member votes for no log that ends before this entry.
+    /// The term and the index of an entry that is known to be committed elsewhere. The member votes
+    /// for no candidate whose log ends before it.
     #[prost(uint64, tag = "16")]
     pub(crate) least_term: u64,
     #[prost(uint64, tag = "17")]
@@ -82,7 +90,7 @@ pub(crate) struct Report {
 }
 
 impl Report {
-    /// Adds what the server knows apart from its member.
+    /// Fills in the fields that come from the server's management and not from its Raft member.
     pub(crate) fn complete(&mut self, management: &Management) {
         self.desired = management.desired_hash();
         self.urls.clone_from(&management.urls);
@@ -196,8 +204,9 @@ impl Described {
     }
 }
 
-/// Returns the member ID of a caller that wants a report, and notes that it is alive.
-pub(super) fn caller<T>(request: &Request<T>, management: Option<&Management>) -> Option<u64> {
+/// Records a contact with a caller that wants a report, and returns its member ID. Returns `None`
+/// if the caller wants only the membership.
+pub(super) fn note_caller<T>(request: &Request<T>, management: Option<&Management>) -> Option<u64> {
     let id = u64::from_str_radix(request.metadata().get(FROM)?.to_str().ok()?, 16).ok()?;
     if let Some(management) = management {
         management.liveness.lock().note_contact(id, now_ms());

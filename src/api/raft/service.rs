@@ -119,19 +119,22 @@ impl Service {
 impl raft_server::Raft for Service {
     type CarryStream = BoxStream<End>;
 
+    /// Receives a stream of Raft messages. Its headers are described in `raft/mod.rs`.
     async fn carry(
         &self,
         request: Request<Streaming<Frame>>,
     ) -> Result<Response<Self::CarryStream>, Status> {
         let route = self.admit(&request)?;
         if request.metadata().contains_key(FORKED) {
+            // This stream carries no messages. Its header is the whole report.
             self.raise_alarm(route.from).await?;
             return Ok(with_version(Box::pin(stream::empty())));
         }
 
         if request.metadata().get(STARTED).is_some() {
-            // Check this before the first message, since a member that has lost its vote record
-            // must not vote.
+            // The sender knows that this member has run before. If this member has no record of
+            // that, it has lost its disk, and could vote twice in one term. Check this before the
+            // first message.
             let remembered = self.raft.handle_started_before().await;
             remembered.map_err(Status::failed_precondition)?;
         }
@@ -196,7 +199,7 @@ impl raft_server::Raft for Service {
         &self,
         request: Request<DescribeRequest>,
     ) -> Result<Response<Description>, Status> {
-        if let Some(caller) = report::caller(&request, self.raft.management()) {
+        if let Some(caller) = report::note_caller(&request, self.raft.management()) {
             let described = Described::of(&self.raft).await;
             let described = described.map_err(|reason| Status::unavailable(&*reason))?;
             return Ok(described.response(caller, self.raft.is_disk_full()));
@@ -238,8 +241,9 @@ fn with_version(stream: BoxStream<End>) -> Response<BoxStream<End>> {
     response
 }
 
-/// Completes shortly after member `id` is removed. A lagging member may never receive the entry
-/// that removes it, and instead finds out when it reconnects.
+/// Completes shortly after member `id` is removed, so that its stream can be ended. A lagging
+/// member may never receive the entry that removes it. Ending its stream makes it reconnect, and
+/// the rejection of the new stream informs it of the removal.
 async fn wait_for_removal(mut members: watch::Receiver<Members>, id: u64) {
     // An error means that the store has closed and accepts no more messages.
     let _ = members.wait_for(|members| members.was_removed(id)).await;

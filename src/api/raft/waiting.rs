@@ -2,7 +2,7 @@
 //! the only member of cluster 0, and rejects all other calls.
 
 use super::listener::LIMITS;
-use super::report::{Described, caller};
+use super::report::{Described, note_caller};
 use crate::api::transport::Transport;
 use crate::api::transport::listener::{Listener, connections};
 use crate::pb::kvtool::raft::v1::raft_server::{self, RaftServer};
@@ -76,7 +76,7 @@ impl raft_server::Raft for Waiting {
     ) -> Result<Response<Description>, Status> {
         let mut described = self.described.borrow().clone();
         described.report.complete(&self.management);
-        let caller = caller(&request, Some(&self.management));
+        let caller = note_caller(&request, Some(&self.management));
         Ok(described.response(caller.unwrap_or_default(), false))
     }
 }
