@@ -190,6 +190,7 @@ pub(crate) async fn run_with(
 
     let http = Beside::new(with_gateway(http), shard);
     let http = shared.serve(http, ports.http, &tenancy, http_limit);
+    // Without ports for plain HTTP, the client ports serve the JSON gateway too.
     let clients = if shared.has_http_ports {
         let clients = Beside::new(clients, shard);
         Either::Left(shared.serve(clients, ports.clients, &tenancy, clients_limit))
@@ -399,6 +400,10 @@ pub(crate) async fn serve_refusals(
 /// Splits the connection limit into the limit for client ports and the limit for each kind of
 /// auxiliary port. All ports share one budget because the store needs the remaining file
 /// descriptors.
+///
+/// Each auxiliary kind gets a 32nd, raised to 16 or lowered to `AUXILIARY_CONNECTIONS_MAX` if
+/// necessary, but never more than a quarter. For example, 3,200 connections with two auxiliary
+/// kinds give 100 to each, and 3,000 to clients.
 fn divide(connections_max: usize, auxiliary_kinds: usize) -> (usize, usize) {
     let auxiliary_max = (connections_max / 32).clamp(16, AUXILIARY_CONNECTIONS_MAX);
     let auxiliary_max = auxiliary_max.min(connections_max / 4).max(1);

@@ -1,5 +1,12 @@
 //! The link to one member, which stays connected and sends that member's messages.
 //!
+//! `Link` queues messages, and `LinkTask` sends them in one of two ways:
+//!
+//! - Normally it connects to the peer and opens two streams (`stream.rs`).
+//! - If it cannot connect, the peer may still be able to connect to this member. The peer keeps a
+//!   stream open on which it accepts messages, called an *offer* (`pull.rs`). The task sends
+//!   through the offer until it can connect again.
+//!
 //! The queues are limited by message count and size. Messages that do not fit, or are queued when a
 //! stream breaks, are dropped; Raft resends what it needs.
 
@@ -55,10 +62,18 @@ struct LinkState {
     stats: Arc<PeerStats>,
     /// When the streams were opened.
     open_since: Mutex<Option<Instant>>,
-    /// The time of the peer's last disk report, and whether its disk was nearly full.
-    disk: Mutex<(Instant, bool)>,
+    disk: Mutex<DiskReport>,
     /// The version that the peer announced when a stream was last opened.
     version: Mutex<Option<u32>>,
+}
+
+/// What the peer said about its disk in its last response to a probe. A new link begins with a
+/// report that the disk has space.
+#[derive(Clone, Copy)]
+struct DiskReport {
+    asked_at: Instant,
+    /// Whether the disk was nearly full.
+    is_full: bool,
 }
 
 impl LinkState {
@@ -87,7 +102,10 @@ impl Link {
         let shared = Arc::new(LinkState {
             stats,
             open_since: Mutex::default(),
-            disk: Mutex::new((Instant::now(), false)),
+            disk: Mutex::new(DiskReport {
+                asked_at: Instant::now(),
+                is_full: false,
+            }),
             version: Mutex::default(),
         });
 
@@ -115,7 +133,7 @@ impl Link {
     }
 
     /// Updates the member's URLs for the next connection attempt.
-    pub(super) fn moved(&self, urls: Vec<String>) {
+    pub(super) fn set_urls(&self, urls: Vec<String>) {
         self.urls.send_if_modified(|known| {
             let is_changed = *known != urls;
             *known = urls;
@@ -131,7 +149,7 @@ impl Link {
     /// Queues a message. Returns false if it was dropped.
     pub(super) fn send(&self, message: Message) -> bool {
         let stats = &self.shared.stats;
-        let messages = if follows_entries(&message) {
+        let messages = if is_ordered_with_entries(&message) {
             &self.entries
         } else {
             &self.others
@@ -151,8 +169,8 @@ impl Link {
 
     /// Returns whether the member has free disk space, or `None` if it has not reported recently.
     pub(super) fn has_room(&self) -> Option<bool> {
-        let (reported_at, is_full) = *self.shared.disk.lock();
-        (reported_at.elapsed() < DISK_REPORT_TTL).then_some(!is_full)
+        let report = *self.shared.disk.lock();
+        (report.asked_at.elapsed() < DISK_REPORT_TTL).then_some(!report.is_full)
     }
 
     /// Returns the version that the member last announced, or `None` if it has not been reached.
@@ -176,13 +194,21 @@ impl Drop for Link {
 /// Returns whether a message must be ordered with entries. Heartbeats must not overtake entries
 /// (see the heartbeat handling in `store::raft`), and a proposal that is overtaken by a later one
 /// is lost.
-fn follows_entries(message: &Message) -> bool {
+fn is_ordered_with_entries(message: &Message) -> bool {
     match message.get_msg_type() {
         // An append with index 0 is only a liveness signal and should overtake entries.
         MessageType::MsgAppend => message.index > 0,
         MessageType::MsgHeartbeat | MessageType::MsgPropose => true,
         _ => false,
     }
+}
+
+/// The result of one attempt to connect.
+struct Attempt {
+    /// The open streams, or the reason for the failure.
+    connected: Result<Streams, String>,
+    /// The offer to send through if the attempt has failed.
+    fallback: Option<Offer>,
 }
 
 /// The task that connects a link and sends its messages.
@@ -204,15 +230,18 @@ impl LinkTask {
         // A reason is logged only when it changes, so that the retries do not flood the log.
         let mut logged_reason = String::new();
         loop {
-            let (mut connected, offer) = self.connect(&mut offers).await;
-            if let (Err(reason), Some(offer)) = (&connected, offer) {
+            let Attempt {
+                mut connected,
+                fallback,
+            } = self.connect(&mut offers).await;
+            if let (Err(reason), Some(offer)) = (&connected, fallback) {
                 tracing::warn!(
                     member,
                     reason,
                     "cannot connect to peer; sending over the peer's own connection, which cannot \
                      carry snapshots"
                 );
-                connected = self.send_back(&offer, &mut offers).await;
+                connected = self.send_through_offer(&offer, &mut offers).await;
             }
 
             let reason = match connected {
@@ -224,8 +253,10 @@ impl LinkTask {
                     );
                     pause = PAUSE_MIN;
                     logged_reason = String::new();
-                    let reason = self.send(streams).await;
-                    // The member's own connection may be dead too. If not, it makes a new offer.
+                    let reason = self.send_and_probe(streams).await;
+
+                    // Whatever broke this connection may have broken the peer's too, so forget its
+                    // offer. A peer whose connection still works makes a new one.
                     self.offer.send_replace(None);
                     offers.mark_unchanged();
                     reason
@@ -235,19 +266,12 @@ impl LinkTask {
 
             self.shared.set_open(false);
             self.queues.clear(&self.shared.stats);
-            if reason != logged_reason && reason.contains(OTHER_CLUSTER) {
-                // This is also etcd's log message, which container start scripts wait for.
-                tracing::warn!(
-                    member,
-                    error = "cluster ID mismatch",
-                    "request cluster ID mismatch"
-                );
-            }
             if reason != logged_reason {
-                tracing::warn!(member, reason, "peer is unreachable; retrying");
+                log_unreachable(&member, &reason);
                 logged_reason = reason;
             }
 
+            // A new offer or new URLs end the backoff early, since the next attempt may succeed.
             tokio::select! {
                 () = sleep(pause) => {}
                 _ = offers.changed() => {}
@@ -259,17 +283,16 @@ impl LinkTask {
         }
     }
 
-    /// Makes one attempt to connect. Also returns the offer to use if that has failed.
-    async fn connect(
-        &mut self,
-        offers: &mut watch::Receiver<Option<Offer>>,
-    ) -> (Result<Streams, String>, Option<Offer>) {
-        // A failure counts only against an offer that preceded the attempt. At startup, earlier
-        // attempts fail merely because the member is not running yet.
+    /// Makes one attempt to connect.
+    async fn connect(&mut self, offers: &mut watch::Receiver<Option<Offer>>) -> Attempt {
+        // Suppose that the peer starts while this attempt is under way. The attempt fails and an
+        // offer arrives, although the next attempt would succeed. So only an offer from before the
+        // attempt shows that the peer is running and yet cannot be connected to.
         let earlier_offer = offers.borrow_and_update().clone().filter(Offer::is_open);
         let urls = self.urls.borrow_and_update().clone();
 
-        // A name can take much longer to resolve than an offer should go unused.
+        // Resolving the peer's name can hang for a long time, and no message is sent meanwhile. So
+        // once there is an offer, the attempt has only twice the dial timeout left.
         let mut new_offers = self.offer.subscribe();
         let overdue = async {
             let is_open = |offer: &Option<Offer>| offer.as_ref().is_some_and(Offer::is_open);
@@ -277,16 +300,21 @@ impl LinkTask {
             sleep(2 * self.caller.dialer.timeout()).await;
         };
         tokio::select! {
-            connected = self.caller.connect(&urls) => (connected, earlier_offer),
+            connected = self.caller.connect(&urls) => Attempt {
+                connected,
+                fallback: earlier_offer,
+            },
             () = overdue => {
-                let offer = offers.borrow_and_update().clone().filter(Offer::is_open);
-                (Err("resolving or connecting takes too long".to_owned()), offer)
+                let fallback = offers.borrow_and_update().clone().filter(Offer::is_open);
+                let connected = Err("resolving or connecting takes too long".to_owned());
+                Attempt { connected, fallback }
             }
         }
     }
 
-    /// Sends queued messages until either stream ends, and returns the reason.
-    async fn send(&mut self, streams: Streams) -> String {
+    /// Sends queued messages until either stream ends, and returns the reason. Meanwhile it probes
+    /// the peer, and keeps an offer open in case the peer cannot connect to this member.
+    async fn send_and_probe(&mut self, streams: Streams) -> String {
         *self.shared.version.lock() = Some(streams.version);
         self.shared.set_open(true);
 
@@ -307,6 +335,7 @@ impl LinkTask {
                     sent = stats.sent_bytes.get();
                     let is_busy = sent >= sent_before + BUSY_BYTES;
 
+                    // The probe has its own task, so that a slow response holds up no message.
                     let round_trip = probe(RaftClient::new(channel.clone()), self.shared.clone());
                     let inbox = self.inbox.clone();
                     crate::runtime::task::spawn(async move {
@@ -323,7 +352,7 @@ impl LinkTask {
 
     /// Sends queued messages over the member's own connection, until this member can connect or that
     /// connection ends.
-    async fn send_back(
+    async fn send_through_offer(
         &mut self,
         offer: &Offer,
         offers: &mut watch::Receiver<Option<Offer>>,
@@ -349,6 +378,19 @@ impl LinkTask {
     }
 }
 
+/// Logs why the link to `member` is down.
+fn log_unreachable(member: &str, reason: &str) {
+    if reason.contains(OTHER_CLUSTER) {
+        // This is etcd's log message, which container start scripts wait for.
+        tracing::warn!(
+            member,
+            error = "cluster ID mismatch",
+            "request cluster ID mismatch"
+        );
+    }
+    tracing::warn!(member, reason, "peer is unreachable; retrying");
+}
+
 /// Records a member's disk status and round-trip time, and returns that time, if the member responds.
 async fn probe(mut client: RaftClient<Channel>, shared: Arc<LinkState>) -> Option<Duration> {
     let started_at = Instant::now();
@@ -358,6 +400,9 @@ async fn probe(mut client: RaftClient<Channel>, shared: Arc<LinkState>) -> Optio
         .ok()?
         .ok()?;
     shared.stats.round_trips.note_time(started_at.elapsed());
-    *shared.disk.lock() = (started_at, response.into_inner().is_full);
+    *shared.disk.lock() = DiskReport {
+        asked_at: started_at,
+        is_full: response.into_inner().is_full,
+    };
     Some(started_at.elapsed())
 }

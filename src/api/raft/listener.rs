@@ -39,7 +39,8 @@ pub struct PeerPort {
     traffic: Arc<Traffic>,
     stop_forwarding: watch::Sender<bool>,
     serving: JoinHandle<()>,
-    /// The links deliver pulled messages for as long as this exists.
+    /// The links hold only a weak reference to this member, through which they deliver the messages
+    /// that they pull. This strong one keeps that reference valid until the port is dropped.
     _inbox: Arc<Raft>,
 }
 

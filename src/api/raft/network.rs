@@ -1,4 +1,9 @@
 //! Outgoing connections to the other cluster members.
+//!
+//! A link normally takes its URLs from the membership. But a member that was offline has an old
+//! membership, which may lack the current leader or hold that leader's former URLs. It can only
+//! learn the new membership from that leader, and for that it must reply. So each member announces
+//! its own URLs when it opens a stream, and the recipient uses them until its membership has them.
 
 use super::link::Link;
 use super::pull::{Inbox, Offer};
@@ -66,7 +71,7 @@ impl Network {
             } else {
                 &known
             };
-            self.connect(id, cluster, &members);
+            self.update_links(id, cluster, &members);
 
             tokio::select! {
                 changed = members.changed() => if changed.is_err() {
@@ -96,9 +101,9 @@ impl Network {
         }
     }
 
-    /// Returns the URLs of all other members: those in the membership, followed by any announced
-    /// ones.
-    fn others(&self, id: u64, cluster: &Members) -> HashMap<u64, Vec<String>> {
+    /// Returns the URLs of all members but `id`: those in the membership, followed by any announced
+    /// ones. It first forgets the announcements that the membership has made unnecessary.
+    fn refresh_peer_urls(&self, id: u64, cluster: &Members) -> HashMap<u64, Vec<String>> {
         let members = cluster.members.values();
         let known = members.map(|member| (member.id, member.peer_urls.clone()));
         let mut others: HashMap<_, _> = known.collect();
@@ -113,8 +118,8 @@ impl Network {
     }
 
     /// Opens, updates and closes links, so that member `id` has one to each other member.
-    fn connect(&self, id: u64, cluster: &Members, members: &watch::Receiver<Members>) {
-        let others = self.others(id, cluster);
+    fn update_links(&self, id: u64, cluster: &Members, members: &watch::Receiver<Members>) {
+        let others = self.refresh_peer_urls(id, cluster);
         let mut links = self.links.lock();
 
         let gone = links.extract_if(|id, _| !others.contains_key(id));
@@ -137,7 +142,7 @@ impl Network {
                 to,
             };
             match links.get(&to) {
-                Some(link) => link.moved(urls),
+                Some(link) => link.set_urls(urls),
                 None => {
                     let caller = Caller {
                         dialer: self.dialer.clone(),

@@ -66,7 +66,7 @@ pub(super) async fn receive(
     let mut client = PullClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
     loop {
         match receive_once(&mut client, route, inbox, stats).await {
-            // The peer has an older version.
+            // The peer runs a release without this service, so asking again would be useless.
             Err(status) if status.code() == Code::Unimplemented => return pending().await,
             _ => tokio::time::sleep(PAUSE).await,
         }
@@ -85,7 +85,8 @@ async fn receive_once(
     route.write(request.metadata_mut());
     let response = client.pull(request).await?;
     if response.metadata().contains_key(STARTED) {
-        // A member that has lost its vote record must not get the first message.
+        // The peer knows that this member has run before. If this member has no record of that, it
+        // has lost its disk, and could vote twice in one term. Check this before the first message.
         let raft = member().ok_or_else(|| Status::unavailable("the store is not open"))?;
         raft.handle_started_before()
             .await

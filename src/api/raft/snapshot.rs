@@ -1,4 +1,11 @@
 //! Sends Raft snapshots to lagging members, and receives them.
+//!
+//! A snapshot is sent in key order, as a stream of chunks. The receiver *stages* it: it stores the
+//! items next to its own state, and installs them only when they are complete. The staged items
+//! outlast a broken connection, so the next attempt continues after the last staged key.
+//!
+//! The sender reads from a view, which keeps its table files from being deleted. Writes during a
+//! long transfer can therefore fill the sender's disk, so it checks its free space throughout.
 
 use super::{FRAME_BYTES_MAX, Route};
 use crate::api::transport::dialer::{Dialer, failure};
@@ -34,18 +41,19 @@ const CHUNKS_WAITING: usize = 2;
 /// Counts the attempts to send a snapshot since the receiver has last stored more of it.
 #[derive(Default)]
 struct Attempts {
-    fruitless: u32,
+    without_progress: u32,
     /// The highest key that the receiver has reported.
     received: Bytes,
 }
 
 impl Attempts {
-    /// Notes that the receiver has everything up to `key`. One that has lost its part and starts
-    /// again makes no progress until it is further than before.
+    /// Notes that the receiver has everything up to `key`. Only a key beyond all earlier ones
+    /// counts as progress. Otherwise a receiver that keeps losing its staged items and starting
+    /// again would keep the transfer going forever.
     fn note_received(&mut self, key: &Bytes) {
         if *key > self.received {
             self.received = key.clone();
-            self.fruitless = 0;
+            self.without_progress = 0;
         }
     }
 }
@@ -55,7 +63,7 @@ pub(super) async fn send(
     dialer: Dialer,
     route: Route,
     mut urls: watch::Receiver<Vec<String>>,
-    state: Outgoing,
+    snapshot: Outgoing,
 ) {
     let member = format!("{:x}", route.to);
     let dialer = dialer.waiting(STALL_TIMEOUT);
@@ -65,21 +73,23 @@ pub(super) async fn send(
     );
 
     let mut attempts = Attempts::default();
-    while attempts.fruitless < ATTEMPTS_MAX {
-        attempts.fruitless += 1;
+    while attempts.without_progress < ATTEMPTS_MAX {
+        attempts.without_progress += 1;
         let current_urls = urls.borrow_and_update().clone();
         for url in current_urls {
-            match send_to(&dialer, route, &url, &state, &mut attempts).await {
+            match send_to(&dialer, route, &url, &snapshot, &mut attempts).await {
                 Ok(()) => {
                     tracing::info!(member, "sent snapshot to member");
-                    return state.arrived();
+                    return snapshot.arrived();
                 }
                 Err(status) => {
                     let reason = failure(&status);
                     tracing::warn!(member, url, reason, "failed to send snapshot");
                     match status.code() {
+                        // One of the two disks is full. Release the view at once, but hold the
+                        // request, since the leader sends the next snapshot when that is dropped.
                         Code::ResourceExhausted => {
-                            let _request = state.put_off();
+                            let _request = snapshot.put_off();
                             return tokio::time::sleep(NO_SPACE_BACKOFF).await;
                         }
                         // The receiver has seen a later term, so a retry would fail too.
@@ -109,15 +119,15 @@ async fn send_to(
     dialer: &Dialer,
     route: Route,
     url: &str,
-    state: &Outgoing,
+    snapshot: &Outgoing,
     attempts: &mut Attempts,
 ) -> Result<(), Status> {
-    check_disk_space(state)?;
+    check_disk_space(snapshot)?;
     let channel = dialer.open(url).await.map_err(Status::unavailable)?;
     let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
 
     let (chunks, outgoing) = mpsc::channel(CHUNKS_WAITING);
-    let message = state.message().write_to_bytes();
+    let message = snapshot.message().write_to_bytes();
     let message = message.expect("a message without required fields always serializes");
     let first = Chunk {
         message: message.into(),
@@ -130,7 +140,7 @@ async fn send_to(
     let responses = tokio::time::timeout(dialer.timeout(), client.install(request)).await;
     let mut responses = responses.map_err(|_| timed_out())??.into_inner();
 
-    let mut after = match while_disk_has_space(state, responses.message()).await?? {
+    let mut after = match while_disk_has_space(snapshot, responses.message()).await?? {
         Some(Wanted {
             after,
             is_done: false,
@@ -140,8 +150,8 @@ async fn send_to(
     attempts.note_received(&after);
 
     loop {
-        check_disk_space(state)?;
-        let items = state.read_after(after).await;
+        check_disk_space(snapshot)?;
+        let items = snapshot.read_after(after).await;
         let items = items.map_err(|error| Status::unavailable(error.to_string()))?;
         let last_key = items.last().map(|(key, _)| key.clone());
         let item = |(key, value)| Item { key, value };
@@ -152,7 +162,7 @@ async fn send_to(
 
         // The response also reports a broken connection, after which nothing reads the chunks.
         let sent = tokio::select! {
-            sent = while_disk_has_space(state, chunks.send(chunk)) => sent?,
+            sent = while_disk_has_space(snapshot, chunks.send(chunk)) => sent?,
             response = responses.message() => return conclude(response?),
         };
         if sent.is_err() {
@@ -164,7 +174,7 @@ async fn send_to(
             None => break,
         }
     }
-    conclude(while_disk_has_space(state, responses.message()).await??)
+    conclude(while_disk_has_space(snapshot, responses.message()).await??)
 }
 
 /// Returns the result of a transfer, given the receiver's last response.
@@ -177,20 +187,20 @@ fn conclude(response: Option<Wanted>) -> Result<(), Status> {
 
 /// Waits for the receiver, unless the tables that the snapshot pins fill the disk first.
 async fn while_disk_has_space<T>(
-    state: &Outgoing,
+    snapshot: &Outgoing,
     future: impl Future<Output = T>,
 ) -> Result<T, Status> {
     let mut future = pin!(future);
     loop {
         match tokio::time::timeout(DISK_CHECK_INTERVAL, &mut future).await {
             Ok(done) => return Ok(done),
-            Err(_) => check_disk_space(state)?,
+            Err(_) => check_disk_space(snapshot)?,
         }
     }
 }
 
-fn check_disk_space(state: &Outgoing) -> Result<(), Status> {
-    if state.has_room() {
+fn check_disk_space(snapshot: &Outgoing) -> Result<(), Status> {
+    if snapshot.has_room() {
         return Ok(());
     }
     let reason = "not enough local disk space for the writes made during the snapshot transfer";
@@ -214,9 +224,10 @@ pub(super) async fn receive(
         tracing::warn!(from, error = status.message(), "failed to receive snapshot");
     }
 
+    // The member's report to its peers says whether the last transfer failed for lack of space.
     if let Some(management) = raft.management() {
-        let no_space =
-            (received.as_ref().err()).filter(|status| status.code() == Code::ResourceExhausted);
+        let error = received.as_ref().err();
+        let no_space = error.filter(|status| status.code() == Code::ResourceExhausted);
         *management.no_space.lock() = no_space.map(|status| status.message().to_owned());
     }
 
@@ -235,17 +246,11 @@ async fn receive_chunks(
     chunks: &mut Streaming<Chunk>,
     wanted: &mpsc::Sender<Result<Wanted, Status>>,
 ) -> Result<(), Status> {
-    let failed = |error| Status::from(Error::Store(error));
-    let not_staged = |error| match error {
-        StoreError::Unavailable(reason) => Status::resource_exhausted(&*reason),
-        error => failed(error),
-    };
-    let malformed = || Status::invalid_argument("what was sent is no state");
-
-    let first = next(chunks).await?;
+    let first = next_chunk(chunks).await?;
     let message = message_of(route, &first.message).ok_or_else(malformed)?;
 
-    // The sender missed the response to its previous attempt.
+    // An earlier attempt may have installed the snapshot although its response was lost. Report
+    // success, so that the sender does not send everything again.
     if raft.has_state(&message) {
         return Ok(());
     }
@@ -257,7 +262,7 @@ async fn receive_chunks(
         return Err(leader_changed());
     }
 
-    let Some(mut stage) = raft.stage(&message).map_err(failed)? else {
+    let Some(mut stage) = raft.stage(&message).map_err(store_failure)? else {
         return Err(Status::unavailable("another state is coming in"));
     };
     let resume_point = Wanted {
@@ -268,47 +273,70 @@ async fn receive_chunks(
 
     loop {
         let Chunk { items, .. } = tokio::select! {
-            chunk = next(chunks) => chunk?,
+            chunk = next_chunk(chunks) => chunk?,
             // Stop when the term changes, because the new leader cannot send a snapshot until this
             // transfer ends.
             _ = leadership.wait_for(is_later_term) => return Err(leader_changed()),
         };
 
         let is_end = items.is_empty();
-        let items = items.into_iter().map(|item| (item.key, item.value));
-        let items = items.collect();
-
-        // Both adding and syncing block on the disk. The task takes the stage, and returns it with
-        // whether the chunk was accepted.
-        let added = crate::runtime::task::spawn_blocking(move || {
-            let Some(state) = stage.state() else {
-                return Ok((stage, false));
-            };
-            let is_accepted = if is_end {
-                state.sync().map(|()| true)
-            } else {
-                state.add(items)
-            };
-            match is_accepted {
-                Ok(is_accepted) => Ok((stage, is_accepted)),
-                Err(error) => {
-                    stage.discard();
-                    Err(error)
-                }
-            }
-        });
-
-        let added = added.await.map_err(|_| malformed())?;
-        let (returned_stage, is_accepted) = added.map_err(not_staged)?;
-        if !is_accepted {
-            return Err(malformed());
-        }
-
-        stage = returned_stage;
+        stage = stage_chunk(stage, items).await?;
         if is_end {
-            return raft.install(message, stage).await.map_err(failed);
+            return raft.install(message, stage).await.map_err(store_failure);
         }
     }
+}
+
+/// Adds the items of one chunk to `stage`, or syncs it if this is the empty chunk that marks the
+/// end. Both block on the disk, so the stage moves to another thread and is then returned.
+///
+/// An error of the store discards everything that has been staged.
+async fn stage_chunk(mut stage: Stage, items: Vec<Item>) -> Result<Stage, Status> {
+    let is_end = items.is_empty();
+    let items = items.into_iter().map(|item| (item.key, item.value));
+    let items = items.collect();
+
+    let added = crate::runtime::task::spawn_blocking(move || {
+        let Some(state) = stage.state() else {
+            return Ok((stage, false));
+        };
+        let is_accepted = if is_end {
+            state.sync().map(|()| true)
+        } else {
+            state.add(items)
+        };
+        match is_accepted {
+            Ok(is_accepted) => Ok((stage, is_accepted)),
+            Err(error) => {
+                stage.discard();
+                Err(error)
+            }
+        }
+    });
+
+    let added = added.await.map_err(|_| malformed())?;
+    let (stage, is_accepted) = added.map_err(staging_failure)?;
+    if !is_accepted {
+        // The keys are invalid or out of order.
+        return Err(malformed());
+    }
+    Ok(stage)
+}
+
+fn store_failure(error: StoreError) -> Status {
+    Status::from(Error::Store(error))
+}
+
+/// Converts an error of staging. `ResourceExhausted` makes the sender back off.
+fn staging_failure(error: StoreError) -> Status {
+    match error {
+        StoreError::Unavailable(reason) => Status::resource_exhausted(&*reason),
+        error => store_failure(error),
+    }
+}
+
+fn malformed() -> Status {
+    Status::invalid_argument("what was sent is no state")
 }
 
 fn last_key(stage: &mut Stage) -> Bytes {
@@ -316,9 +344,9 @@ fn last_key(stage: &mut Stage) -> Bytes {
     state.map_or_else(Bytes::new, |state| state.last_key().clone())
 }
 
-async fn next(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
+async fn next_chunk(chunks: &mut Streaming<Chunk>) -> Result<Chunk, Status> {
     let cut_off = || Status::unavailable("the state was cut off");
-    // The pings of the peer port detect a dead sender.
+    // This needs no timeout, because the pings of the peer port detect a dead sender.
     chunks.message().await?.ok_or_else(cut_off)
 }
 

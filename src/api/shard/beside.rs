@@ -69,6 +69,8 @@ impl<S: ConnectionService<Body = CountedResponseBody>> Service<Request<Body>> fo
 impl<S: ConnectionService<Body = CountedResponseBody>> ConnectionService for Beside<S> {
     type Body = CountedResponseBody;
 
+    /// In the result, `Left` is a call that has started and `Right` a request that is handed back.
+    /// The inner `Either` only joins the future types of the two services.
     fn try_inline(
         &mut self,
         request: Request<RequestBody>,

@@ -1,4 +1,4 @@
-//! `kvtool.master.v1.Master`.
+//! The gRPC service `kvtool.master.v1.Master`, which is the control plane of the sharded service.
 
 use super::jobs::Jobs;
 use crate::pb::kvtool::data::v1::{Configuration, Partition};
@@ -54,6 +54,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         // The number 0 asks for the latest configuration.
         let mut response = self.configuration((number > 0).then_some(number)).await?;
         if number == 0 {
+            // Unfinished restores are listed in the same text as the configuration's own change.
             let restores = self.operator.unfinished_restores().await?;
             let change = &mut response.get_mut().change;
             let mut parts = Vec::new();
@@ -116,12 +117,14 @@ impl<K: Keyspace> master_server::Master for Control<K> {
         let pb::AddPartitionRequest { id, start, end } = request.into_inner();
         let operator = self.operator.clone();
         let id = detached(async move {
+            // Protobuf's defaults, an empty `end` and the ID 0, mean that the field is not set.
             let end = (!end.is_empty()).then_some(&end[..]);
             let id = (id > 0).then_some(id);
             operator.add_partition(id, &start, end).await
         })
         .await?;
 
+        // Another change may already have removed the new partition.
         let partitions = self.configuration(None).await?.into_inner().partitions;
         let added = partitions.into_iter().find(|partition| partition.id == id);
         Ok(Response::new(added.ok_or(shard::Error::Overtaken)?))

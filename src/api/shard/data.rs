@@ -1,4 +1,8 @@
-//! `kvtool.data.v1.Data` and `kvtool.data.v1.Conditional`.
+//! The gRPC services `kvtool.data.v1.Data` and `kvtool.data.v1.Conditional`, which translate calls
+//! for the data plane of the sharded service.
+//!
+//! `Get` and `Put` have two entry points: tonic's service, and a faster one that bypasses tonic
+//! (`InlineMethod`). Both call the same code.
 
 use super::REQUEST_BYTES_MAX;
 use crate::api::grpc::unary;
@@ -34,6 +38,7 @@ pub(super) enum InlineMethod {
 }
 
 impl InlineMethod {
+    /// Returns the method of a call that can bypass tonic. One that names an encoding cannot.
     pub(super) fn of<B>(request: &http::Request<B>) -> Option<Self> {
         let method = match request.uri().path().strip_prefix(PATH_PREFIX)? {
             "Get" => Self::Get,
@@ -110,17 +115,7 @@ impl<K: Keyspace> Data<K> {
         condition: Option<Condition>,
     ) -> Result<pb::WriteResponse, DataError> {
         let has_id = id.is_some();
-        let identity = match id {
-            Some(id) => Identity::Numbered(RequestId {
-                client: id.client.parse::<ClientId>()?,
-                number: id.number,
-                acknowledged: id.acknowledged,
-            }),
-            // A node has no connection to its group that could break, so like etcd it reports the
-            // rare unknown outcome instead of storing a marker for every write.
-            None if self.plane.router.home().is_some() => Identity::Unrecorded,
-            None => Identity::Automatic,
-        };
+        let identity = self.identity_of(id)?;
 
         let mut request = WriteRequest::new(batch, identity);
         request.condition = condition;
@@ -130,6 +125,27 @@ impl<K: Keyspace> Data<K> {
             timestamp: outcome.timestamp,
             filtered: outcome.filtered as u32,
         })
+    }
+
+    /// Decides how a repeated attempt at a write is recognized, given the client's ID for it.
+    fn identity_of(&self, id: Option<pb::RequestId>) -> Result<Identity, DataError> {
+        if let Some(id) = id {
+            return Ok(Identity::Numbered(RequestId {
+                client: id.client.parse::<ClientId>()?,
+                number: id.number,
+                acknowledged: id.acknowledged,
+            }));
+        }
+
+        // If the connection to a group breaks during a write, the router cannot know whether the
+        // write was applied. To make a retry safe, it normally stores a marker with every write.
+        // A shard node runs in the same process as its group, so it has no such connection and an
+        // unknown outcome is rare. It stores no markers, and reports that outcome, as etcd does.
+        let is_shard_node = self.plane.router.home().is_some();
+        if is_shard_node {
+            return Ok(Identity::Unrecorded);
+        }
+        Ok(Identity::Automatic)
     }
 }
 

@@ -71,7 +71,9 @@ struct Shared {
 }
 
 enum Plane {
+    /// The data plane, with the handler of the calls that bypass tonic.
     Data(Inline),
+    /// The control plane, with the state of its rate limit.
     Control(Rates),
 }
 
@@ -128,7 +130,8 @@ impl ShardApi {
         self.calls.clone()
     }
 
-    /// Starts a `Get` or `Put` that can bypass tonic and run on the connection's task.
+    /// Starts a `Get` or `Put` that can bypass tonic and run on the connection's task. Any other
+    /// request is handed back, to take the usual path.
     fn start_inline(
         &self,
         request: Request<RequestBody>,
@@ -140,6 +143,7 @@ impl ShardApi {
         let Some(method) = InlineMethod::of(&request) else {
             return Either::Right(request);
         };
+        // The usual path repeats this check, and sends the rejection.
         if self.shared.rejection(&request, Some(origin)).is_some() {
             return Either::Right(request);
         }
@@ -156,7 +160,8 @@ impl ShardApi {
 }
 
 impl Shared {
-    /// Returns the response that rejects a request, or `None` if the request may proceed.
+    /// Returns the response that rejects a request, or `None` if the request may proceed. A call to
+    /// the control plane counts against its rate limit here.
     fn rejection<B>(
         &self,
         request: &Request<B>,
@@ -164,7 +169,9 @@ impl Shared {
     ) -> Option<Response<Body>> {
         let path = request.uri().path();
         let is_grpc_path = path.starts_with("/kvtool.") || path.starts_with("/grpc.");
-        // A web page can send other content types, or HTTP/1, to any address.
+
+        // A script on any web page can make a browser send a request to this port, but only with
+        // other content types or over HTTP/1. So a gRPC path accepts nothing but real gRPC.
         let is_http2_post =
             request.method() == Method::POST && request.version() == Version::HTTP_2;
         if is_grpc_path && !(is_http2_post && is_grpc(request.headers())) {
@@ -264,10 +271,8 @@ impl Service<Request<Body>> for ShardApi {
         let origin = request.extensions().get::<Arc<Origin>>();
         let call = ShardCall::start(&request);
         let calls = self.calls();
-        let response_future = match self
-            .shared
-            .rejection(&request, origin.map(|origin| &**origin))
-        {
+        let origin = origin.map(|origin| &**origin);
+        let response_future = match self.shared.rejection(&request, origin) {
             Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
             None => Either::Right(self.routes.call(request)),
         };

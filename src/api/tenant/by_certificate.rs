@@ -1,4 +1,16 @@
 //! One instance per client certificate, opened on the first call and closed when idle.
+//!
+//! The name in a client's certificate selects its instance. An *operator* is a client whose name is
+//! listed in `Access`. It uses the operators' instance, which is always open, and may select any
+//! other. If Kamaji manages the tenants, the name is instead that of a user in the operators'
+//! instance, and the user's only role names the instance. Such a user and role are a *grant*.
+//!
+//! Two rules govern opening and closing:
+//!
+//! - Two opens of one instance would not see each other's writes. So each name has a lock, which is
+//!   held from the start to the end of each open and close.
+//! - The number of open instances is limited. Each holds a *slot*, and when none is free, the least
+//!   recently used idle instance is closed and passes on its slot.
 
 use super::{Access, Rule, Tenancy};
 use crate::api::forward::ForwardReceiver;
@@ -20,7 +32,9 @@ use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot, watch};
+use tokio::sync::{
+    AcquireError, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot, watch,
+};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
@@ -33,7 +47,8 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 const OPENS_AT_ONCE: usize = 128;
 /// The number of those that may be new, because new ones conflict in the store's directory.
 const CREATIONS_AT_ONCE: usize = 16;
-/// The time within which a user of Kamaji loses its instance after its role.
+/// How often the grants in use are checked. A user of Kamaji that loses its role keeps its access
+/// until the next check.
 const REVOCATION_INTERVAL: Duration = Duration::from_millis(250);
 /// The number of certificate names whose CAs are compared.
 const ISSUERS_MAX: usize = 1 << 16;
@@ -81,7 +96,7 @@ type NameGuard = OwnedMutexGuard<()>;
 /// An open instance.
 struct Open {
     instance: Instance,
-    /// Each connection holds one reference.
+    /// Counts the connections: each holds a clone.
     held: Arc<()>,
     /// When the instance was last handed out or seen in use.
     used: Instant,
@@ -91,9 +106,21 @@ struct Open {
 }
 
 impl Open {
+    /// Returns whether no connection uses the instance, and no other server has recently forwarded
+    /// a request to it.
     fn is_idle(&self) -> bool {
         Arc::strong_count(&self.held) == 1 && !self.instance.has_taken_within(IDLE)
     }
+}
+
+/// What the store holds of an instance that is about to be opened, with the permits to hold until
+/// it is open. The semaphores are never closed, so acquiring a permit does not fail.
+struct Lookup<'a> {
+    open_permit: Result<SemaphorePermit<'a>, AcquireError>,
+    creation_permit: Option<Result<SemaphorePermit<'a>, AcquireError>>,
+    /// The stored instance, or `None` if it must be created.
+    found: Option<Found>,
+    is_suspended: bool,
 }
 
 impl CertificateTenancy {
@@ -149,14 +176,15 @@ impl CertificateTenancy {
         }))
     }
 
-    /// Closes idle instances until `stop` completes, then closes all instances.
+    /// Closes idle instances until `stop` completes, then closes all instances. Meanwhile it also
+    /// opens the instances that have alarms or that other servers need, and applies revocations.
     pub async fn close_idle(self, stop: oneshot::Receiver<()>) {
         let close_periodically = async {
             loop {
                 sleep(IDLE).await;
                 // Forget the locks that no task holds or waits for.
                 (self.0.name_locks.lock()).retain(|_, lock| Arc::strong_count(lock) > 1);
-                for (entry, name_guard) in self.0.take_unused() {
+                for (entry, name_guard) in self.0.remove_unused() {
                     tracing::debug!(name = entry.instance.name(), "closing idle instance");
                     self.spawn_close(entry, name_guard);
                 }
@@ -183,7 +211,7 @@ impl CertificateTenancy {
             let name = &details.entry.name;
             let is_tenant = name != self.0.operators.name() && replace::original_of(name).is_none();
             if is_tenant && self.0.slots.available_permits() > 0 {
-                drop(self.open(name, true).await);
+                drop(self.open_existing(name).await);
             }
         }
         pending().await
@@ -203,7 +231,8 @@ impl CertificateTenancy {
                 continue;
             }
 
-            // The rules are read last, so they are at least as new as each grant in use.
+            // Copy the grants in use before reading the valid ones. In the other order, a grant
+            // that was given and used in between would look revoked.
             let used = self.0.grants.lock().clone();
             if let Ok(valid) = own.grants().await {
                 for grant in used.difference(&valid) {
@@ -216,7 +245,7 @@ impl CertificateTenancy {
         }
     }
 
-    /// Opens the instances that other servers ask for, while this server leads and has room.
+    /// Opens the instances that other servers ask for, while this server leads and has a free slot.
     async fn open_wanted(&self) {
         let own = &self.0.operators;
         let mut names = pin!(wanted::follow(self.0.store.clone(), own.layout()));
@@ -227,8 +256,10 @@ impl CertificateTenancy {
             if self.0.slots.available_permits() > 0 {
                 let tenants = self.clone();
                 let name = name.to_owned();
-                // An operator's open never creates an instance. It logs its own errors.
-                crate::runtime::task::spawn(async move { drop(tenants.open(&name, true).await) });
+                // The open logs its own errors.
+                crate::runtime::task::spawn(
+                    async move { drop(tenants.open_existing(&name).await) },
+                );
             }
         };
 
@@ -258,11 +289,14 @@ impl CertificateTenancy {
             let name_guard = self.0.lock_of(name).lock_owned().await;
             let mut open = self.0.open.lock();
             let entry = open.get_mut(name);
+            // The instance may have been closed, or closed and opened again, during the wait.
             let Some(entry) = entry.filter(|entry| entry.instance.open_id() == instance.open_id())
             else {
                 return;
             };
 
+            // Suspending closes the instance, which ends the tenant's use of it. If the entry is
+            // already marked as suspended, an operator has opened it since, and it stays open.
             if !is_suspended {
                 entry.is_suspended = false;
             } else if !entry.is_suspended
@@ -287,7 +321,8 @@ impl CertificateTenancy {
         join_all(open.values().map(|entry| self.close_one(&entry.instance))).await;
     }
 
-    /// Closes an instance in a separate task, because a half-closed one would keep running.
+    /// Closes an instance in a separate task, so that cancelling the caller cannot interrupt the
+    /// close. A half-closed instance would keep running.
     fn spawn_close(&self, entry: Open, name_guard: NameGuard) -> JoinHandle<()> {
         let tenants = self.clone();
         crate::runtime::task::spawn(async move {
@@ -303,8 +338,8 @@ impl CertificateTenancy {
         self.0.closed.send_replace(());
     }
 
-    /// Closes the named instance if it has failed.
-    async fn close_over(&self, name: &str) {
+    /// Closes the named instance if it can no longer serve. The caller must hold its lock.
+    async fn close_if_over(&self, name: &str) {
         let is_over =
             |entry_name: &String, entry: &mut Open| entry_name == name && entry.instance.is_over();
         let failed = self.0.open.lock().extract_if(is_over).next();
@@ -325,12 +360,12 @@ impl CertificateTenancy {
         let name = instance.name();
         tracing::warn!(name, %reason, "closing failed instance");
         let _name_guard = self.0.lock_of(name).lock_owned().await;
-        self.close_over(name).await;
+        self.close_if_over(name).await;
     }
 
     /// Returns an operator's handle of an existing tenant.
     pub(crate) async fn open_as_operator(&self, name: &str) -> Result<HeldInstance> {
-        let (instance, held) = self.open(name, true).await?;
+        let (instance, held) = self.open_existing(name).await?;
         Ok((instance.for_operators(), held))
     }
 
@@ -338,9 +373,15 @@ impl CertificateTenancy {
         &self.0.access
     }
 
+    /// Opens an instance with an operator's rights: even if it is suspended, but only if it exists.
+    async fn open_existing(&self, name: &str) -> Result<HeldInstance> {
+        let is_operator = true;
+        self.open(name, is_operator).await
+    }
+
     /// Returns the named instance, opening it if necessary.
     async fn open(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
-        if let Some(already_open) = self.0.take(name, is_operator) {
+        if let Some(already_open) = self.0.use_if_open(name, is_operator) {
             return already_open;
         }
 
@@ -360,56 +401,29 @@ impl CertificateTenancy {
 
     /// Opens the named instance. The caller must hold its lock.
     async fn open_locked(&self, name: &str, is_operator: bool) -> Result<HeldInstance> {
-        if let Some(already_open) = self.0.take(name, is_operator) {
+        // Another task may have opened it while this one waited for the lock.
+        if let Some(already_open) = self.0.use_if_open(name, is_operator) {
             return already_open;
         }
-        self.close_over(name).await;
+        self.close_if_over(name).await;
 
         let store = self.0.store.clone();
         let options = self.0.options.clone();
         // An operator's typing error must not create an instance.
         let may_create = self.0.access.creates && !is_operator;
 
-        // This yields the permits to hold during the open, the stored instance or `None` if it must
-        // be created, and whether it is suspended.
-        let look_up = async {
-            let permit = self.0.open_permits.acquire().await;
-            let mut layout = catalog::layout(&store, name).await;
-            let mut creation_permit = None;
-            if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
-                creation_permit = Some(self.0.creation_permits.acquire().await);
-                // It may have been created or restored during the wait.
-                layout = catalog::layout(&store, name).await;
-            }
-            let layout = match layout {
-                Err(Error::InstanceNotFound) if may_create => {
-                    // All instances are missing if the database has been cleared for a restore. So a
-                    // new one is created only if the operators' instance is still there.
-                    let own = &self.0.operators;
-                    let found = store.find_instance(own.name()).await?;
-                    if found.as_ref() != Some(own.layout().prefix()) {
-                        return Err(Error::Stopped);
-                    }
-                    return Ok((permit, creation_permit, None, false));
-                }
-                layout => layout?,
-            };
-
-            let view = store.view(Consistency::Linearizable).await?;
-            let (found, suspension) = tokio::try_join!(
-                Found::in_view(&view, &layout),
-                Suspension::load(&view, &layout)
-            )?;
-            Ok((permit, None, Some(found), suspension.is_some()))
-        };
-
-        let (_permit, _creation_permit, found, is_suspended) =
-            self.0.unless_closing(look_up).await?;
+        let lookup = self.0.look_up(name, may_create);
+        let Lookup {
+            open_permit: _open_permit,
+            creation_permit: _creation_permit,
+            found,
+            is_suspended,
+        } = self.0.unless_closing(lookup).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
         }
 
-        let slot = self.free_slot().await?;
+        let slot = self.acquire_slot().await?;
         let resources = self.0.resources.clone();
         let open_instance = match found {
             Some(found) => Instance::open_found(store, name, found, options, resources).boxed(),
@@ -431,9 +445,9 @@ impl CertificateTenancy {
         Ok(held_instance)
     }
 
-    /// Returns a permit to open an instance. At the limit of instances or of memory, it closes the least
-    /// recently used idle one.
-    async fn free_slot(&self) -> Result<OwnedSemaphorePermit> {
+    /// Returns a slot for an instance. At the limit of instances or of memory, it first closes the
+    /// least recently used idle instance, and fails if there is none.
+    async fn acquire_slot(&self) -> Result<OwnedSemaphorePermit> {
         if !self.0.resources.memory.is_overloaded()
             && let Ok(slot) = self.0.slots.clone().try_acquire_owned()
         {
@@ -444,7 +458,7 @@ impl CertificateTenancy {
             0 => Error::TooManyInstances,
             _ => self.0.resources.memory.reject(Share::Calls),
         };
-        let (entry, _name_guard) = self.0.take_oldest().ok_or_else(refusal)?;
+        let (entry, _name_guard) = self.0.remove_oldest_idle().ok_or_else(refusal)?;
         self.close_one(&entry.instance).await;
         Ok(entry.slot)
     }
@@ -465,6 +479,58 @@ impl Shared {
             _ = closing.wait_for(|closing| *closing) => Err(Error::Stopped),
             done = work => done,
         }
+    }
+
+    /// Waits for the permits to open the named instance, and reads what the store holds of it.
+    async fn look_up(&self, name: &str, may_create: bool) -> Result<Lookup<'_>> {
+        let store = &self.store;
+        let open_permit = self.open_permits.acquire().await;
+        let mut layout = catalog::layout(store, name).await;
+
+        let mut creation_permit = None;
+        if may_create && matches!(layout, Err(Error::InstanceNotFound)) {
+            creation_permit = Some(self.creation_permits.acquire().await);
+            // It may have been created or restored during the wait.
+            layout = catalog::layout(store, name).await;
+        }
+
+        let layout = match layout {
+            Err(Error::InstanceNotFound) if may_create => {
+                self.check_operators_instance_exists().await?;
+                return Ok(Lookup {
+                    open_permit,
+                    creation_permit,
+                    found: None,
+                    is_suspended: false,
+                });
+            }
+            layout => layout?,
+        };
+
+        let view = store.view(Consistency::Linearizable).await?;
+        let (found, suspension) = tokio::try_join!(
+            Found::in_view(&view, &layout),
+            Suspension::load(&view, &layout)
+        )?;
+        Ok(Lookup {
+            open_permit,
+            creation_permit: None,
+            found: Some(found),
+            is_suspended: suspension.is_some(),
+        })
+    }
+
+    /// Fails if the store no longer has the operators' instance that this server opened.
+    ///
+    /// When the database is cleared for a restore, every instance is missing. A tenant that
+    /// connects then must not be taken for a new one and get an empty instance.
+    async fn check_operators_instance_exists(&self) -> Result<()> {
+        let own = &self.operators;
+        let found = self.store.find_instance(own.name()).await?;
+        if found.as_ref() != Some(own.layout().prefix()) {
+            return Err(Error::Stopped);
+        }
+        Ok(())
     }
 
     /// Returns this member's copy of the selected instance, if that is not open and no leader is known.
@@ -490,17 +556,13 @@ impl Shared {
     /// Returns the name in a connection's certificate, and whether it is an operator's.
     fn identify<'a>(&self, origin: &'a Origin) -> Option<(&'a str, bool)> {
         let name = self.rule.name(origin.shown.as_deref()?)?;
-        Some((
-            name,
-            self.access
-                .operators
-                .iter()
-                .any(|operator| operator == name),
-        ))
+        let operators = &self.access.operators;
+        let is_operator = operators.iter().any(|operator| operator == name);
+        Some((name, is_operator))
     }
 
     /// Returns the instance of a user that Kamaji has added, which has the name of its only role.
-    async fn schema_of(&self, user: &str) -> Result<String> {
+    async fn instance_of_kamaji_user(&self, user: &str) -> Result<String> {
         let name = user.to_owned();
         let mut roles = match self.operators.user(AuthUserGetRequest { name }).await {
             Err(Error::UserNotFound) => Vec::new(),
@@ -514,7 +576,7 @@ impl Shared {
     }
 
     /// Logs once that a second CA has issued a name, which is either a rotation or a mistake.
-    fn compare_issuer(&self, name: &str, issuer: Option<u64>) {
+    fn record_issuer(&self, name: &str, issuer: Option<u64>) {
         let mut issuers = self.issuers.lock();
         if let Some(first) = issuers.get_mut(name) {
             if first.take_if(|first| Some(*first) != issuer).is_some() {
@@ -528,8 +590,9 @@ impl Shared {
         }
     }
 
-    /// Returns the named instance if it is open and has not failed.
-    fn take(&self, name: &str, is_operator: bool) -> Option<Result<HeldInstance>> {
+    /// Returns the named instance, and counts that as a use, if it is open and has not failed.
+    /// Returns `None` if it must be opened.
+    fn use_if_open(&self, name: &str, is_operator: bool) -> Option<Result<HeldInstance>> {
         let mut open = self.open.lock();
         let entry = open.get_mut(name);
         let entry = entry.filter(|entry| !entry.instance.is_over())?;
@@ -548,7 +611,7 @@ impl Shared {
     }
 
     /// Removes and returns the instances that have been idle for [`IDLE`].
-    fn take_unused(&self) -> Vec<(Open, NameGuard)> {
+    fn remove_unused(&self) -> Vec<(Open, NameGuard)> {
         let mut open = self.open.lock();
         let mut names = Vec::new();
         for (name, entry) in open.iter_mut() {
@@ -570,7 +633,7 @@ impl Shared {
     }
 
     /// Removes and returns the least recently used idle instance.
-    fn take_oldest(&self) -> Option<(Open, NameGuard)> {
+    fn remove_oldest_idle(&self) -> Option<(Open, NameGuard)> {
         let mut open = self.open.lock();
         let idle = open.iter().filter(|(_, entry)| entry.is_idle());
         let mut idle = Vec::from_iter(idle.map(|(name, entry)| (entry.used, name.clone())));
@@ -579,7 +642,8 @@ impl Shared {
             .find_map(|(_, name)| self.try_remove(&mut open, name))
     }
 
-    /// Logs why an instance cannot be opened, since clients do not always receive the reason.
+    /// Logs why an instance cannot be opened, since clients do not always receive the reason. At
+    /// most one failure is logged in each `WARNING_INTERVAL`.
     fn warn(&self, name: &str, error: &Error) {
         let mut warned = self.warned.lock();
         if *error != Error::Stopped && warned.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
@@ -596,7 +660,8 @@ impl Tenancy for CertificateTenancy {
 
     fn tenant<'a>(&self, origin: &'a Origin) -> Option<&'a str> {
         // Clients whose certificates name no instance are always rejected, and together count as
-        // one tenant. An operator's backup needs a connection for each instance.
+        // one tenant with an empty name. Operators have no limit, because a backup needs a
+        // connection for each instance.
         let (name, is_operator) = self.0.identify(origin).unwrap_or_default();
         (!is_operator).then_some(name)
     }
@@ -604,7 +669,7 @@ impl Tenancy for CertificateTenancy {
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         async move {
             let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
-            self.0.compare_issuer(name, origin.issuer());
+            self.0.record_issuer(name, origin.issuer());
 
             let own = &self.0.operators;
             if is_operator && let Some(copy) = self.0.open_leaderless(origin.selected()).await {
@@ -618,7 +683,7 @@ impl Tenancy for CertificateTenancy {
             // The instance's name comes from the certificate, or from the role of Kamaji's user.
             // Only an operator may select another one.
             let schema = if self.0.access.is_kamaji && !is_operator {
-                Some(self.0.schema_of(name).await?)
+                Some(self.0.instance_of_kamaji_user(name).await?)
             } else {
                 None
             };

@@ -85,8 +85,8 @@ fn is_host_name(host: &str) -> bool {
     })
 }
 
-/// Combines a certificate chain with its private key. rustls's own function would reject the
-/// certificates that only `chain` accepts.
+/// Combines a certificate chain with its private key, and checks that they belong together.
+/// rustls has a function for this, but its parser rejects some certificates that etcd accepts.
 pub(super) fn certified_key(
     certificates: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,

@@ -2,6 +2,10 @@
 //!
 //! rustls's verifier is not used. It follows the rules of the public web, which reject forms that
 //! private CAs issue, and it does not check the trusted certificate itself. See ADR 44.
+//!
+//! A *chain* begins with the other side's own certificate, the *leaf*, continues with the issuer of
+//! each certificate, and ends with a trusted one, a *root*. Several certificates may have the name
+//! of an issuer, so `Search` tries each of them, depth first, and one valid chain is enough.
 
 use super::errors::{date, refusal};
 use super::policies;
@@ -136,7 +140,8 @@ impl Roots {
         };
 
         let found = search.extend(&mut vec![leaf]);
-        // Go tries issuers in another order, so it may give up before it finds the valid chain.
+        // Reject the leaf if the search exceeded the limit, even if it found a valid chain. Go
+        // tries the issuers in another order, so etcd might give up before it finds that chain.
         if search.tried > ISSUERS_MAX {
             let cause = format!("it has more than {ISSUERS_MAX} possible issuers");
             return Err(rejected(leaf, &cause));
@@ -169,7 +174,8 @@ impl<'a> Search<'a> {
                 continue;
             }
             self.tried += 1;
-            if self.tried > ISSUERS_MAX || chain.iter().any(|link| is_same_subject(link, issuer)) {
+            let is_loop = || chain.iter().any(|link| is_same_subject(link, issuer));
+            if self.tried > ISSUERS_MAX || is_loop() {
                 continue;
             }
 
@@ -202,15 +208,21 @@ impl<'a> Search<'a> {
         check_form(issuer)?;
 
         let extensions = &issuer.extensions;
-        // Versions before 3 cannot mark a CA, so only the operator can.
+        // A certificate before version 3 has no extensions, so it cannot say that it is a CA. It
+        // counts as one only if the operator has put it among the trusted certificates.
         let is_ca = extensions.is_ca.unwrap_or(is_root && !issuer.is_version_3);
+        // The path length constraint limits the CAs below the issuer, so the leaf does not count.
+        let cas_below = chain.len() - 1;
         let cause = if self.now < issuer.not_before {
             format!("it is not valid before {}", date(unix(issuer.not_before)))
         } else if self.now > issuer.not_after {
             format!("it expired at {}", date(unix(issuer.not_after)))
         } else if !is_ca || !extensions.allows_signing() {
             "it is named as an issuer but may not sign certificates".to_owned()
-        } else if (extensions.path_length).is_some_and(|length| chain.len() - 1 > length) {
+        } else if extensions
+            .path_length
+            .is_some_and(|length| cas_below > length)
+        {
             "the chain below it is longer than its path length constraint allows".to_owned()
         } else {
             return Ok(());
@@ -234,8 +246,9 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Orders results by how much they say. Several CAs may have one name, so a wrong signature often
-/// only means that another one is the issuer.
+/// Ranks the results of the branches of a search, of which the highest is returned. A wrong
+/// signature ranks below other errors: several CAs may have one name, so it often means only that
+/// another one is the issuer. That the real issuer has expired would be the more useful error.
 fn rank(result: &Result<(), Error>) -> u8 {
     match result {
         Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => 0,
@@ -252,7 +265,8 @@ fn is_same_subject(one: &Certificate<'_>, other: &Certificate<'_>) -> bool {
         && one.extensions.names.encoded == other.extensions.names.encoded
 }
 
-/// Returns rustls's own errors, for which it sends the alert `certificate_expired`.
+/// Checks that the leaf is valid at `now`. Unlike the other checks, this returns rustls's own
+/// errors, so that rustls sends the alert `certificate_expired` to the other side.
 fn check_leaf_validity(leaf: &Certificate<'_>, now: i64) -> Result<(), Error> {
     let time = unix(now);
     let not_before = unix(leaf.not_before);

@@ -79,7 +79,8 @@ impl Encryption {
             }
             Trust::Authorities(pem) => {
                 let authorities = certificates(&pem).map_err(TlsError::Authority)?;
-                // A system bundle may contain certificates that cannot be parsed.
+                // A system bundle may contain certificates that cannot be parsed. Skip those, and
+                // fail only if none is left.
                 let (roots, problem) = Roots::new(authorities);
                 if let Some(problem) = problem
                     && roots.subjects().next().is_none()

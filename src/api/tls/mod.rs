@@ -193,9 +193,15 @@ struct Current {
     config: Arc<ServerConfig>,
 }
 
-/// Identifies a version of a file by inode, ctime and length, since ctime alone is too coarse. The
-/// mtime is unsuitable because a copy may preserve it.
-type FileVersion = (u64, i64, i64, u64);
+/// Identifies a version of a file. It includes the inode and the length, since the ctime alone is
+/// too coarse. The mtime is unsuitable because a copy may preserve it.
+#[derive(PartialEq, Eq)]
+struct FileVersion {
+    inode: u64,
+    ctime_seconds: i64,
+    ctime_nanoseconds: i64,
+    length: u64,
+}
 
 impl Tls {
     /// Loads the certificate files, generating a self-signed certificate first if configured and
@@ -240,7 +246,7 @@ impl Tls {
             revocation::prefetch(path.clone()).await;
         }
 
-        let config = self.newest();
+        let config = self.reload_if_changed();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);
         let stream = match hello.into_stream(config).await {
@@ -288,7 +294,7 @@ impl Tls {
     }
 
     /// Returns the configuration, after reloading it if the files have changed.
-    fn newest(&self) -> Arc<ServerConfig> {
+    fn reload_if_changed(&self) -> Arc<ServerConfig> {
         let mut current = self.current.lock();
         let files = file_versions(&self.options);
         if files != current.files {
@@ -316,12 +322,12 @@ fn files(options: &Options) -> impl Iterator<Item = &PathBuf> {
 fn file_versions(options: &Options) -> Vec<Option<FileVersion>> {
     let version_of = |path: &PathBuf| {
         let metadata = path.metadata().ok()?;
-        Some((
-            metadata.ino(),
-            metadata.ctime(),
-            metadata.ctime_nsec(),
-            metadata.len(),
-        ))
+        Some(FileVersion {
+            inode: metadata.ino(),
+            ctime_seconds: metadata.ctime(),
+            ctime_nanoseconds: metadata.ctime_nsec(),
+            length: metadata.len(),
+        })
     };
     files(options).map(version_of).collect()
 }
@@ -334,8 +340,11 @@ fn read(path: &Path) -> Result<Vec<u8>, TlsError> {
 }
 
 impl Options {
-    /// Returns when the chain in the certificate's file expires, and when the last trusted CA does.
-    /// During a rotation, the file of the CAs still has the old one.
+    /// Returns two Unix times of expiry, each with its label, if its file can be read:
+    ///
+    /// - `own` is the earliest in the server's chain, since one expired certificate breaks it.
+    /// - `ca` is the latest among the trusted CAs. During a rotation their file still has the old
+    ///   CA, whose expiry no longer matters.
     pub(crate) fn expiries(&self) -> impl Iterator<Item = (&'static str, i64)> {
         let times = |path: &Path| {
             let all = read(path)

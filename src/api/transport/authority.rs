@@ -10,11 +10,14 @@
 //! - The C core sends `10.0.0.1:2379,10.0.0.2:2379` when given several addresses.
 //!
 //! The server does not need the authority, so it is overwritten with valid host name characters.
-//! HPACK header blocks refer to earlier ones by size and index, so both the encoded and the decoded
-//! length must stay the same.
+//! HPACK, the header compression of HTTP/2 (RFC 7541), restricts the replacement. The client and
+//! the server each keep a table of recent header fields, and later requests refer to a field by its
+//! index in that table. Old fields are evicted by size, so a replacement with another number of
+//! characters would make the two tables differ. The number of encoded bytes stays the same too, so
+//! that the frame can be rewritten in place.
 //!
-//! An empty authority, which jetcd sends with `dns+srv:///`, is removed. No other block refers to
-//! it.
+//! An empty authority, which jetcd sends with `dns+srv:///`, is removed instead. It is encoded as
+//! an index into HPACK's static table, so it adds nothing to the table of recent fields.
 
 use bytes::BytesMut;
 
@@ -43,8 +46,8 @@ const INVALID_CHAR_CODES: [(usize, u32); 4] = [
     (12, 0b1111_1111_1010),
     (8, 0b1111_1010),
 ];
-/// The number of Huffman codes of each bit length. Codes are consecutive numbers, and URLs use no
-/// longer ones.
+/// Each bit length of HPACK's Huffman code, with the number of codes of that length. The characters
+/// of a URL have no longer codes than these.
 const CODES: [(usize, u32); 10] = [
     (5, 10),
     (6, 26),
@@ -57,8 +60,10 @@ const CODES: [(usize, u32); 10] = [
     (14, 2),
     (15, 3),
 ];
-/// The codes of `0`, `-`, `x` and `X`, which have five to eight bits.
-const NAME: [u8; 4] = [0b0_0000, 0b01_0110, 0b111_1001, 0b1111_1100];
+/// The codes of `0`, `-`, `x` and `X`, from which a replacement is built. They have five, six,
+/// seven and eight bits.
+const REPLACEMENT_CODES: [u8; 4] = [0b0_0000, 0b01_0110, 0b111_1001, 0b1111_1100];
+/// The length of the shortest Huffman code.
 const SHORTEST_BITS: usize = 5;
 
 /// Buffers and rewrites the start of a connection. It stops after the first request if that has a
@@ -82,7 +87,7 @@ impl AuthorityRewriter {
     /// Adds bytes received from the client.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.buffer.extend_from_slice(bytes);
-        while !self.is_done && self.pass_one() {}
+        while !self.is_done && self.process_next() {}
         if self.is_done {
             self.ready_bytes = self.buffer.len();
         }
@@ -112,7 +117,7 @@ impl AuthorityRewriter {
     }
 
     /// Processes the preface or one complete frame, and returns whether there was one.
-    fn pass_one(&mut self) -> bool {
+    fn process_next(&mut self) -> bool {
         let next = &mut self.buffer[self.ready_bytes..];
         if !self.preface_seen {
             let length = next.len().min(PREFACE.len());
@@ -131,6 +136,7 @@ impl AuthorityRewriter {
         };
         let length = u32::from_be_bytes([0, high, middle, low]) as usize;
         if length > FRAME_BYTES_MAX {
+            // Leave an oversized frame to the HTTP/2 library instead of buffering it.
             self.is_done = true;
             return false;
         }
@@ -152,8 +158,11 @@ impl AuthorityRewriter {
 
 /// The authority in a header block.
 enum Found<'a> {
-    /// The Huffman flag and the bytes of a literal value.
-    Text(bool, &'a mut [u8]),
+    /// The bytes of a literal value.
+    Literal {
+        is_huffman: bool,
+        bytes: &'a mut [u8],
+    },
     /// The offset of the single byte that encodes an empty authority.
     Empty(usize),
 }
@@ -161,6 +170,8 @@ enum Found<'a> {
 /// Rewrites the authority in a HEADERS frame, and returns whether that was necessary.
 fn rewrite_frame(frame: &mut [u8]) -> bool {
     let (header, payload) = frame.split_at_mut(FRAME_HEADER_BYTES);
+
+    // The header block follows the pad length and the priority, both of which are optional.
     let is_padded = header[FLAGS] & FLAG_PADDED != 0;
     let mut start = usize::from(is_padded);
     if header[FLAGS] & FLAG_PRIORITY != 0 {
@@ -169,9 +180,16 @@ fn rewrite_frame(frame: &mut [u8]) -> bool {
 
     let block = payload.get_mut(start..).unwrap_or_default();
     match find_authority(block) {
-        Some(Found::Text(huffman, authority)) => rewrite_authority(huffman, authority),
-        // Reuse the byte as a leading pad length of zero, so that the frame keeps its length. No
-        // gRPC client pads its headers.
+        Some(Found::Literal { is_huffman, bytes }) => {
+            if is_huffman {
+                rewrite_huffman(bytes)
+            } else {
+                rewrite_plain(bytes)
+            }
+        }
+        // The byte that encodes the empty authority must go, but the frame must keep its length.
+        // So move that byte to the front, and turn it into a pad length of zero. This is impossible
+        // if the frame already has a pad length, but no gRPC client pads its headers.
         Some(Found::Empty(at)) if !is_padded => {
             payload[..=start + at].rotate_right(1);
             payload[0] = 0;
@@ -190,38 +208,41 @@ fn find_authority(block: &mut [u8]) -> Option<Found<'_>> {
         let first = *block.get(at)?;
         if first & 0x80 != 0 {
             // An indexed header field.
-            let (entry, after) = integer(block, at, 7)?;
+            let (entry, after) = read_integer(block, at, 7)?;
             if entry == AUTHORITY {
                 return Some(Found::Empty(at));
             }
             at = after;
         } else if first & 0xe0 == 0x20 {
             // A dynamic table size update.
-            let (_size, after) = integer(block, at, 5)?;
+            let (_size, after) = read_integer(block, at, 5)?;
             at = after;
         } else {
             // A literal header field. Its name is an index, or a string if that index is 0.
             let prefix_bits = if first & 0x40 != 0 { 6 } else { 4 };
-            let (name, after) = integer(block, at, prefix_bits)?;
+            let (name_index, after) = read_integer(block, at, prefix_bits)?;
             at = after;
-            let mut is_authority = name == AUTHORITY;
-            if name == 0 {
-                let (_, start, end) = text(block, at)?;
-                is_authority = block[start..end] == AUTHORITY_NAME;
-                at = end;
+            let mut is_authority = name_index == AUTHORITY;
+            if name_index == 0 {
+                let name = read_string(block, at)?;
+                is_authority = block[name.start..name.end] == AUTHORITY_NAME;
+                at = name.end;
             }
 
-            let (huffman, start, end) = text(block, at)?;
+            let value = read_string(block, at)?;
             if is_authority {
-                return Some(Found::Text(huffman, block.get_mut(start..end)?));
+                return Some(Found::Literal {
+                    is_huffman: value.is_huffman,
+                    bytes: block.get_mut(value.start..value.end)?,
+                });
             }
-            at = end;
+            at = value.end;
         }
     }
 }
 
 /// Decodes the HPACK integer at `at`, and returns its value and end offset.
-fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> {
+fn read_integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> {
     // A value that does not fit in the prefix sets all of its bits, and continues with seven bits
     // in each further byte.
     let prefix_max = (1 << prefix_bits) - 1;
@@ -243,101 +264,144 @@ fn integer(block: &[u8], at: usize, prefix_bits: u32) -> Option<(usize, usize)> 
     None
 }
 
-/// Returns the Huffman flag, start and end of the string literal at `at`.
-fn text(block: &[u8], at: usize) -> Option<(bool, usize, usize)> {
-    let huffman = block.get(at)? & 0x80 != 0;
-    let (length, start) = integer(block, at, 7)?;
-    let end = start + length;
-    (end <= block.len()).then_some((huffman, start, end))
+/// The position of a string's bytes in a header block.
+struct StringLiteral {
+    is_huffman: bool,
+    start: usize,
+    end: usize,
 }
 
-/// Overwrites an invalid authority, and returns whether it was invalid.
-fn rewrite_authority(huffman: bool, authority: &mut [u8]) -> bool {
-    if !huffman {
-        let is_invalid = authority
-            .iter()
-            .any(|letter| INVALID_CHARS.contains(letter));
-        if is_invalid {
-            authority.fill(b'x');
-        }
-        return is_invalid;
-    }
+/// Locates the string literal at `at`. Returns `None` if it does not end within the block.
+fn read_string(block: &[u8], at: usize) -> Option<StringLiteral> {
+    let is_huffman = block.get(at)? & 0x80 != 0;
+    let (length, start) = read_integer(block, at, 7)?;
+    let end = start + length;
+    (end <= block.len()).then_some(StringLiteral {
+        is_huffman,
+        start,
+        end,
+    })
+}
 
-    let Some((letters, bits, is_invalid)) = measure(authority) else {
+/// Overwrites an authority in plain text if it is invalid, and returns whether it was.
+fn rewrite_plain(authority: &mut [u8]) -> bool {
+    let is_invalid = authority
+        .iter()
+        .any(|letter| INVALID_CHARS.contains(letter));
+    if is_invalid {
+        authority.fill(b'x');
+    }
+    is_invalid
+}
+
+/// Overwrites a Huffman-encoded authority if it is invalid, and returns whether it was.
+fn rewrite_huffman(authority: &mut [u8]) -> bool {
+    let Some(measured) = measure(authority) else {
         return false;
     };
-    if !is_invalid {
+    if !measured.has_invalid_letter {
         return false;
     }
-    write_name(authority, letters, bits);
+    write_replacement(authority, measured.letters, measured.bits);
     true
 }
 
-/// Returns the character count and bit length of a Huffman string, and whether it has a character
-/// that is invalid in a host name. The last byte is padded with ones, which read as the start of a
-/// longer code.
-fn measure(text: &[u8]) -> Option<(usize, usize, bool)> {
-    let mut letters = 0;
-    let mut end = 0;
-    let mut is_invalid = false;
+/// What must be known of a Huffman string in order to replace it.
+#[derive(Default)]
+struct Measured {
+    /// The number of characters.
+    letters: usize,
+    /// The length of their codes, without the padding of the last byte.
+    bits: usize,
+    /// Whether one of the characters is among `INVALID_CHARS`.
+    has_invalid_letter: bool,
+}
+
+/// Measures a Huffman string. Returns `None` if it has a longer code than any URL has.
+fn measure(text: &[u8]) -> Option<Measured> {
+    let mut measured = Measured::default();
     loop {
-        // Read one code, trying each length in turn. `first` is the lowest code of `length` bits.
-        let mut code = 0;
-        let mut first = 0;
-        let mut length = 0;
-        let is_letter = |(bits, count): (usize, u32)| {
-            while length < bits {
-                let at = end + length;
-                let byte = text.get(at / 8)?;
-                code = code << 1 | u32::from(byte >> (7 - at % 8) & 1);
-                first <<= 1;
-                length += 1;
+        match read_code(text, measured.bits) {
+            NextCode::Letter { length, code } => {
+                if INVALID_CHAR_CODES.contains(&(length, code)) {
+                    measured.has_invalid_letter = true;
+                }
+                measured.letters += 1;
+                measured.bits += length;
             }
-            let is_letter = code - first < count;
-            first += count;
-            Some(is_letter)
-        };
-
-        // `is_letter` yields `None` at the end of the text. If no length matches at all, the code
-        // is longer than any that a URL uses, and `found?` gives up.
-        let found = CODES
-            .into_iter()
-            .map(is_letter)
-            .find(|found| *found != Some(false));
-        if found?.is_none() {
-            // The text has ended.
-            return Some((letters, end, is_invalid));
+            NextCode::EndOfText => return Some(measured),
+            NextCode::TooLong => return None,
         }
-
-        if INVALID_CHAR_CODES.contains(&(length, code)) {
-            is_invalid = true;
-        }
-        letters += 1;
-        end += length;
     }
+}
+
+/// What comes next in a Huffman string.
+enum NextCode {
+    /// A character, whose `code` has `length` bits.
+    Letter { length: usize, code: u32 },
+    /// No complete code is left. The last byte is padded with ones, which read as the start of a
+    /// longer code.
+    EndOfText,
+    /// A code that is longer than those in `CODES`.
+    TooLong,
+}
+
+/// Reads the Huffman code that begins at bit `start`, by trying each length in turn.
+///
+/// The codes of one length are consecutive numbers, which continue where the shorter codes end. For
+/// example, the ten codes of five bits are 0 to 9. Five bits with a value of 10 or more are thus
+/// the start of a longer code, and the 26 codes of six bits begin at 2 * 10 = 20.
+fn read_code(text: &[u8], start: usize) -> NextCode {
+    let mut code: u32 = 0;
+    let mut length: usize = 0;
+    // The lowest code that has `length` bits.
+    let mut first_code: u32 = 0;
+
+    for (bits, count) in CODES {
+        while length < bits {
+            let at = start + length;
+            let Some(byte) = text.get(at / 8) else {
+                return NextCode::EndOfText;
+            };
+            code = code << 1 | u32::from(byte >> (7 - at % 8) & 1);
+            first_code <<= 1;
+            length += 1;
+        }
+
+        if code - first_code < count {
+            return NextCode::Letter { length, code };
+        }
+        first_code += count;
+    }
+    NextCode::TooLong
 }
 
 /// Writes a Huffman-encoded host name with exactly this many characters and bits.
 ///
-/// Each character takes at least five bits. The remaining bits are spread over the first
-/// characters, up to three each, by choosing the code of that length from [`NAME`].
-fn write_name(text: &mut [u8], letters: usize, bits: usize) {
+/// Each character takes at least five bits. The spare bits are spread over the first characters, up
+/// to three each, by choosing the code of that length from `REPLACEMENT_CODES`. For example, four
+/// characters in 25 bits have five spare bits, and become `Xx00` with 8 + 7 + 5 + 5 bits.
+fn write_replacement(text: &mut [u8], letters: usize, bits: usize) {
+    let extra_bits_max = REPLACEMENT_CODES.len() - 1;
     let Some(mut spare_bits) = bits.checked_sub(letters * SHORTEST_BITS) else {
         return;
     };
-    if spare_bits > letters * (NAME.len() - 1) {
+    if spare_bits > letters * extra_bits_max {
         // The string would have been shorter unencoded, so encoders do not produce it.
         return;
     }
 
     let mut at = 0;
     for _ in 0..letters {
-        let extra_bits = spare_bits.min(NAME.len() - 1);
+        let extra_bits = spare_bits.min(extra_bits_max);
         spare_bits -= extra_bits;
+
+        // Copy the code bit by bit, from its highest one, since codes are not aligned to bytes.
+        let code = REPLACEMENT_CODES[extra_bits];
         for bit in (0..SHORTEST_BITS + extra_bits).rev() {
             let shift = 7 - at % 8;
             let byte = &mut text[at / 8];
-            *byte = *byte & !(1 << shift) | (NAME[extra_bits] >> bit & 1) << shift;
+            *byte = *byte & !(1 << shift) | (code >> bit & 1) << shift;
             at += 1;
         }
     }

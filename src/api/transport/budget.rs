@@ -43,8 +43,8 @@ const INCLUDED_BYTES: usize = 4 << 10;
 const FIELD_BYTES: usize = 128;
 const CHUNK_BYTES: usize = 512;
 
-/// The methods whose calls can stay open for hours. Their last path segments differ only in case
-/// from those of the JSON gateway.
+/// The methods whose calls can stay open for hours. They are compared with the last segment of a
+/// path, ignoring case, so that `Watch` also matches the JSON gateway's `/v3/watch`.
 const LONG_METHODS: [&str; 6] = [
     "Watch",
     "LeaseKeepAlive",
@@ -103,9 +103,11 @@ impl ConnectionBudget {
         })
     }
 
-    /// Returns the stream limit to announce. It is above the number of calls that fit the budget,
-    /// so that clients get an error rather than wait, and it bounds the rejections that a client
-    /// leaves unread.
+    /// Returns the limit on concurrent streams to announce to the client.
+    ///
+    /// A client at that limit silently waits before it opens another stream. So the limit is twice
+    /// the number of calls that fit the budget, and the client gets an error that explains the
+    /// problem first. Some limit is still needed, since each unread rejection uses memory.
     pub(super) fn streams_max(&self) -> u32 {
         u32::try_from(self.calls_bytes_max / CALL_BYTES * 2).unwrap_or(u32::MAX)
     }
@@ -150,6 +152,8 @@ impl ConnectionBudget {
             .map_err(|refusal| self.reject(refusal))
     }
 
+    /// Records a refused reservation and returns the error for the client. The warning about a
+    /// connection's own limit is logged only once.
     fn reject(&self, refusal: Refusal) -> Status {
         if let Refusal::Server(share) = refusal {
             return self.memory().reject(share).into();
@@ -177,14 +181,18 @@ impl ConnectionBudget {
     }
 
     /// Completes when paused streams may continue.
+    ///
+    /// The streams of a connection share one budget, so a stream that the client never reads can
+    /// keep all others paused forever. If nothing of any stream is written for `STALL_TIMEOUT`,
+    /// this therefore completes `Self::stalled`, which has the connection closed.
     pub(super) async fn drained(self: Arc<Self>) {
         let mut writes = self.stream_writes.load(Relaxed);
-        let mut since = Instant::now();
+        let mut last_write_at = Instant::now();
         while self.is_backlogged() {
             if writes != self.stream_writes.load(Relaxed) {
                 writes = self.stream_writes.load(Relaxed);
-                since = Instant::now();
-            } else if since.elapsed() >= STALL_TIMEOUT {
+                last_write_at = Instant::now();
+            } else if last_write_at.elapsed() >= STALL_TIMEOUT {
                 self.stalled.notify_one();
             }
             sleep(PAUSE).await;
@@ -202,8 +210,8 @@ impl ConnectionBudget {
     }
 }
 
-/// Returns the share that a call counts against. Idle streams have one of their own, so that they
-/// cannot take the memory that a write needs.
+/// Returns the share of the server's memory that a call counts against. Calls that stay open for
+/// hours have their own share, so that idle watches cannot take the memory that a write needs.
 fn share_of(path: &str) -> Share {
     if is_long(path) {
         Share::Calls
@@ -239,7 +247,8 @@ pub(super) struct CallBudget {
 }
 
 impl CallBudget {
-    /// Reserves the memory for a request message.
+    /// Reserves the memory for a request message of this size. A stream reuses its buffer, so only
+    /// growth counts: after messages of 10 KiB and 6 KiB, one of 12 KiB reserves 2 KiB more.
     pub(super) fn hold_request(&self, bytes: usize) -> Result<(), Status> {
         let additional = bytes.saturating_sub(self.request_bytes.load(Relaxed));
         if additional > 0 {
@@ -274,8 +283,11 @@ impl CallBudget {
         }
     }
 
-    /// Reserves the memory for the first chunk of the response, which may be all of it. A stream
-    /// limits its memory before it produces a chunk.
+    /// Reserves the memory for the first chunk of the response.
+    ///
+    /// If the chunk is the whole response (`is_all`), the server's memory limit may reject it. The
+    /// first chunk of a stream skips that check, because a stream limits its memory before it
+    /// produces a chunk.
     pub(super) fn first_chunk(
         self: &Arc<Self>,
         data: Bytes,
@@ -289,6 +301,7 @@ impl CallBudget {
         let charge = if data.len() <= INCLUDED_BYTES {
             Charge::Included
         } else if connection.response_bytes.load(Relaxed) < RESPONSES_BYTES {
+            // The size of this response is not part of the check, so it may exceed the budget.
             connection.response_bytes.fetch_add(data.len(), Relaxed);
             Charge::Responses(data.len())
         } else {
@@ -331,8 +344,11 @@ pub(super) struct Chunk {
 
 /// The budget that a chunk counts against.
 enum Charge {
+    /// The chunk is small enough to be part of `CALL_BYTES`.
     Included,
-    Calls { _reserved: Reserved },
+    Calls {
+        _reserved: Reserved,
+    },
     Responses(usize),
     Streams(usize),
 }
@@ -363,6 +379,8 @@ impl Drop for Chunk {
             Charge::Streams(bytes) => connection.stream_bytes.fetch_sub(bytes, Relaxed),
             Charge::Included | Charge::Calls { .. } => 0,
         };
+
+        // `fetch_sub` returns the previous value, so equality means that this was the last chunk.
         if self.call.unsent_bytes.fetch_sub(self.bytes, Relaxed) == self.bytes {
             self.call.sent.wake();
         }

@@ -81,6 +81,8 @@ impl ConnectionLimit {
         }
 
         let permits = || self.permits.iter().cloned();
+        // Only the first connection beyond the limit waits. This runs in the accept loop, so if
+        // each one waited, the clients behind it would hang in the backlog instead of failing over.
         let mut permit = permits().find_map(|semaphore| semaphore.try_acquire_owned().ok());
         if permit.is_none() && !self.is_full.load(Relaxed) {
             let freed = select_all(permits().map(|semaphore| Box::pin(semaphore.acquire_owned())));

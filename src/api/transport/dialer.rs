@@ -30,8 +30,8 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
 const ATTEMPT_DELAY: Duration = Duration::from_millis(250);
 /// Interval between pings, which detect a frozen or unreachable server.
 const PING_INTERVAL: Duration = Duration::from_secs(1);
-/// How much data the kernel holds that it has not sent yet. On a slow link, a heartbeat would wait
-/// behind more than this for longer than the election timeout.
+/// How much unsent data the kernel takes for one connection. A heartbeat has to wait behind that
+/// data, and on a slow link a larger amount could delay it beyond the election timeout.
 #[cfg(target_os = "linux")]
 const UNSENT_BYTES_MAX: u32 = 64 << 10;
 
@@ -50,7 +50,7 @@ pub struct Dialer {
     local: Option<IpAddr>,
     /// The names that a server's certificate must have.
     allowlist: Allowlist,
-    /// The timeout, if it is longer than the default.
+    /// A timeout that a caller has asked for. It applies only if it is longer than `TIMEOUT`.
     timeout: Duration,
 }
 
@@ -183,6 +183,7 @@ impl Dialer {
         self.timeout.max(TIMEOUT)
     }
 
+    /// Prepares to connect to `url`: this reads the TLS files and resolves the host name.
     async fn connector(&self, url: &str) -> Result<Connector, String> {
         let target = Target::parse(url)?;
         Ok(Connector {
@@ -208,6 +209,7 @@ impl Dialer {
         probed.is_err_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
     }
 
+    /// Connects to `url` without TLS, and closes the connection at once.
     async fn probe(&self, url: &str) -> io::Result<()> {
         let target = Target::parse(url).map_err(io::Error::other)?;
         let addresses = target.resolve().await.unwrap_or_default();
@@ -270,7 +272,7 @@ struct Connector {
 impl Connector {
     /// Connects, offering `protocol` through ALPN if TLS is used.
     async fn open(&self, protocol: &[u8]) -> io::Result<(Box<dyn Io>, Meter)> {
-        let Self { target, .. } = self;
+        let target = &self.target;
         let (mut stream, meter) = target.connect(&self.addresses, self.local).await?;
         if let Some(encryption) = &self.encryption {
             stream = Box::new(encryption.wrap(target.host(), protocol, stream).await?);
@@ -279,6 +281,8 @@ impl Connector {
     }
 }
 
+/// Returns an endpoint that sends pings but never gives up on one. `Watchdog` decides that
+/// instead, by whether the connection still makes progress.
 fn configured_endpoint(uri: Uri) -> Endpoint {
     Endpoint::from(uri)
         .initial_stream_window_size(STREAM_WINDOW_BYTES)
@@ -373,7 +377,7 @@ async fn connect_to_any(
     }
 
     let attempts = addresses.into_iter();
-    let stream = first(attempts.map(move |address| connect_to(address, local))).await?;
+    let stream = first_success(attempts.map(move |address| connect_to(address, local))).await?;
     stream.set_nodelay(true)?;
     Ok(stream)
 }
@@ -391,7 +395,7 @@ async fn connect_to(address: SocketAddr, local: Option<IpAddr>) -> io::Result<Tc
 
 /// Returns the result of the first successful attempt. The next attempt starts after a failure or a
 /// short delay, because a network may silently drop packets, as some do for IPv6.
-async fn first<T>(
+async fn first_success<T>(
     mut attempts: impl Iterator<Item: Future<Output = io::Result<T>>>,
 ) -> io::Result<T> {
     let mut running = FuturesUnordered::new();
@@ -422,6 +426,7 @@ pub(crate) fn failure(status: &Status) -> String {
     with_causes(status.message().to_owned(), status)
 }
 
+/// Appends the causes of `error` to `text`, except those that it already quotes.
 fn with_causes(mut text: String, error: &dyn Error) -> String {
     let mut cause = error.source();
     while let Some(error) = cause {
@@ -464,14 +469,14 @@ mod tests {
         let refused = || -> Attempt { ready(Err(io::ErrorKind::ConnectionRefused.into())).boxed() };
         let begun = Instant::now();
         let attempts = [pending().boxed(), refused(), ready(Ok("third")).boxed()];
-        assert_eq!(first(attempts.into_iter()).await.unwrap(), "third");
+        assert_eq!(first_success(attempts.into_iter()).await.unwrap(), "third");
         assert!(begun.elapsed() < 2 * ATTEMPT_DELAY);
 
         let late = tokio::time::sleep(3 * ATTEMPT_DELAY).map(|()| Ok("first"));
         let attempts = [late.boxed(), refused()];
-        assert_eq!(first(attempts.into_iter()).await.unwrap(), "first");
+        assert_eq!(first_success(attempts.into_iter()).await.unwrap(), "first");
 
-        let failed = first([refused()].into_iter()).await.unwrap_err();
+        let failed = first_success([refused()].into_iter()).await.unwrap_err();
         assert_eq!(failed.kind(), io::ErrorKind::ConnectionRefused);
     }
 }

@@ -41,6 +41,7 @@ pub(crate) fn trailers(status: &Status) -> HeaderMap {
 
 /// Leaves only those bytes of `grpc-message` percent-encoded that etcd encodes. tonic also encodes
 /// spaces and some punctuation, and some clients compare the message without decoding it.
+/// For example, `key%20not%20found` becomes `key not found`, while `%25` and `%0A` stay.
 pub(super) fn decode_printable(headers: &mut HeaderMap) {
     let Some(message) = headers.get_mut(Status::GRPC_MESSAGE) else {
         return;

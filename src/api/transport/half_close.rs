@@ -1,8 +1,12 @@
 //! Lets an HTTP/1.1 client close its sending side and still get its response, as `nc -N` does.
 //!
-//! hyper either takes the end of the input for a disconnect, or never notices a disconnect during a
-//! request. A watch needs the first and a short request the second, so this hides the end of the
-//! input until a short request has its response.
+//! To the server, such a half-close looks the same as a disconnect: the input ends. hyper can be
+//! set to drop the running request then, or to ignore the end until it has responded. The first
+//! would lose the response to a short request. The second would keep a watch open after its client
+//! has left. So hyper drops requests, and this wrapper hides the end of the input from it until a
+//! short request has its response.
+//!
+//! Short requests are counted by an `Arc<()>`, of which each holds a clone while it runs.
 
 use super::hooked::{Hooked, Hooks, Output};
 use futures_util::FutureExt;
@@ -14,8 +18,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
-/// How long a request may run after the end of the input. It may be waiting for the rest of its
-/// body.
+/// How long the end of the input is hidden for a running request. Without this limit, a request
+/// whose body was cut short would wait for the rest forever.
 const RUNS_FOR: Duration = Duration::from_secs(10);
 /// How long a call that can stay open for hours counts as a short request. That is enough for a
 /// free lock or for a keep-alive, and then a client that has left must end the call.
@@ -38,9 +42,15 @@ pub(super) fn begin(running: &Weak<()>, is_long: bool) -> Option<Arc<()>> {
 pub(super) struct HalfClose {
     /// Each running short request holds a reference.
     running: Arc<()>,
+    /// Whether output waits for the client to read. The end of the input stays hidden meanwhile.
     is_write_blocked: bool,
-    /// When the input ended, and the timer of the next check.
-    ended: Option<(Instant, Pin<Box<Sleep>>)>,
+    hidden_end: Option<HiddenEnd>,
+}
+
+/// An end of the input that has not been reported yet.
+struct HiddenEnd {
+    since: Instant,
+    next_check: Pin<Box<Sleep>>,
 }
 
 impl HalfClose {
@@ -51,7 +61,7 @@ impl HalfClose {
         let hooks = Self {
             running,
             is_write_blocked: false,
-            ended: None,
+            hidden_end: None,
         };
         (Hooked { stream, hooks }, weak)
     }
@@ -74,13 +84,17 @@ impl Hooks for HalfClose {
         // A read that could have returned bytes and returns none is the end of the input.
         if capacity > 0 && buffer.remaining() == capacity {
             let is_running = self.is_running();
-            let start = || (Instant::now(), Box::pin(sleep(CHECK_INTERVAL)));
-            let (since, timer) = self.ended.get_or_insert_with(start);
-            while self.is_write_blocked || (is_running && since.elapsed() < RUNS_FOR) {
-                ready!(timer.poll_unpin(context));
-                timer.as_mut().reset(Instant::now() + CHECK_INTERVAL);
+            let end = self.hidden_end.get_or_insert_with(|| HiddenEnd {
+                since: Instant::now(),
+                next_check: Box::pin(sleep(CHECK_INTERVAL)),
+            });
+            while self.is_write_blocked || (is_running && end.since.elapsed() < RUNS_FOR) {
+                ready!(end.next_check.poll_unpin(context));
+                end.next_check
+                    .as_mut()
+                    .reset(Instant::now() + CHECK_INTERVAL);
             }
-            self.ended = None;
+            self.hidden_end = None;
         }
         Poll::Ready(Ok(()))
     }
@@ -93,8 +107,8 @@ impl Hooks for HalfClose {
     ) -> io::Result<()> {
         self.is_write_blocked = is_blocked;
         let is_flushed = matches!(output, Output::Flush) && !is_blocked;
-        if is_flushed && !self.is_running() && self.ended.take().is_some() {
-            // The reader must now learn of the end.
+        if is_flushed && !self.is_running() && self.hidden_end.take().is_some() {
+            // The response is out. Have the input read again now, and not only at the next check.
             context.waker().wake_by_ref();
         }
         Ok(())

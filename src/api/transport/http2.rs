@@ -1,4 +1,9 @@
 //! Serves HTTP/2 on a connection, using the `h2` crate directly.
+//!
+//! One task drives the connection. Short calls run *inline*, which means on that same task, and
+//! long calls get a task each (`Dispatch`). A *round* is one pass of the connection's task over
+//! the connection and its inline calls. An inline call that has queued its response wakes the
+//! connection, so the task runs several rounds before it yields (`WakeSuppressor`).
 
 use super::budget::{CallBudget, Chunk, ConnectionBudget};
 use super::framing::is_grpc;
@@ -108,7 +113,8 @@ where
             }
 
             let ended = suppressor.run_rounds(context.waker(), || {
-                // `FuturesUnordered` also wakes this waker each time it has polled all calls.
+                // Poll with the suppressor's waker, so that a wake-up during the round causes
+                // another round. `FuturesUnordered` also wakes it after it has polled all calls.
                 let mut round = Context::from_waker(&waker);
                 while let Poll::Ready(next) = connection.poll_accept(&mut round) {
                     let Some((request, respond)) = next.transpose()? else {
@@ -133,6 +139,8 @@ where
                 keepalive = None;
                 connection.abrupt_shutdown(reason);
                 goaway_timer = Some(Box::pin(sleep(GOAWAY_TIMEOUT)));
+
+                // Only polling the connection sends the final frames, so run once more.
                 context.waker().wake_by_ref();
             }
             match &mut goaway_timer {
@@ -159,8 +167,9 @@ fn builder(limits: &Limits, budget: &ConnectionBudget) -> Builder {
         .initial_connection_window_size(CONNECTION_WINDOW_BYTES)
         .max_concurrent_streams(limits.max_concurrent_streams.min(budget.streams_max()))
         .max_pending_accept_reset_streams(RESET_STREAMS_MAX)
-        // This limit counts over the connection's lifetime and includes frames of rejected
-        // requests.
+        // By default, `h2` closes a connection after it has reset a number of streams for errors.
+        // That count covers the connection's whole lifetime, and includes the frames that arrive
+        // for rejected requests, so a healthy client would reach it in time.
         .max_local_error_reset_streams(None)
         .data_frame_budget(UNREAD_FRAMES_BYTES)
         .max_header_list_size(HEAD_BYTES_MAX)
@@ -211,6 +220,7 @@ fn admit(
     let deadline = protocol::check(request)?;
     match budget.admit(request) {
         Ok(reserved) => Ok((deadline, reserved)),
+        // gRPC reports an error in its own header, with the HTTP status 200.
         Err(status) if is_grpc(request.headers()) => Err(Rejection(StatusCode::OK, status)),
         Err(status) => Err(Rejection(StatusCode::TOO_MANY_REQUESTS, status)),
     }

@@ -1,4 +1,8 @@
 //! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
+//!
+//! Each listener has a task that accepts connections and takes a permit of the connection limit for
+//! each. The TLS handshake runs in a task of its own, so that a slow client delays no other. The
+//! finished `Connection` then goes into a queue that the listeners share (`connections`).
 
 use super::authority::AuthorityRewriter;
 use super::connection_limit::ConnectionLimit;
@@ -190,6 +194,7 @@ impl Listener {
         match &self.socket {
             Socket::Tcp(listener, address) => {
                 let (stream, mut peer) = listener.accept().await?;
+                // A dual-stack socket reports an IPv4 client as `::ffff:10.0.0.1`.
                 peer.set_ip(peer.ip().to_canonical());
                 tune(&stream);
                 let origin = Origin {
@@ -243,7 +248,8 @@ impl Listener {
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        // Another server may have replaced the socket file.
+        // Remove the socket file only if it is still the one that this listener created. Another
+        // server may have put its own at the same path.
         if let Socket::Unix(_, path, Some(inode)) = &self.socket
             && path
                 .symlink_metadata()
@@ -273,8 +279,8 @@ pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, So
                 address.set_port(listener.local_addr()?.port());
                 return Ok((listener, address));
             }
-            // Do not try another address, since clients using this name would reach the other
-            // process.
+            // Another process has this port. Binding the name's next address would succeed, but
+            // clients that use the name would then reach that process and not this server.
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
             Err(error) => failure = error,
         }
@@ -282,6 +288,7 @@ pub(crate) async fn listen(host: &str, port: u16) -> io::Result<(TcpListener, So
     Err(failure)
 }
 
+/// Binds the port for both IPv4 and IPv6, or only `address` on a host without IPv6.
 async fn listen_everywhere(address: SocketAddr) -> io::Result<TcpListener> {
     let listen_dual_stack = || {
         let socket = TcpSocket::new_v6()?;
@@ -403,30 +410,12 @@ async fn open(
         Accepted::Unix(_) => Meter::default(),
     };
     let stream = stream.into_io();
-    let address = origin.peer.map(|peer| peer.ip());
-    let io: Box<dyn Io> = match tls {
-        None => stream,
-        Some(tls) => match timeout(OPENING_TIMEOUT, tls.accept(stream, address)).await {
-            Ok(Ok((stream, shown))) => {
-                let name = shown.as_ref().and_then(CertificateNames::common_name);
-                origin.encrypted = true;
-                origin.certified = if tls.names_users() {
-                    name.map(Into::into)
-                } else {
-                    None
-                };
-                origin.shown = shown.map(Arc::new);
-                let (_, session) = stream.get_ref();
-                let chain = session.peer_certificates();
-                origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));
-                Box::new(stream)
-            }
-            Ok(Err(rejected)) => return log_rejected(&origin, tls.side(), &rejected),
-            Err(_) => {
-                tracing::debug!("TLS handshake timed out");
-                return;
-            }
-        },
+    let io = match tls {
+        None => Some(stream),
+        Some(tls) => accept_tls(tls, stream, &mut origin).await,
+    };
+    let Some(io) = io else {
+        return;
     };
 
     let hooks = Opened {
@@ -438,6 +427,41 @@ async fn open(
     };
     // Sending fails during shutdown, which drops and closes the connection.
     let _ = ready.send(Hooked { stream: io, hooks }).await;
+}
+
+/// Performs the TLS handshake, and records in `origin` what the client's certificate says. If the
+/// handshake fails, this logs the reason and returns `None`.
+async fn accept_tls(
+    tls: Arc<Tls>,
+    stream: Box<dyn Io>,
+    origin: &mut Origin,
+) -> Option<Box<dyn Io>> {
+    let address = origin.peer.map(|peer| peer.ip());
+    let (stream, shown) = match timeout(OPENING_TIMEOUT, tls.accept(stream, address)).await {
+        Ok(Ok(accepted)) => accepted,
+        Ok(Err(rejected)) => {
+            log_rejected(origin, tls.side(), &rejected);
+            return None;
+        }
+        Err(_) => {
+            tracing::debug!("TLS handshake timed out");
+            return None;
+        }
+    };
+
+    let name = shown.as_ref().and_then(CertificateNames::common_name);
+    origin.encrypted = true;
+    origin.certified = if tls.names_users() {
+        name.map(Into::into)
+    } else {
+        None
+    };
+    origin.shown = shown.map(Arc::new);
+
+    let (_, session) = stream.get_ref();
+    let chain = session.peer_certificates();
+    origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));
+    Some(Box::new(stream))
 }
 
 /// Returns the connections of all `listeners`. Those beyond `limit` are closed.
@@ -465,6 +489,7 @@ pub(crate) type Connection = Hooked<Box<dyn Io>, Opened>;
 pub(crate) struct Opened {
     pub(super) meter: Meter,
     origin: Origin,
+    /// Input passes through this until it needs no more inspection, and then this is `None`.
     rewriter: Option<AuthorityRewriter>,
     _permit: OwnedSemaphorePermit,
     /// Counts the connection against its tenant's limit.
@@ -537,6 +562,7 @@ impl Hooks for Opened {
                 return Poll::Ready(Ok(()));
             }
             if rewriter.is_over() {
+                // The rewriter has nothing left, so report the end of the input.
                 return Poll::Ready(Ok(()));
             }
             ready!(poll_feed(stream.as_mut(), rewriter, context))?;

@@ -1,4 +1,11 @@
 //! Uses the state of another member while this member's disk lags.
+//!
+//! A member whose disk is slow cannot apply entries in time, so its clients would wait. Instead it
+//! connects to another voter, the *peer*, and opens its views and proposes its batches there. The
+//! peer also sends a stream of *reports*, each with its applied index and the keys that changed.
+//!
+//! This ends when the member has caught up, or when it *gives up* the peer because that is silent
+//! or too slow. The views on that peer then expire, and the next voter is tried.
 
 use super::{OUTCOMES, REPORT_INTERVAL, generation_of};
 use crate::api::raft::Route;
@@ -74,26 +81,41 @@ async fn use_peers(raft: &Raft, dialer: &Dialer) {
                 member,
                 "the disk lags; serving clients from another member's state"
             );
-            if follow(raft, &peer, reports).await {
-                tracing::info!("the disk has caught up");
-                return;
+            match use_peer(raft, &peer, reports).await {
+                Ending::CaughtUp => {
+                    tracing::info!("the disk has caught up");
+                    return;
+                }
+                Ending::PeerFailed => {
+                    peer.is_given_up.send_replace(true);
+                }
             }
-            peer.is_lost.send_replace(true);
         }
     }
 }
 
-/// Uses `peer` until it fails or is no longer needed. Returns whether this member has caught up.
-async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bool {
+/// Why a peer is no longer used.
+enum Ending {
+    /// This member's own state is current again.
+    CaughtUp,
+    /// The peer's reports have stopped, or it has been given up.
+    PeerFailed,
+}
+
+/// Serves clients from the state of `peer` until it fails or is no longer needed.
+async fn use_peer(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> Ending {
     let remote_use = raft.use_remote(Arc::new(peer.clone()));
-    // This member keeps up if it has applied what the peer had reported at the previous check.
-    let mut target = 0;
+
+    // Under steady writes, the peer's latest index may always be a little ahead of this member's.
+    // So each check compares with the index of the check before: if the peer reported 100 then and
+    // 120 now, this member keeps up if it has applied 100.
+    let mut previous_peer_index = 0;
     let mut checked_at = Instant::now();
     let mut behind_at = Instant::now();
     loop {
-        let next = peer.unless_lost(async { reports.message().await.ok()? });
+        let next = peer.unless_given_up(async { reports.message().await.ok()? });
         let Ok(Some(report)) = timeout(SILENCE_MAX, next).await else {
-            return false;
+            return Ending::PeerFailed;
         };
         if report.has_changes {
             let keys = if report.is_incomplete {
@@ -107,12 +129,12 @@ async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bo
         if checked_at.elapsed() < REPORT_INTERVAL {
             continue;
         }
-        if raft.is_lagging() || raft.progress().applied < target {
+        if raft.is_lagging() || raft.progress().applied < previous_peer_index {
             behind_at = Instant::now();
         } else if behind_at.elapsed() >= CAUGHT_UP_FOR {
-            return true;
+            return Ending::CaughtUp;
         }
-        target = report.index;
+        previous_peer_index = report.index;
         checked_at = Instant::now();
     }
 }
@@ -122,7 +144,7 @@ async fn follow(raft: &Raft, peer: &Peer, mut reports: Streaming<Applied>) -> bo
 struct Peer {
     client: RemoteClient<Channel>,
     route: Route,
-    is_lost: watch::Sender<bool>,
+    is_given_up: watch::Sender<bool>,
 }
 
 impl Peer {
@@ -143,12 +165,12 @@ impl Peer {
                 from: raft.id(),
                 to,
             },
-            is_lost: watch::Sender::new(false),
+            is_given_up: watch::Sender::new(false),
         };
 
         let request = peer.request(FollowRequest { generation });
         let mut client = peer.client.clone();
-        // A member that is behind this one cannot open the view.
+        // Open a view as a trial, so that a peer that is behind this member is not chosen.
         let trial = peer.view(Consistency::Serializable, raft.required_index());
         let following = client.follow(request).boxed();
         // Both calls run at once, and the first failure ends the attempt.
@@ -164,18 +186,21 @@ impl Peer {
         request
     }
 
-    /// Runs `call`, but returns `None` as soon as this member is given up.
-    async fn unless_lost<T>(&self, call: impl Future<Output = Option<T>>) -> Option<T> {
-        let mut is_lost = self.is_lost.subscribe();
+    /// Runs `call`, but returns `None` as soon as the peer is given up.
+    async fn unless_given_up<T>(&self, call: impl Future<Output = Option<T>>) -> Option<T> {
+        let mut is_given_up = self.is_given_up.subscribe();
         tokio::select! {
             biased;
-            _ = is_lost.wait_for(|is_lost| *is_lost) => None,
+            _ = is_given_up.wait_for(|is_given_up| *is_given_up) => None,
             result = call => result,
         }
     }
 }
 
 impl RemoteStore for Peer {
+    /// Opens a view as one stream of requests and responses. Responses carry no ID, but come in the
+    /// order of the requests. So when a read is sent, its `Reply` joins a queue, and a task passes
+    /// each response to the oldest reply in that queue.
     fn view(
         &self,
         consistency: Consistency,
@@ -187,7 +212,8 @@ impl RemoteStore for Peer {
         }));
         Box::pin(async move {
             let (reads, queued) = mpsc::channel(QUEUED_READS_MAX);
-            // Each reply belongs to a sent request, and flow control limits those.
+            // This queue needs no limit of its own: each reply in it belongs to a request that has
+            // been sent, and flow control limits those.
             let (sent_replies, mut replies) = mpsc::unbounded_channel::<Reply>();
             let later_requests = ReceiverStream::new(queued).map(move |(read, reply)| {
                 // If the stream has failed, this drops the reply, which fails the read.
@@ -198,14 +224,15 @@ impl RemoteStore for Peer {
             let request = self.request(stream::iter([ReadRequest { read }]).chain(later_requests));
             let mut client = self.client.clone();
             let Ok(opened) = timeout(OPEN_TIMEOUT, client.read(request).boxed()).await else {
-                self.is_lost.send_replace(true);
+                self.is_given_up.send_replace(true);
                 return None;
             };
             let mut responses = opened.ok()?.into_inner();
             let index = responses.message().await.ok()??.index;
 
             crate::runtime::task::spawn(async move {
-                // Reading to the end avoids a reset, of which a connection tolerates only so many.
+                // Read the stream to its end, even after the view is dropped. Dropping the stream
+                // would reset it, and the peer closes a connection with too many resets.
                 while let Ok(Some(response)) = responses.message().await
                     && let Some(reply) = replies.recv().await
                 {
@@ -223,6 +250,8 @@ impl RemoteStore for Peer {
         })
     }
 
+    /// Proposes a batch through the peer. Without a response the batch may or may not have been
+    /// committed, so the outcome is unknown.
     fn apply(&self, batch: Bytes) -> BoxFuture<'_, AtIndex<Result<(), ApplyError>>> {
         let proposal = async move {
             let request = self.request(ProposeRequest { batch });
@@ -233,14 +262,15 @@ impl RemoteStore for Peer {
                 .find(|(outcome, _)| *outcome == response.outcome())?;
             Some((result, response.index))
         };
-        let outcome = self.unless_lost(proposal);
+        let outcome = self.unless_given_up(proposal);
         Box::pin(outcome.map(|result| result.unwrap_or((Err(ApplyError::Unknown), 0))))
     }
 }
 
+/// Where the response to one read goes.
 type Reply = oneshot::Sender<ReadResponse>;
 
-/// Concurrent reads are sent without waiting for each other, and their responses come in order.
+/// A view of the peer's state. Concurrent reads are sent without waiting for each other.
 struct PeerView {
     peer: Peer,
     reads: mpsc::Sender<(Read, Reply)>,
@@ -256,14 +286,18 @@ impl PeerView {
             self.reads.send((read, reply)).await.ok()?;
             response.await.ok()
         });
-        // The outer `None` means that the member has been given up, and the inner one that the
-        // stream has failed.
-        let response = match self.peer.unless_lost(reading.as_mut().map(Some)).await {
-            None if self.is_lasting.load(Ordering::Relaxed) => {
-                timeout(LASTING_READ_TIMEOUT, reading).await.ok()
-            }
-            response => response,
-        };
+        let while_in_use = self.peer.unless_given_up(reading.as_mut().map(Some)).await;
+        if let Some(response) = while_in_use {
+            return response.ok_or(StoreError::ViewExpired);
+        }
+
+        // The peer has been given up. Most readers now do better in a new view. But some cannot
+        // restart, because a new view may lack what has been compacted since. The peer may only be
+        // slow, so those wait for a while longer.
+        if !self.is_lasting.load(Ordering::Relaxed) {
+            return Err(StoreError::ViewExpired);
+        }
+        let response = timeout(LASTING_READ_TIMEOUT, reading).await.ok();
         response.flatten().ok_or(StoreError::ViewExpired)
     }
 }

@@ -18,10 +18,12 @@ use tokio::sync::Semaphore;
 use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming, async_trait};
 
-/// After this time without a leader, the client has to choose again, since this member may be cut off.
+/// After this long without a leader, this member may be cut off. It ends its reports, so that the
+/// lagging member chooses another.
 const LEADERLESS_MAX: Duration = Duration::from_secs(2);
-/// The most threads that read for other members at once, and the waiting reads that each takes.
+/// Limits the threads that read for other members at once.
 static READ_TASKS: Semaphore = Semaphore::const_new(8);
+/// The most waiting reads of one view that such a thread takes at a time.
 const READS_PER_TASK: usize = 32;
 
 fn unavailable(error: impl Display) -> Status {
@@ -32,6 +34,8 @@ fn unavailable(error: impl Display) -> Status {
 impl remote_server::Remote for Service {
     type FollowStream = BoxStream<Applied>;
 
+    /// Reports the applied index and the changed keys, after each change and at least once in every
+    /// `REPORT_INTERVAL`. The stream ends when this member can no longer offer its state.
     async fn follow(
         &self,
         request: Request<FollowRequest>,
@@ -51,18 +55,22 @@ impl remote_server::Remote for Service {
             start,
             move |(raft, mut changes, mut leader_seen_at)| async move {
                 let changed = tokio::time::timeout(REPORT_INTERVAL, changes.recv()).await;
-                // `None` means that nothing has changed in this interval. `Some(None)` means that
-                // the changed keys are unknown.
-                let changed = changed.ok().map(|keys| keys.ok().flatten());
                 if raft.has_current_leader() {
                     leader_seen_at = Instant::now();
                 }
-                let report = Applied {
+
+                let mut report = Applied {
                     index: raft.progress().applied,
-                    has_changes: changed.is_some(),
-                    is_incomplete: changed == Some(None),
-                    keys: changed.flatten().unwrap_or_default(),
+                    has_changes: changed.is_ok(),
+                    ..Applied::default()
                 };
+                match changed {
+                    Ok(Ok(Some(keys))) => report.keys = keys,
+                    // Either the change names no keys, or this stream has missed some changes.
+                    Ok(Ok(None) | Err(_)) => report.is_incomplete = true,
+                    // Nothing has changed, so the report is only a heartbeat.
+                    Err(_) => {}
+                }
 
                 let keeps_serving = raft.can_serve_peers()
                     && leader_seen_at.elapsed() < LEADERLESS_MAX
@@ -75,6 +83,8 @@ impl remote_server::Remote for Service {
 
     type ReadStream = BoxStream<ReadResponse>;
 
+    /// Serves one view. The first request opens it, and the first response gives its Raft index.
+    /// Each later request is a read, and the responses come in the same order.
     async fn read(
         &self,
         request: Request<Streaming<ReadRequest>>,
@@ -114,6 +124,7 @@ impl remote_server::Remote for Service {
         )))
     }
 
+    /// Commits a batch for the lagging member, and returns the outcome with the applied index.
     async fn propose(
         &self,
         request: Request<ProposeRequest>,

@@ -90,6 +90,7 @@ fn parse_tags(text: &str, matches_weak: bool) -> Option<Versions> {
             .unwrap_or(rest)
             .strip_prefix('"')?
             .split_once('"')?;
+        // Tags are compared as text, so another spelling of the same version does not match.
         if let Ok(version) = tag.parse::<Version>()
             && version.to_string() == tag
             && (matches_weak || after_weak_mark.is_none())

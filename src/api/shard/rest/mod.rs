@@ -68,8 +68,11 @@ pub(super) fn routes<K: Keyspace>(
         .with_state(plane)
 }
 
-/// Rejects requests from web pages, which either send `Origin` or use DNS rebinding to point a host
-/// name at this server. Also applies the request timeout.
+/// Rejects requests from web pages, and applies the request timeout.
+///
+/// A page that an operator visits could otherwise write to a server on the operator's network. A
+/// browser marks such a request with `Origin`, unless the page's own host name has been pointed at
+/// this server (DNS rebinding). In that case `Host` holds a name that this server does not know.
 async fn reject_browsers(
     State(hosts): State<Arc<Allowed>>,
     request: Request,
@@ -117,9 +120,9 @@ fn error_response(error: impl Into<DataError>) -> Response {
     let status = StatusCode::from_u16(error.http_status());
     let status = match status {
         _ if is_full => StatusCode::INSUFFICIENT_STORAGE,
-        // The message exceeds the group's size limit.
+        // A group's status for a message above its size limit maps to 429, but a retry cannot help.
         Ok(StatusCode::TOO_MANY_REQUESTS) => StatusCode::PAYLOAD_TOO_LARGE,
-        // 404 is reserved for missing keys.
+        // A client takes 404 to mean that its key is missing, so no other error may use it.
         Ok(StatusCode::NOT_FOUND) => StatusCode::SERVICE_UNAVAILABLE,
         status => status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR),
     };

@@ -402,7 +402,7 @@ async fn instance_stays_open_until_its_leases_have_expired() {
     instance.lease_grant(grant).await.unwrap();
     for unused in [0, 1] {
         tokio::time::sleep(IDLE * 3 / 2).await;
-        assert_eq!(tenants.0.take_unused().len(), unused);
+        assert_eq!(tenants.0.remove_unused().len(), unused);
     }
 }
 
@@ -464,8 +464,8 @@ async fn leader_opens_all_wanted_tenants_and_keeps_those_whose_writes_it_receive
         panic!("the leader should queue the write");
     };
     queued.await.unwrap().unwrap();
-    assert_eq!(tenants.0.take_unused().len(), 19);
-    assert!(tenants.0.take_oldest().is_none());
+    assert_eq!(tenants.0.remove_unused().len(), 19);
+    assert!(tenants.0.remove_oldest_idle().is_none());
     assert_eq!(own.stats().taken.get(), 1);
     assert_eq!(own.stats().commit_times.get().count, commits + 1);
 }

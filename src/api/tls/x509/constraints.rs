@@ -19,6 +19,7 @@ pub(in crate::api::tls) struct NameConstraints<'a> {
     pub(super) has_unknown_form: bool,
 }
 
+/// The permitted or the excluded names, by their form.
 #[derive(Debug, Default)]
 struct Subtrees<'a> {
     dns_names: Vec<&'a str>,
@@ -26,6 +27,7 @@ struct Subtrees<'a> {
     /// Domains and whole addresses.
     emails: Vec<&'a str>,
     networks: Vec<Network>,
+    has_unknown_form: bool,
 }
 
 impl<'a> NameConstraints<'a> {
@@ -40,11 +42,12 @@ impl<'a> NameConstraints<'a> {
         require(value.is_empty() && fields.is_empty())?;
         require(!permitted.is_empty() || !excluded.is_empty())?;
 
-        let mut has_unknown_form = false;
+        let permitted = Subtrees::read(permitted)?;
+        let excluded = Subtrees::read(excluded)?;
         Some(Self {
-            permitted: Subtrees::read(permitted, &mut has_unknown_form)?,
-            excluded: Subtrees::read(excluded, &mut has_unknown_form)?,
-            has_unknown_form,
+            has_unknown_form: permitted.has_unknown_form || excluded.has_unknown_form,
+            permitted,
+            excluded,
         })
     }
 
@@ -93,6 +96,7 @@ impl<'a> NameConstraints<'a> {
             return false;
         };
 
+        // A constraint is either a whole address, which must be the same, or a domain.
         let matches = |constraint: &str, covers: fn(&str, &str) -> bool| match mailbox(constraint) {
             Some((its_local, its_domain)) => {
                 its_local == local && its_domain.eq_ignore_ascii_case(domain)
@@ -117,8 +121,9 @@ impl<'a> NameConstraints<'a> {
         }
 
         // Go searches the permitted networks in the order of their written addresses. A network can
-        // be written with host bits set, such as 10.0.0.9/24. Go misses it for a lower address, such
-        // as 10.0.0.1, unless it is the first network of its family.
+        // be written with host bits set, such as 10.0.0.9/24. Go misses it for a lower address,
+        // such as 10.0.0.1, unless it is the first network of its family. This rejects the same
+        // addresses, so that kvtool accepts no certificate that etcd rejects.
         let is_found = |network: &Network| {
             let is_earlier =
                 |other: &Network| other.is_for(address) && other.written < network.written;
@@ -131,7 +136,7 @@ impl<'a> NameConstraints<'a> {
 }
 
 impl<'a> Subtrees<'a> {
-    fn read(list: Der<'a>, has_unknown_form: &mut bool) -> Option<Self> {
+    fn read(list: Der<'a>) -> Option<Self> {
         let is_pattern =
             |text: &&str| text.is_empty() || is_domain(text.strip_prefix('.').unwrap_or(text));
         let is_email = |text: &&str| {
@@ -150,7 +155,7 @@ impl<'a> Subtrees<'a> {
                 URI => subtrees.uri_hosts.push(ascii(base).filter(is_host)?),
                 EMAIL => subtrees.emails.push(ascii(base).filter(is_email)?),
                 IP => subtrees.networks.push(Network::parse(base)?),
-                _ => *has_unknown_form = true,
+                _ => subtrees.has_unknown_form = true,
             }
         }
         Some(subtrees)
@@ -171,8 +176,9 @@ fn allows_domain(permitted: &[&str], excluded: &[&str], name: &str) -> bool {
     is_permitted && !excluded.iter().any(|constraint| overlaps(constraint, name))
 }
 
-/// Returns whether `name` is in the domain `constraint`. A leading dot leaves out the domain itself,
-/// and an empty constraint contains every name.
+/// Returns whether `name` is in the domain `constraint`. For example, `example.com` contains itself
+/// and `a.example.com`, but not `badexample.com`. With a leading dot, `.example.com` contains only
+/// the subdomains. An empty constraint contains every name.
 fn contains(constraint: &str, name: &str) -> bool {
     let start = name.len().checked_sub(constraint.len());
     let Some((before, end)) = start.and_then(|start| name.split_at_checked(start)) else {
@@ -206,6 +212,7 @@ impl Network {
         let (written, mask) = bytes.split_at(bytes.len() / 2);
         let written = address(written)?;
         let mask = high_bits(address(mask)?);
+        // All ones of the mask must precede its zeros, and IPv4 must not be written in IPv6 form.
         require(mask.leading_ones() == mask.count_ones() && written == written.to_canonical())?;
         Some(Self { written, mask })
     }

@@ -1,5 +1,8 @@
 //! A strict reader of ASN.1 in the Distinguished Encoding Rules (DER).
 //!
+//! An *element* is a tag byte, a length and that many bytes of content, which may be further
+//! elements. For example, `30 03 02 01 05` is a sequence that holds the integer 5.
+//!
 //! Every method returns `None` for input that is not the one valid encoding of its value.
 
 use time::{Date, Month};
@@ -147,6 +150,7 @@ impl<'a> Der<'a> {
 
     /// Reads an object identifier whose parts fit in 31 bits, which is Go's limit.
     pub(super) fn oid(&mut self) -> Option<&'a [u8]> {
+        // Five bytes hold 35 bits, so the first may use only three of its seven.
         let fits = |part: &[u8]| part.len() < 5 || (part.len() == 5 && part[0] < 0x88);
         self.large_oid().filter(|oid| oid_parts(oid).all(fits))
     }
@@ -194,7 +198,8 @@ fn oid_parts(oid: &[u8]) -> impl Iterator<Item = &[u8]> {
 pub(super) fn oid_text(oid: &[u8]) -> String {
     let number = |part: &[u8]| (part.iter()).fold(0, |sum, byte| sum << 7 | u32::from(byte & 0x7f));
     let mut numbers = oid_parts(oid).map(number);
-    // The first part holds two numbers, as 40 times the first plus the second.
+    // The first part holds two numbers, as 40 times the first plus the second: 42 is `1.2`. The
+    // first number is at most 2, and then the second may be 40 or more.
     let both = numbers.next().unwrap_or_default();
     let first = (both / 40).min(2);
     let start = format!("{first}.{}", both - 40 * first);

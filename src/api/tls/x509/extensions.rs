@@ -61,6 +61,14 @@ pub(in crate::api::tls) struct Extensions<'a> {
     pub(in crate::api::tls) unknown_critical: Option<String>,
 }
 
+/// Whether a well-formed extension can be evaluated. One that cannot is ignored, unless the CA has
+/// marked it as critical. Then the certificate is rejected when its chain is verified.
+#[derive(PartialEq, Eq)]
+enum Support {
+    Understood,
+    Unknown,
+}
+
 impl<'a> Extensions<'a> {
     pub(super) fn parse(list: &[Extension<'a>]) -> Result<Self, Malformed> {
         let mut parsed = Self::default();
@@ -70,28 +78,33 @@ impl<'a> Extensions<'a> {
                 return Err(Malformed::RepeatedExtension);
             }
 
-            let is_understood = parsed.add(extension);
-            let is_understood = is_understood.ok_or(Malformed::Part(name(extension.oid)))?;
-            if extension.is_critical && !is_understood {
+            let support = parsed.add(extension);
+            let support = support.ok_or(Malformed::Part(name(extension.oid)))?;
+            if extension.is_critical && support == Support::Unknown {
                 parsed.unknown_critical = Some(oid_text(extension.oid));
             }
         }
         Ok(parsed)
     }
 
-    /// Parses one extension, and returns whether it is understood, or `None` if it is malformed.
-    fn add(&mut self, extension: &Extension<'a>) -> Option<bool> {
+    /// Parses one extension into `self`. Returns `None` if it is malformed.
+    fn add(&mut self, extension: &Extension<'a>) -> Option<Support> {
         let mut value = extension.value;
         // Go ignores a negative count in the policy extensions.
         let count = |number: i64| usize::try_from(number).ok();
         match extension.oid {
             ALT_NAMES => {
                 self.names = AltNames::read(value)?;
-                return Some(!self.names.is_empty());
+                if self.names.is_empty() {
+                    // None of the names has a form that is understood.
+                    return Some(Support::Unknown);
+                }
             }
             NAME_CONSTRAINTS => {
                 self.name_constraints = NameConstraints::read(value)?;
-                return Some(!self.name_constraints.has_unknown_form);
+                if self.name_constraints.has_unknown_form {
+                    return Some(Support::Unknown);
+                }
             }
             BASIC_CONSTRAINTS => {
                 let mut fields = value.read(SEQUENCE)?;
@@ -134,9 +147,9 @@ impl<'a> Extensions<'a> {
             SUBJECT_KEY_ID | AUTHORITY_ACCESS if extension.is_critical => return None,
             SUBJECT_KEY_ID => require(value.read(OCTET_STRING).is_some())?,
             AUTHORITY_ACCESS => drop(value.read(SEQUENCE)?.all(check_access)?),
-            _ => return Some(false),
+            _ => return Some(Support::Unknown),
         }
-        Some(true)
+        Some(Support::Understood)
     }
 
     /// Returns whether the key usage allows signing certificates. An empty one allows everything.

@@ -79,11 +79,13 @@ impl<'a> Key<'a> {
     }
 }
 
+/// Parses an RSA key, whose modulus and exponent must be positive.
 fn rsa(key: &[u8]) -> Option<Kind> {
     let mut fields = Der(key).read(SEQUENCE)?;
     let modulus = fields.integer(INTEGER)?;
     let exponent = fields.number(INTEGER)?;
     require(modulus[0] & 0x80 == 0 && modulus != [0] && exponent > 0)?;
+    // A leading zero byte only keeps the number positive, and does not count towards its size.
     let bits = 8 * modulus.strip_prefix(&[0]).unwrap_or(modulus).len();
     Some(Kind::Rsa { bits, exponent })
 }

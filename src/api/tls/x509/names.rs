@@ -71,6 +71,8 @@ pub(super) fn mailbox(address: &str) -> Option<(&str, &str)> {
 
 /// Returns the host of a URI without its port, which is empty if the URI has no host. Returns
 /// `None` if the URI is malformed.
+///
+/// The parts of `scheme://user@host:port/path?query#fragment` are removed from the outside in.
 pub(super) fn uri_host(uri: &str) -> Option<&str> {
     require(!uri.contains(|letter: char| letter.is_ascii_control()))?;
     let (uri, fragment) = uri.split_once('#').unwrap_or((uri, ""));
@@ -84,6 +86,8 @@ pub(super) fn uri_host(uri: &str) -> Option<&str> {
         // Nothing in a URI such as `urn:a:b` is interpreted.
         Some((scheme, rest)) if is_scheme(scheme) && !rest.starts_with('/') => return Some(""),
         Some((scheme, rest)) if is_scheme(scheme) => rest,
+        // The text before the colon is no valid scheme, and a relative path may not have a colon in
+        // its first segment.
         Some((before, _)) if !before.contains('/') => return None,
         _ => uri,
     };
@@ -93,9 +97,16 @@ pub(super) fn uri_host(uri: &str) -> Option<&str> {
         return Some("");
     };
     let (authority, _path) = rest.split_once('/').unwrap_or((rest, ""));
+    authority_host(authority)
+}
+
+/// Returns the host in `user@host:port`, where the user and the port are optional. Returns `None`
+/// if a part is malformed.
+fn authority_host(authority: &str) -> Option<&str> {
     let (user, authority) = authority.rsplit_once('@').unwrap_or(("", authority));
     require(has_only(user, "-._~!$&'()*+,;=:%@"))?;
 
+    // The last colon of `[::1]` belongs to the address, and does not begin a port.
     let (host, port) = match authority.rsplit_once(':') {
         Some(parts) if !authority.ends_with(']') => parts,
         _ => (authority, ""),

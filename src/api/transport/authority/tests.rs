@@ -50,7 +50,10 @@ fn read_name(text: &[u8]) -> String {
     let bits: String = text.iter().map(|byte| format!("{byte:08b}")).collect();
     let (mut rest, mut name) = (&bits[..], String::new());
     while rest.contains('0') {
-        let letters = NAME.iter().zip(SHORTEST_BITS..).zip("0-xX".chars());
+        let letters = REPLACEMENT_CODES
+            .iter()
+            .zip(SHORTEST_BITS..)
+            .zip("0-xX".chars());
         let found = letters.filter_map(|((code, length), letter)| {
             let code = format!("{code:0length$b}");
             Some((letter, rest.strip_prefix(&code)?))
@@ -121,7 +124,7 @@ fn huffman_authority_keeps_encoded_and_decoded_length() {
         ),
     ] {
         let name = rewritten(text, true);
-        let size = |text: &[u8]| measure(text).map(|(letters, bits, _)| (letters, bits));
+        let size = |text: &[u8]| measure(text).map(|size| (size.letters, size.bits));
         assert_eq!(size(&name), size(text));
         let name = read_name(&name);
         assert_eq!(name.len(), url.len());
