@@ -1,4 +1,11 @@
 //! Names, lists, reads and creates the objects of an archive.
+//!
+//! An archive is a local directory or a prefix in an object store, with four folders:
+//!
+//! - `log` has the *segments*, which are numbered consecutively and hold the source's changes.
+//! - `merged` has objects that each replace a range of segments.
+//! - `bases` has snapshots of the source, each named after the first segment that follows it.
+//! - `index` says which segments *announce* a base, that is, have its details in their header.
 
 use super::error::{ArchiveError, BackupError};
 use super::http::{Refusal, with_refusal};
@@ -22,7 +29,8 @@ use std::time::Duration;
 pub(super) const LOG: &str = "log";
 pub(super) const MERGED: &str = "merged";
 pub(super) const BASES: &str = "bases";
-/// Holds an empty object for each segment that may announce a base, and is written before it.
+/// Holds an empty object for each segment that may announce a base. The entry is written before its
+/// segment, so after a crash it can name a segment that is missing or that announces nothing.
 pub(super) const INDEX: &str = "index";
 const NUMBER_DIGITS: usize = 12;
 /// How often an object is sent if the store keeps reporting a conflict but has no such object.
@@ -133,8 +141,8 @@ impl Archive {
         location::directory(url).is_some_and(|path| path.try_exists().is_ok_and(|exists| !exists))
     }
 
-    /// Like [`open`](Self::open), but creates a missing directory, and leaves it to the backup to
-    /// report errors and to try again.
+    /// Like [`open`](Self::open), but for a backup. It creates a missing directory. It also turns
+    /// off the retries of reads, because a backup reports each error and then tries again itself.
     pub(crate) fn create(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
         let failed = |error| UsageError::new(format!("cannot create the archive {url}: {error}"));
         create_folders(url).map_err(failed)?;
@@ -179,7 +187,8 @@ impl Archive {
         let probe = Path::from("kvtool-probe");
         let create = || self.put_if_absent(&probe, "probe\n".into());
 
-        // A store that honors the condition cannot create the probe twice in a row.
+        // A store that honors the condition cannot create the probe twice in a row. The probe is
+        // never deleted, so in an existing archive the first attempt is already refused.
         if create().await? && create().await? {
             Err(UsageError::new(format!(
                 "the store of {} ignores conditional writes (If-None-Match), so backups could \
@@ -200,7 +209,8 @@ impl Archive {
                 Err(error) => return Err(error.into()),
             }
 
-            // S3 also reports a conflict when it has stored nothing and wants the request again.
+            // A conflict does not prove that the object exists. S3 also reports one if concurrent
+            // requests have collided, and then expects the request to be sent again.
             if self.has(path).await? {
                 return Ok(false);
             }
@@ -269,7 +279,8 @@ impl Archive {
     pub(super) async fn size_of(&self, path: &Path) -> Result<u64> {
         match self.retries.retry(|| self.store.head(path)).await {
             Ok(object) => Ok(object.size),
-            // The response to HEAD has no body, so only another request shows the reason.
+            // The response to HEAD has no body, so the status 400 comes without a reason. GET fails
+            // with a body that says what is wrong.
             Err(error) if Refusal::of(&error) == Some(Refusal::Status(400)) => {
                 Ok(self.get(path).await?.meta.size)
             }

@@ -1,6 +1,17 @@
 //! Finds the bases of an archive and the periods that they cover, without reading the whole log.
+//!
+//! A *base* is a snapshot of the source. Its details are in the header of one segment of the log,
+//! which is said to *announce* it. The *index* has an empty object for each such segment, so
+//! reading a catalog takes three steps:
+//!
+//! 1. List the index, and read the headers of the segments in it.
+//! 2. Group the announced bases by timeline. Each group becomes a `Period`.
+//! 3. Search backward from the end of the log for the last segment of each period.
+//!
+//! A backup may append and a prune may delete at any time, so two listings need not agree. An
+//! object that a prune has deleted meanwhile must not be reported as lost.
 
-use super::archive::{BASES, INDEX, LOG, MERGED, number_of, path};
+use super::archive::{BASES, INDEX, LOG, MERGED, Span, number_of, path};
 use super::error::BackupError;
 use super::log::{REQUESTS_AT_ONCE, gaps, missing};
 use super::segment::{Base, Header};
@@ -47,7 +58,8 @@ impl Period {
                     let reason =
                         "the base of its timeline is unknown, or it is from another archive";
                     let problem = ArchiveError::corrupt(path(LOG, last), reason);
-                    // The segment belongs to a later timeline, whose other segments need no read.
+                    // The segment belongs to a later timeline, so the search skips all of that. If
+                    // segment 90 says that its timeline began at 70, the next one to read is 69.
                     if (self.end.number + 1..last).contains(&header.timeline.first_segment) {
                         last = header.timeline.first_segment;
                     }
@@ -77,18 +89,12 @@ impl Catalog {
     /// Reads an archive that may be empty.
     pub(super) async fn read(archive: &Archive) -> Result<Self> {
         let mut index = archive.numbers(INDEX, 0).await?;
-        // An entry of the index is written before its segment, so the last one may be ahead of the
-        // log by one.
-        let last_known = index.last().map_or(0, |number| number.saturating_sub(1));
-        let last_single = archive
-            .numbers(LOG, last_known)
-            .await?
-            .pop()
-            .unwrap_or(last_known);
-        let last_merged = archive.list_merged(0).await?.pop();
-        let last_segment = last_single.max(last_merged.map_or(0, |(span, _)| span.last));
+        let last_segment = find_last_segment(archive, &index).await?;
 
-        // A backup may have started a timeline between the listings.
+        // A backup may have started a timeline since the index was listed. The log would then end
+        // in a timeline without a known base, which looks like a loss, so the new entries are
+        // added. Entries beyond `last_segment` are dropped, because their segments may not exist
+        // yet.
         let first_unlisted = index.last().map_or(0, |number| number + 1);
         index.extend(archive.numbers(INDEX, first_unlisted).await?);
         index.retain(|number| *number <= last_segment);
@@ -142,20 +148,12 @@ impl Catalog {
         let spans = archive.spans(self.first_segment()).await?;
         let names: HashSet<&str> = bases.iter().map(|(_, (name, _))| name.as_ref()).collect();
 
-        let missing_for = |catalog: &Self| {
-            let absent = self.bases().filter(|base| !names.contains(&*base.object));
-            let absent = absent.map(|base| ArchiveError::Missing(base.object.clone()));
-            let first = self.first_segment().max(catalog.first_segment());
-            let gaps = gaps(&spans, first..=self.last_segment);
-            let absent = absent.filter(|problem| !catalog.has_pruned(problem));
-            Vec::from_iter(absent.chain(gaps.iter().map(missing)))
-        };
-
-        // A prune may have deleted objects since this catalog was read. So an absent object counts
-        // as lost only if a newer catalog still needs it.
-        if !missing_for(self).is_empty() {
-            let problems = missing_for(&Self::read(archive).await?);
-            self.problems.extend(problems);
+        // A prune may have deleted objects since this catalog was read. So if any are absent, the
+        // catalog is read again, and only those that the newer one still needs count as lost.
+        if !self.absent_objects(&names, &spans, self).is_empty() {
+            let newer = Self::read(archive).await?;
+            let lost = self.absent_objects(&names, &spans, &newer);
+            self.problems.extend(lost);
         }
 
         let empty = bases.iter().filter(|(_, (_, bytes))| *bytes == 0);
@@ -164,6 +162,26 @@ impl Catalog {
 
         let sizes = bases.iter().map(|(_, (_, bytes))| bytes);
         Ok(sizes.chain(spans.iter().map(|(_, bytes)| bytes)).sum())
+    }
+
+    /// Returns an error for each base and each range of segments that this catalog needs, but that
+    /// is not among the listed `base_names` and `spans`. It leaves out what had been pruned when
+    /// `latest` was read.
+    fn absent_objects(
+        &self,
+        base_names: &HashSet<&str>,
+        spans: &[(Span, u64)],
+        latest: &Self,
+    ) -> Vec<ArchiveError> {
+        let absent_bases = self
+            .bases()
+            .filter(|base| !base_names.contains(&*base.object))
+            .map(|base| ArchiveError::Missing(base.object.clone()))
+            .filter(|problem| !latest.has_pruned(problem));
+
+        let first = self.first_segment().max(latest.first_segment());
+        let gaps = gaps(spans, first..=self.last_segment);
+        Vec::from_iter(absent_bases.chain(gaps.iter().map(missing)))
     }
 
     /// Returns whether `problem` is about an object that was deleted before this catalog was read,
@@ -189,6 +207,22 @@ impl Catalog {
     pub(super) fn first_segment(&self) -> u64 {
         self.bases().next().map_or(0, |base| base.first_segment)
     }
+}
+
+/// Returns the highest segment number in the log, or 0. `index` has the sorted numbers in the
+/// index.
+async fn find_last_segment(archive: &Archive, index: &[u64]) -> Result<u64> {
+    // The index saves listing the whole log. An entry is written before its segment, so the entry
+    // 500 proves only that the log has reached 499, and the listing begins there.
+    let last_known = index.last().map_or(0, |number| number.saturating_sub(1));
+    let last_single = archive
+        .numbers(LOG, last_known)
+        .await?
+        .pop()
+        .unwrap_or(last_known);
+
+    let last_merged = archive.list_merged(0).await?.pop();
+    Ok(last_single.max(last_merged.map_or(0, |(span, _)| span.last)))
 }
 
 /// Groups the headers that announce bases into periods. Each ends at its last announcement.

@@ -200,7 +200,9 @@ impl HttpService for Client {
             }
         };
 
-        // The wait for the response starts again whenever the upload makes progress.
+        // The wait for the response starts again whenever the upload makes progress. But progress
+        // only means that the connection has taken the bytes, which may then sit in buffers. So the
+        // timeout also allows for the time that a slow link needs to drain those.
         let request = hyper::Request::from_parts(head, body).try_into();
         let mut sending = Box::pin(self.0.execute(request.map_err(classify)?));
         let drain_seconds = bytes.min(BUFFERED_BYTES_MAX) / SLOWEST_RATE;
@@ -214,7 +216,8 @@ impl HttpService for Client {
 
         let (head, body) = hyper::Response::<reqwest::Body>::from(response).into_parts();
         let chunks = reqwest::Response::from(hyper::Response::new(body)).bytes_stream();
-        // The time counts only while the caller waits, because it may read another response first.
+        // The timeout for a chunk runs only while the caller waits for it. A caller that requests
+        // several objects at once reads them in turn, and may not get to this one for a long time.
         let chunks = stream::try_unfold(chunks.boxed(), async |mut chunks| {
             let chunk = timeout(STALL_TIMEOUT, chunks.try_next()).await;
             let chunk = chunk.map_err(stalled)?.map_err(classify)?;
@@ -270,7 +273,7 @@ fn classify(error: reqwest::Error) -> HttpError {
     } else {
         HttpErrorKind::Request
     };
-    // The URL can contain a signature.
+    // The error is shown to the user, so it must not include the URL, which can hold a signature.
     HttpError::new(kind, error.without_url())
 }
 

@@ -16,6 +16,8 @@ use std::ops::RangeInclusive;
 use std::pin::pin;
 
 pub(super) const REQUESTS_AT_ONCE: usize = 16;
+/// The number of merged objects that are examined in the search for the one that holds a segment.
+const CANDIDATES_MAX: usize = 8;
 
 type Result<T> = std::result::Result<T, ArchiveError>;
 /// A range of segment numbers.
@@ -43,13 +45,17 @@ impl Archive {
         Ok(())
     }
 
-    /// Returns whether the log has been merged up to the segment `number`. That frees the segment's
-    /// name, so a backup that was paused can append it although another one has overtaken it.
+    /// Returns whether a merged object holds the segment `number` or a later one.
+    ///
+    /// A backup asks this after an append. Suppose that it pauses before it writes segment 100, and
+    /// that another backup takes over, writes 100 to 300 and merges them. The merge deletes the
+    /// single segment 100, so the first backup's append succeeds although it has been overtaken.
     pub(super) async fn is_merged_up_to(&self, number: u64) -> Result<bool> {
         Ok(!self.list_merged(number).await?.is_empty())
     }
 
-    /// Lists the merged objects that reach the segment `first`, with their sizes, and remembers them.
+    /// Lists the merged objects that end at the segment `first` or later, with their sizes. It also
+    /// updates the cache of merged objects, from which `locate` chooses.
     pub(super) async fn list_merged(&self, first: u64) -> Result<Vec<(Span, u64)>> {
         let details = |object: object_store::ObjectMeta| {
             Some((Span::of(object.location.as_ref())?, object.size))
@@ -57,7 +63,8 @@ impl Archive {
         let objects = self.list(MERGED, first, details).await?;
         let objects = Vec::from_iter(objects.into_iter().filter_map(|(_, object)| object));
 
-        // The listing replaces all that was known from `first` on.
+        // The cache is keyed by last segments. Its entries from `first` on are dropped, so that
+        // objects that have been pruned since an earlier listing are forgotten.
         let mut known = self.merged.lock();
         known.split_off(&first);
         known.extend(objects.iter().map(|(span, _)| (span.last, *span)));
@@ -105,6 +112,9 @@ impl Archive {
     }
 
     /// Returns the objects from which `numbers` are read, each with the numbers that it supplies.
+    ///
+    /// This makes no request. A segment that no cached merged object holds is taken to be single,
+    /// and `request` finds the merged object if that turns out to be wrong.
     pub(super) fn locate(&self, numbers: Numbers) -> impl Iterator<Item = (Span, Numbers)> {
         let (mut next, end) = numbers.into_inner();
         std::iter::from_fn(move || {
@@ -114,9 +124,13 @@ impl Archive {
 
             let first = next;
             let known = self.merged.lock();
-            // The map is ordered by last segments, so the first candidate usually decides. More are
-            // tried because objects overlap if two programs have merged at once.
-            let mut candidates = known.range(first..).take(8).map(|(_, span)| *span);
+            // The cache is ordered by last segments, so the first object that ends at `first` or
+            // later usually holds it. But objects overlap if two programs have merged at once: with
+            // 20-30 and 10-40, segment 15 is only in the second. So a few more are tried.
+            let mut candidates = known
+                .range(first..)
+                .take(CANDIDATES_MAX)
+                .map(|(_, span)| *span);
             let span = candidates.find(|span| span.first <= first);
             let span = span.unwrap_or(Span::single(first));
             next = span.last.saturating_add(1);
@@ -204,8 +218,9 @@ fn split(
             }]
         };
 
-        // Parsing stops at a corrupt header, whose error is then the last entry. If all wanted
-        // segments come after it, the range is extended back so that the caller gets that error.
+        // Parsing stops at a corrupt header, whose error is then the last entry. Suppose that the
+        // object holds 10 to 30, header 15 is corrupt, and the caller wants 20 to 25. It would get
+        // neither segments nor an error, so the range is extended back to 15.
         let last_parsed = (segments.len() as u64 - 1).saturating_add(span.first);
         let wanted = last_parsed.min(*wanted.start())..=*wanted.end();
         let numbered = (span.first..=span.last).zip(segments);
@@ -223,6 +238,9 @@ async fn read_headers(span: Span, response: GetResult) -> Result<Bytes> {
     while let Some(chunk) = chunks.try_next().await? {
         lines += chunk.iter().filter(|byte| **byte == b'\n').take(2).count();
         bytes.extend_from_slice(&chunk);
+
+        // A merged object begins with a table of its headers. A single segment has its header in
+        // its first two lines.
         let has_all = if span.is_merged() {
             merged::has_table(&bytes)
         } else {
@@ -273,7 +291,8 @@ pub(super) fn missing(gap: &Numbers) -> ArchiveError {
     ArchiveError::Missing(format!("{first} to {last} (single or in {MERGED}/)"))
 }
 
-/// Fails unless `header` follows the segment with the hash `previous`, which it then replaces.
+/// Checks one link in the chain of hashes: fails unless `header` names `previous` as the hash of
+/// its predecessor. Even then, it sets `previous` to the hash of `header` for the next call.
 pub(super) fn follow_chain(previous: &mut String, header: &Header) -> Result<()> {
     let is_successor = *previous == header.previous;
     previous.clone_from(&header.hash);

@@ -1,4 +1,13 @@
 //! Replaces runs of single segments with merged objects.
+//!
+//! A backup stores each segment as an object of its own, a *single* segment, so a busy source soon
+//! leaves very many small objects. A *merged* object holds consecutive segments unchanged. A *span*
+//! is the range of segment numbers in an object of either kind, and a *run* is a series of
+//! consecutive single segments that can share one merged object.
+//!
+//! `plan` chooses the merges from listings alone. `Merge::run` creates the merged object before
+//! it deletes the single segments, so an interruption leaves segments stored twice but loses none.
+//! A later plan finds such leftovers and finishes the merge.
 
 use super::archive::{BASES, INDEX, LOG, Span, path};
 use super::{Archive, ArchiveError, merged};
@@ -40,11 +49,15 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
     let mut run = Run::at(first);
     let mut remaining_spans = spans;
     while let Some(&(span, bytes)) = remaining_spans.split_off_first() {
-        // Every command reads the headers of the segments in the index, so those stay single.
+        // A segment stays single if it is so large that the shortest run of its like would not fit
+        // in a merged object. So does one in the index, because every command reads its header.
         let can_merge = !span.is_merged()
             && bytes <= merged::BYTES_MAX / SEGMENTS_MIN
             && index.binary_search(&span.first).is_err();
-        // A base begins a run, so that no loss before the base affects the states after it.
+
+        // A restore from a base needs only the log from that base's first segment on. If a merged
+        // object held earlier segments too, corruption among those could make the later ones
+        // unreadable. So the first segment of a base begins a new run.
         let begins_base = bases.binary_search(&span.first).is_ok();
         if !can_merge || begins_base || !run.accepts(span.first, bytes) {
             merges.extend(run.merge());
@@ -62,7 +75,9 @@ fn divide(spans: &[(Span, u64)], index: &[u64], bases: &[u64], first: u64) -> (V
             run = Run::at(span.last + 1);
         }
 
-        // Single segments within a merged object are left over from an interrupted merge.
+        // The spans that lie within this one follow it directly, and are skipped. If the merged
+        // object 10-30 is followed by the single segments 25 to 30, its merge was interrupted
+        // while it deleted them, and has to be finished.
         let within = remaining_spans
             .iter()
             .take_while(|(later, _)| later.last <= span.last);

@@ -1,4 +1,11 @@
 //! Finds the revision, the bases and the segments for a time or a revision.
+//!
+//! `select` chooses the period that covers the user's `Target`, and `Point::find` then reads
+//! that period's headers to learn where the target lies in the log.
+//!
+//! Changes carry no times. Instead, the backup polls the source's revision, and stores *marks* such
+//! as "the source was at revision 70 from 12:00:01 to 12:00:04". A time is resolved to the revision
+//! of the last mark that began by then.
 
 use super::catalog::{Catalog, Period};
 use super::error::{BackupError, Result};
@@ -54,6 +61,14 @@ impl Target {
             Self::Revision(wanted) => revision >= wanted,
         }
     }
+
+    fn is_at_or_after_start_of(self, period: &Period) -> bool {
+        self.includes(period.start().revision, period.start().time)
+    }
+
+    fn is_at_or_before_end_of(self, period: &Period) -> bool {
+        self.is_reached_by(period.end.revision, period.end.time)
+    }
 }
 
 /// A state that the archive holds.
@@ -99,8 +114,9 @@ impl Point {
         let base = point.bases.last().unwrap_or(period.start());
         point.last_segment = base.first_segment.saturating_sub(1);
 
-        // Read the headers until the log reaches the target. `seen` is the last observation of the
-        // source that is not after the target.
+        // Read the headers until the log reaches the target. `seen` is the last mark that is not
+        // after the target. The first segments may have been written while the base was being
+        // downloaded, and so have revisions below the base's. Those revisions are ignored.
         let mut seen = Mark::at(base.revision, base.time);
         let mut previous_hash = base.previous.clone();
         let mut reached_revision = base.revision;
@@ -128,8 +144,9 @@ impl Point {
             Target::Latest => (reached_revision, reached_time),
         };
 
-        // If the source changed while the backup did not see it, the times of those changes are
-        // unknown, and some of them may precede the requested time.
+        // Suppose that the backup saw revision 70 at 12:00, was down, and saw revision 90 at 12:10.
+        // A restore to 12:05 gets revision 70, although some of the next 20 revisions may have been
+        // written by then. The archive does not know which, so the user is warned.
         let is_unobserved =
             matches!(target, Target::Time(time) if time.since(seen.to) > UNOBSERVED_MAX);
         if is_unobserved && reached_revision > seen.revision {
@@ -158,17 +175,11 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         |period: &&Period| timeline.is_none_or(|number| number == period.end.timeline.number);
     let periods = Vec::from_iter(catalog.periods.iter().filter(is_wanted));
 
-    let has_begun =
-        |period: &&Period| target.includes(period.start().revision, period.start().time);
-    let reaches_target =
-        |period: &&Period| target.is_reached_by(period.end.revision, period.end.time);
-    let covering = Vec::from_iter(
-        periods
-            .iter()
-            .copied()
-            .filter(has_begun)
-            .filter(reaches_target),
-    );
+    let covers_target = |period: &&Period| {
+        target.is_at_or_after_start_of(period) && target.is_at_or_before_end_of(period)
+    };
+    let covering = Vec::from_iter(periods.iter().copied().filter(covers_target));
+
     // Several timelines can have the same revision, for example after a restore. Only `Latest` then
     // has an obvious choice, which is the newest timeline.
     match (&covering[..], target) {
@@ -185,12 +196,19 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         }
     }
 
-    // No period covers the target. If the one before it has lost its end, that is the reason.
+    Err(explain_uncovered(&periods, target))
+}
+
+/// Returns the error for a `target` that none of `periods` covers. It names the nearest states.
+fn explain_uncovered(periods: &[&Period], target: Target) -> BackupError {
+    // The period before the target may have covered it, if that period has lost its last segments.
+    let has_begun = |period: &&Period| target.is_at_or_after_start_of(period);
+    let reaches_target = |period: &&Period| target.is_at_or_before_end_of(period);
     let period_before = periods.iter().copied().rfind(has_begun);
     if let Some(period) = period_before
         && let Some(problem) = &period.lost_end
     {
-        return Err(intact_until(problem.clone(), period.end.revision));
+        return intact_until(problem.clone(), period.end.revision);
     }
     let base_after = periods
         .iter()
@@ -214,5 +232,5 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
         (None, Some(start)) => format!("{wanted} is before the earliest state, which is {start}"),
         (None, None) => "the archive has no such timeline".to_owned(),
     };
-    Err(ArchiveError::NotCovered(reason).into())
+    ArchiveError::NotCovered(reason).into()
 }

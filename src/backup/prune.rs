@@ -1,4 +1,15 @@
 //! Deletes what no restore of a recent time needs, and the old bases that the log makes redundant.
+//!
+//! A restore starts from a base (a snapshot) and applies the log after it. The *kept time* is how
+//! far back restores must reach. Pruning frees space in two ways:
+//!
+//! - *Expiring* deletes all bases and segments before the oldest base that the kept time needs. If
+//!   7 days are kept and the bases are 9, 8 and 6 days old, only the first one expires, because a
+//!   restore of the state 7 days ago starts from the second.
+//! - *Thinning out* deletes a base within the kept time if an earlier base and the log give the
+//!   same states. No state is lost, but its restore takes longer.
+//!
+//! Either way, the base that takes the place of the deleted ones is verified first.
 
 use super::archive::{BASES, INDEX, LOG, MERGED, create_folders, number_of, path};
 use super::catalog::Catalog;
@@ -14,10 +25,9 @@ use serde::Serialize;
 use std::pin::pin;
 use std::time::Duration;
 
-/// The kept time divided by this is the spacing of bases: one day if a week is kept. To thin out is
-/// to delete bases within the kept time whose states an earlier base and the log also give. No base
-/// that is younger than the spacing is thinned out, and thinning creates no gap between two bases
-/// that exceeds it.
+/// The kept time divided by this is the *spacing* of bases: one day if a week is kept. No base that
+/// is younger than the spacing is thinned out, and thinning creates no gap between two bases that
+/// exceeds it.
 const SPACING_DIVISOR: u32 = 7;
 /// Opening a segment takes about as long as applying this many bytes of its records.
 const SEGMENT_COST_BYTES: u64 = 4 << 10;
@@ -37,6 +47,15 @@ pub(crate) struct Pruned {
     pub(crate) first_time: Time,
 }
 
+/// What `delete_unneeded` has done, and what may be merged afterwards.
+pub(super) struct Deletion {
+    pruned: Pruned,
+    /// The first segment that remains, or `None` if nothing may be merged. That is the case while
+    /// the log ends in format 1: the old backup that writes such a log cannot read merged objects,
+    /// and would take their segments for lost.
+    merge_from: Option<u64>,
+}
+
 /// Deletes and merges objects, so that the last `keep` can still be restored. A timeline before a
 /// [`Rollback`] stays too, unless its number is at most `expirable`.
 pub(crate) async fn prune(
@@ -45,8 +64,9 @@ pub(crate) async fn prune(
     expirable: u64,
     is_dry_run: bool,
 ) -> Result<Pruned> {
-    let (mut pruned, first_segment) = delete_unneeded(archive, keep, expirable, is_dry_run).await?;
-    let Some(first_segment) = first_segment else {
+    let deletion = delete_unneeded(archive, keep, expirable, is_dry_run).await?;
+    let mut pruned = deletion.pruned;
+    let Some(first_segment) = deletion.merge_from else {
         let text = "no segments are merged until a backup of 0.3.0 or later writes the archive";
         progress::note(text);
         return Ok(pruned);
@@ -79,15 +99,13 @@ pub(crate) async fn prune(
     }
 }
 
-/// Deletes what has expired, and thins out the bases. The latest state always remains. Also returns
-/// the first segment that remains, unless the archive ends in format 1. The backup that writes such
-/// an archive would take merged segments for lost.
+/// Deletes what has expired, and thins out the bases. The latest state always remains.
 pub(super) async fn delete_unneeded(
     archive: &Archive,
     keep: Duration,
     expirable: u64,
     is_dry_run: bool,
-) -> Result<(Pruned, Option<u64>)> {
+) -> Result<Deletion> {
     let catalog = Catalog::read_existing(archive).await?;
     let bases = Vec::from_iter(catalog.bases());
     let old_bases = count_old_bases(archive, &catalog, keep, expirable);
@@ -106,18 +124,22 @@ pub(super) async fn delete_unneeded(
         },
     };
 
-    // If no known base is old, an unreadable segment may announce an older one that the kept time
-    // needs. And before any base expires, the one that replaces it must be intact.
     let refusal = "nothing was deleted, because the oldest base to keep cannot be verified";
     let refused = |error: BackupError| error.context(refusal);
+
+    // If no known base is old, the start of the kept time may depend on an earlier base, which is
+    // missing from the catalog only because the segment that announces it is unreadable. Expiring
+    // would delete that base.
     if old_bases == 0
         && let Some(problem) = catalog.problems.first()
     {
         return Err(refused(problem.clone().into()));
     }
+
+    // Bases are about to expire, so the one that takes their place must be intact.
     if old_bases > 1 {
         pruner
-            .verify(oldest_kept, oldest_kept)
+            .reindex_and_verify(oldest_kept, oldest_kept)
             .await
             .map_err(refused)?;
     }
@@ -131,10 +153,10 @@ pub(super) async fn delete_unneeded(
         .periods
         .last()
         .is_some_and(|period| period.end.format > 1);
-    Ok((
-        pruner.pruned,
-        may_merge.then_some(oldest_kept.first_segment),
-    ))
+    Ok(Deletion {
+        pruned: pruner.pruned,
+        merge_from: may_merge.then_some(oldest_kept.first_segment),
+    })
 }
 
 /// Returns how many bases, from the oldest on, are old. All old bases but the newest one expire.
@@ -197,14 +219,17 @@ fn is_redundant(kept: &Base, base: &Base, next: &Base, spacing: Duration) -> boo
     let is_old = base.time.age() >= spacing;
     let leaves_short_gap = next.time.since(kept.time) <= spacing;
 
-    // With etcd 3.4, only the bases have the changes of users.
+    // With etcd 3.4 as the source, the log has no changes of users and roles. A base whose auth
+    // state differs from that of `kept`, or is unknown, may be the only record of such a change.
     let has_same_users = base.auth.is_some() && base.auth == kept.auth;
 
     // A restored snapshot holds the whole log since its base, and must fit in etcd's quota.
     let logged = next.logged_bytes.saturating_sub(kept.logged_bytes);
     let fits_quota = logged <= kept.log_bytes_max();
 
-    // A restore may take at most three times as long as that of the base alone.
+    // A restore may take at most three times as long as that of the base alone. The log's cost is
+    // counted in bytes, and may be one and a half times the base's size. After a base of 100 MiB,
+    // that allows for 140 MiB of records in 2,560 segments, which count as another 10 MiB.
     let segments = next.first_segment.saturating_sub(kept.first_segment);
     let cost = logged.saturating_add(segments.saturating_mul(SEGMENT_COST_BYTES));
     let restores_quickly = cost / 3 * 2 <= kept.bytes.max(BASE_BYTES_MIN);
@@ -219,9 +244,11 @@ struct Pruner<'a> {
 }
 
 impl Pruner<'_> {
-    /// Reads `kept` and the log up to the base `last`, before the bases in between are deleted.
-    async fn verify(&self, kept: &Base, last: &Base) -> Result<()> {
-        // `confirm` needs the index entry of `kept`, which an interrupted prune may have deleted.
+    /// Prepares `kept` to take the place of other bases. This restores its index entry if that is
+    /// missing, and compares it and the log up to the base `last` with their hashes.
+    async fn reindex_and_verify(&self, kept: &Base, last: &Base) -> Result<()> {
+        // An interrupted prune may have deleted the index entry of `kept`. Without that entry,
+        // `check_still_kept` would conclude that another prune is running.
         if !self.is_dry_run && !self.archive.has(&path(INDEX, kept.announced_in)).await? {
             self.archive.add_to_index(kept.announced_in).await?;
         }
@@ -247,8 +274,10 @@ impl Pruner<'_> {
                 let number = number_of(folder, object.location.as_ref())?;
                 (number < first.first_segment).then_some((object.location, object.size))
             };
-            // Old segments are deleted in ascending order. A paused backup that finds the next
-            // number free then also finds its own last segment gone.
+            // Old segments are deleted in ascending order. Suppose that a backup was paused
+            // after segment 99, and another one has gone on from 100. Once 100 is deleted, the
+            // first backup could write it again. It checks beforehand that 99 exists, and in this
+            // order 99 goes first.
             let objects = self.archive.list(folder, 0, is_old).await?.into_iter();
             let old = Vec::from_iter(objects.filter_map(|(_, object)| object));
             let is_empty = old.is_empty();
@@ -257,7 +286,7 @@ impl Pruner<'_> {
             // Once the old entries of the index are gone, and before any base is deleted, make sure
             // that no other program is deleting the base that stays.
             if folder == INDEX && !is_empty {
-                self.confirm(first).await?;
+                self.check_still_kept(first).await?;
             }
             if let Some(directory) = location::directory(&self.archive.url)
                 && !self.is_dry_run
@@ -292,7 +321,7 @@ impl Pruner<'_> {
     /// Deletes `redundant_bases`, whose states can also be restored from `kept`.
     async fn thin(&mut self, kept: &Base, redundant_bases: &[Base]) -> Result<()> {
         if !self.is_dry_run {
-            self.verify(kept, redundant_bases.last().unwrap_or(kept))
+            self.reindex_and_verify(kept, redundant_bases.last().unwrap_or(kept))
                 .await?;
         }
 
@@ -308,7 +337,7 @@ impl Pruner<'_> {
             .iter()
             .map(|base| (path(INDEX, base.announced_in), 0));
         self.delete(entries.collect()).await?;
-        self.confirm(kept).await?;
+        self.check_still_kept(kept).await?;
         self.pruned.thinned_bases += redundant_bases.len() as u64;
         self.delete(objects).await
     }
@@ -318,7 +347,7 @@ impl Pruner<'_> {
     /// Two programs that prune at once could each delete the base that the other one keeps. So each
     /// first deletes the index entries of the bases that it will delete, and then calls this. At
     /// least one of the two then misses the entry of its kept base, and stops.
-    async fn confirm(&self, kept: &Base) -> Result<()> {
+    async fn check_still_kept(&self, kept: &Base) -> Result<()> {
         if self.is_dry_run {
             return Ok(());
         }
@@ -345,7 +374,10 @@ impl Pruner<'_> {
     }
 }
 
-/// Removes the files `NAME#N` that a killed backup has left. Listings of the store omit them.
+/// Removes the unfinished uploads in `folder` whose numbers are below `first_kept`.
+///
+/// In a local directory, the object `NAME` is first written to a file `NAME#N`, which stays behind
+/// if the backup is killed. Listings of the store omit such files, so this reads the directory.
 fn remove_partial_files(directory: &std::path::Path, folder: &str, first_kept: u64) -> Result<()> {
     // An archive of format 1 has no folder for merged objects.
     for entry in directory.join(folder).read_dir().into_iter().flatten() {

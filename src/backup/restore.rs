@@ -1,4 +1,8 @@
 //! Builds the snapshot of a point from a base and the segments after it.
+//!
+//! A *point* is the state that the user has asked for, and a *base* is a stored snapshot. A restore
+//! copies the newest intact base that is not after the point, and appends the changes from the log
+//! to that copy. No server takes part, so every change keeps its revision and no lease expires.
 
 use super::archive::{BASES, LOG, path};
 use super::catalog::{Catalog, Period};
@@ -158,7 +162,8 @@ async fn find(
     target: Target,
 ) -> Result<(Restored, Point)> {
     let mut catalog = Catalog::read_existing(archive).await?;
-    // The log of an idle tenant ends early, and other objects record how long it stayed complete.
+    // The backup of an idle tenant stops, so its log may end at noon although the state was still
+    // the same at six. Other objects record that, and are read only if the log alone falls short.
     if matches!(target, Target::Time(_)) && select(&catalog, timeline, target).is_err() {
         archive.add_idle_times(&mut catalog).await?;
     }
@@ -180,7 +185,8 @@ async fn find(
         }
     }
 
-    // Clients can have seen the revisions of any timeline, so the bump starts from the highest.
+    // Clients can have seen the revisions of any timeline, so the bump starts from the highest. If
+    // revision 700 is restored and some timeline has reached 1,000, it is 300 plus the margin.
     let highest_revision = catalog
         .periods
         .iter()
@@ -315,14 +321,17 @@ pub(super) fn rebuild(
 
 /// Applies the part of a record that is between `base` and `point`.
 fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point) -> Result<()> {
-    // A record without changes is an observation of leases or users, which have no revisions.
+    // A record with changes is placed by their revisions. One without is an observation of leases
+    // or users. Those have no revisions, so it is placed by when the backup made the observation.
     let time = Time::from_millis(record.millis);
     let is_included = match record.changes.first() {
         Some(first) => first.mod_revision <= point.revision,
         None => point.target.includes(record.revision, time),
     };
     if !is_included {
-        // Changes that were stored later than this record may still need its TTLs.
+        // Changes and observations are read separately, so the log does not have them in order. A
+        // change that belongs to the point can follow this record, and use a lease whose TTL only
+        // this record has. So the TTLs are kept, without replacing any that are already known.
         for (id, ttl) in record.ttls {
             output.ttls.entry(id).or_insert(ttl);
         }
@@ -338,7 +347,8 @@ fn apply(output: &mut Extension<'_>, record: Record, base: &Base, point: &Point)
         output.leases.remove(&id);
     }
 
-    // The base may have newer users and roles than the first records after it.
+    // The log goes on while a base is downloaded, so the first records after `first_segment` can be
+    // older than the base. Neither their users and roles nor their changes may be applied again.
     if let Some(auth) = record.auth
         && auth.revision >= output.auth.revision
     {

@@ -47,14 +47,15 @@ impl Retries {
                     self.has_responded.store(true, Relaxed);
                     return Ok(response);
                 }
-                Err(error) => self.check(error, since)?,
+                Err(error) => self.fail_unless_transient(error, since)?,
             }
             backoff.pause().await;
         }
     }
 
-    /// Returns `error` unless the read should try again. Its first attempt began at `since`.
-    fn check(&self, error: object_store::Error, since: Instant) -> Result<()> {
+    /// Fails with `error` unless the read should try again, in which case it may log a warning. The
+    /// read's first attempt began at `since`.
+    fn fail_unless_transient(&self, error: object_store::Error, since: Instant) -> Result<()> {
         // A store that throttles (429 or 503) is there, and is worth waiting for. A timeout,
         // another server error or no response is transient only if the store has worked before.
         let is_transient = match Refusal::of(&error) {
@@ -94,7 +95,8 @@ impl Retries {
     }
 }
 
-/// A download in progress. Objects never change, and the caller verifies their hashes.
+/// A download that resumes after a broken connection. Joining the bytes of several responses is
+/// safe because segments and bases never change, and the caller verifies their hashes.
 struct Download {
     retries: Arc<Retries>,
     store: Arc<dyn ObjectStore>,
@@ -116,7 +118,9 @@ impl Download {
                     self.remaining.start += chunk.len() as u64;
                     return Ok(Some((chunk, self)));
                 }
-                Err(error) if !self.remaining.is_empty() => self.retries.check(error, since)?,
+                Err(error) if !self.remaining.is_empty() => {
+                    self.retries.fail_unless_transient(error, since)?
+                }
                 // The stream has ended, or has failed only after its last byte.
                 _ => return Ok(None),
             }

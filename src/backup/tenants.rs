@@ -1,4 +1,12 @@
 //! The objects with which an archive describes the instances of a source that has tenants.
+//!
+//! The backup of a tenant stops while the tenant is idle. If its last change was at noon, its log
+//! ends soon after, and would not show that a restore to six o'clock should give the same state.
+//! Two kinds of objects record that:
+//!
+//! - `idle.json`, shared by all tenants, names those that were idle at the last listing.
+//! - `idle-ends.json`, in a tenant's own archive, keeps the time at which the tenant was last known
+//!   to be idle, once it has been removed from the shared object.
 
 use super::catalog::{Catalog, Period};
 use super::error::BackupError;
@@ -73,7 +81,8 @@ impl Archive {
             Err(ArchiveError::Corrupt { .. }) => Vec::new(),
             ends => ends?,
         };
-        // The latest times come first, so that only one of them extends each timeline and is kept.
+        // Each timeline needs only its latest time. So the times are applied from the latest on,
+        // and one that no longer extends any timeline is dropped.
         ends.sort_unstable_by(|a, b| b.cmp(a));
         ends.retain(|end| catalog.extend_to(*end));
         ends.push(time);

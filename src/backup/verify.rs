@@ -1,4 +1,9 @@
 //! Verifies an archive without its source.
+//!
+//! First, every segment is compared with its hash and with the chain of hashes. That shows that the
+//! log is as it was written, but not that it has all of the source's changes. So each base is then
+//! rebuilt from the base before it and the log, and compared with the stored one. Without the
+//! secret key of an encrypted timeline, its bases are only compared with their hashes.
 
 use super::catalog::{Catalog, Period};
 use super::encryption::Identities;
@@ -33,7 +38,8 @@ pub(crate) struct Verified {
     pub(crate) rebuilt_bases: u64,
     pub(crate) problems: BTreeSet<String>,
     pub(crate) not_verified: Vec<String>,
-    /// The objects that were lost, unless pruning has deleted them in the meantime.
+    /// The objects that were not found. A prune may have deleted them during the verification, so
+    /// they become `problems` only at the end, and only if the archive still needs them.
     #[serde(skip)]
     missing: BTreeSet<String>,
 }
@@ -110,6 +116,7 @@ impl Verified {
         while let Some(segment) = segments.next().await {
             bar.inc(1);
             let Some(Segment { header, .. }) = self.record(segment)? else {
+                // The hash of this segment is unknown, so the link from the next cannot be checked.
                 previous_hash = None;
                 continue;
             };
@@ -162,6 +169,8 @@ impl Verified {
             self.bases += 1;
 
             if let Some((older_base, older_snapshot)) = previous_base {
+                // With only the older base to choose from, the point is built from that one and the
+                // log, and not from the base that it is to be compared with.
                 let mut period = period.clone();
                 period.bases = vec![older_base.clone()];
                 let point = Point::find(archive, &period, Target::Revision(base.revision));
@@ -178,6 +187,8 @@ impl Verified {
             previous_base = Some((base, snapshot));
         }
 
+        // The latest state has no base to compare with, but building it shows that it is
+        // restorable.
         if let Some(last) = previous_base {
             self.record(build(last, &Point::end_of(period)))?;
         }

@@ -1,5 +1,15 @@
 //! Keeps an archive up to date with its source.
 //!
+//! An archive holds *bases*, which are snapshots of the source, and a log of numbered *segments*
+//! with the changes between them. A *timeline* is a part of the log without a break, and begins
+//! with a base. The history breaks if, for example, the source is restored, or compacts revisions
+//! that the backup has not read.
+//!
+//! `Backup::run` makes one attempt after another. Each connects to the source, checks that it may
+//! write to the archive, and then alternates between two `Step`s: it records the newest timeline
+//! until that breaks, and starts a new one. If another backup writes the next segment first, this
+//! one has been *overtaken*, and its next attempt waits until the other one stops.
+//!
 //! - `ownership`, `decisions`: decide who may write to the archive, and when to do what.
 //! - `recorder`: continues a timeline over one connection, by running the tasks in the next line.
 //! - `reader`, `writer`, `upkeep`: read the source, write segments, and look after the archive.
@@ -62,8 +72,9 @@ pub(crate) struct Backup {
     pub(crate) archive: Archive,
     pub(crate) dialer: Dialer,
     pub(crate) recipients: Arc<Recipients>,
-    /// The times between segments and between bases.
+    /// The time between segments while the source changes.
     pub(crate) interval: Duration,
+    /// The time between bases.
     pub(crate) base_interval: Duration,
     /// How far back restores must reach, if the archive is pruned and merged.
     pub(crate) keep: Option<Duration>,
@@ -93,8 +104,11 @@ enum End {
     Overtaken,
 }
 
-/// Fails if the archive's directory is missing and the source does not serve. The source may be waiting
-/// for that directory's volume, and would start an empty cluster if the backup created the directory.
+/// Fails if the archive's directory is missing and the source does not serve.
+///
+/// The directory may be missing only because its volume is not mounted yet, and a source without
+/// data may be waiting to restore from it. If the backup created the directory, the source would
+/// find an empty archive and start an empty cluster. A source that serves is past that decision.
 pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all_tenants: bool) -> Result<()> {
     if !Archive::is_missing(url) {
         return Ok(());
@@ -146,7 +160,8 @@ impl Backup {
         }
     }
 
-    /// Connects to the source and records it.
+    /// Connects to the source and records it, until the backup is stopped, is overtaken or fails.
+    /// If the previous attempt was overtaken, this first waits for the other backup to stop.
     async fn attempt(&self, is_overtaken: bool) -> Result<End> {
         check_creation(&self.archive.url, &self.dialer, false).await?;
         self.archive.check_writable().await?;
@@ -157,15 +172,7 @@ impl Backup {
             warn_of_others(&self.dialer, &source.client, true).await?;
         }
 
-        let instance = match &self.dialer.tenant {
-            Some(name) => Some(name.clone()),
-            None => match source.client.selection().await {
-                Ok(selection) => selection.map(|selection| selection.instance),
-                // A proxy in front of etcd may refuse the unknown request.
-                Err(_) => None,
-            },
-        };
-        if let Some(name) = instance {
+        if let Some(name) = self.instance_name(&source.client).await {
             self.archive.reserve_for(&name).await?;
         }
         if !self.status.has_started() && source.range == KeyRange::prefix(b"/") {
@@ -203,6 +210,19 @@ impl Backup {
                 },
                 Step::End(end) => return Ok(end),
             };
+        }
+    }
+
+    /// Returns the name of the instance that the backup reads: the tenant that the user has chosen,
+    /// or else the instance that the source has selected for this client, if it reports one.
+    async fn instance_name(&self, client: &Client) -> Option<String> {
+        if let Some(name) = &self.dialer.tenant {
+            return Some(name.clone());
+        }
+        match client.selection().await {
+            Ok(selection) => selection.map(|selection| selection.instance),
+            // Only kvtool knows this request, and a proxy in front of etcd may refuse it.
+            Err(_) => None,
         }
     }
 
@@ -252,7 +272,9 @@ impl Backup {
         last: &mut Header,
         cause: Cause,
     ) -> Result<Step> {
-        // A backup that still runs keeps its archive.
+        // The archive's previous backup may still be running, and then it keeps the archive. This
+        // may wait about a minute for its next segment. The length of the wait does not depend on
+        // the source's identity, so an empty one stands in for it.
         let wait = self
             .candidate(&Source::default())
             .takeover_wait(cause, last, Time::now());
@@ -304,8 +326,9 @@ impl Backup {
             ..Header::default()
         };
 
-        // Another backup has won if it has taken the segment's number. That also holds if the
-        // number was free only because the other backup's segment has been merged.
+        // Storing the base may have taken long, and another backup may have written this segment's
+        // number meanwhile. Usually the append then fails. But if the other backup's segment has
+        // already been merged, its number is free again, so that is checked too.
         let segment = self.encode(&mut header, Vec::new()).await?;
         if !self.archive.append(&header, segment).await?
             || self.archive.is_merged_up_to(header.number).await?
@@ -319,7 +342,7 @@ impl Backup {
         Ok(Step::Record(base))
     }
 
-    /// Completes `header` and returns its segment.
+    /// Encodes `records`, sets the hashes in `header`, and returns the bytes of the whole segment.
     async fn encode(&self, header: &mut Header, records: Vec<u8>) -> anyhow::Result<PutPayload> {
         let recipients = self.recipients.clone();
         // Encryption makes incompressible records a little longer.
@@ -345,7 +368,11 @@ async fn identify(client: &Client, cluster: u64) -> Result<Source> {
     Ok(Source { cluster, summary })
 }
 
-/// Fails now if the user could watch the keys, but not download the next base.
+/// Fails if the backup's user lacks the root role.
+///
+/// A user without that role may be able to watch the keys, but cannot download a snapshot. A
+/// resumed backup would seem to work until its next base is due. Listing the users needs the same
+/// role and is cheap, so it reveals the problem at the start.
 async fn check_root_role(source: &mut Upstream<'_>) -> anyhow::Result<()> {
     let request = source.client.request(AuthUserListRequest {});
     match source.client.auth.user_list(request).await {

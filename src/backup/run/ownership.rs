@@ -1,4 +1,15 @@
 //! Decides who may write to an archive, and which timeline that backup writes. This does no I/O.
+//!
+//! A backup of the wrong source would make that source's data the archive's latest state, and
+//! pruning would later delete the right data. So an archive has an *owner*, which has two parts:
+//!
+//! - The *cluster* is known by its ID. Another one takes over with `--new-cluster-id`.
+//! - The *generation* distinguishes the histories of a kvtool Raft cluster, which keeps its ID when
+//!   it is restored or recovered. The archive records the generation in an `Origin`. One that may
+//!   not continue the owner's history takes over with `--take-over`.
+//!
+//! A *timeline* is a part of the log without a break in the history. A backup that may write, but
+//! cannot continue the newest timeline, starts another one with a new base.
 
 use super::{IDLE_INTERVAL, Step};
 use crate::backup::Time;
@@ -51,8 +62,11 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Fails if the candidate starts with another cluster than the archive's. It would replace the
-    /// latest state of that cluster, and later prune all of its states.
+    /// Fails if the candidate starts with another cluster than `old`, which owns the archive. It
+    /// would replace the latest state of that cluster, and later prune all of its states.
+    ///
+    /// A backup that has already started is exempt. Its endpoints have led to the owner before, so
+    /// a new ID means that the cluster was restored or replaced, and not that they were mistyped.
     pub(super) fn check_cluster(&self, old: u64) -> Result<(), UsageError> {
         let new = self.source.cluster;
         let is_allowed = old == new || self.new_cluster == Some(new) || self.has_started;
@@ -66,9 +80,13 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Fails unless the source's generation is the one that has written the archive at `time`, or
-    /// may continue that one. A restored copy has the cluster's ID, but must not replace the
-    /// cluster's states. `cluster` and `origin` are those that the archive records.
+    /// Fails unless the source's generation owns the archive, or may continue the one that does.
+    ///
+    /// Suppose that an operator restores a copy of a cluster for a test, with the same backup
+    /// settings. The copy has the cluster's ID, so only its generation shows that it must not
+    /// replace the cluster's states.
+    ///
+    /// `cluster` and `origin` are the owner that the archive records, and `time` is its last write.
     pub(super) fn check_generation(
         &self,
         cluster: u64,
@@ -156,9 +174,12 @@ impl Candidate<'_> {
         }
     }
 
-    /// Returns whether a running backup's source, now at `revision`, has come back without any write.
-    /// It has probably lost its disks, so the archive must keep `last` as its latest state. A tenant is
-    /// exempt, because it is empty after it was deleted and created again.
+    /// Returns whether the source of a running backup has come back empty: it is now at `revision`
+    /// 1, that of a new cluster, although the segment `last` has later ones.
+    ///
+    /// Such a source has probably lost its disks. A new timeline would make the empty keyspace the
+    /// latest state, just when the operator needs to restore the previous one. A tenant is exempt,
+    /// because it is rightly empty after it was deleted and created again.
     pub(super) fn is_emptied(&self, cause: Cause, last: &Header, revision: i64) -> bool {
         let is_replaced = matches!(cause, Cause::OtherCluster | Cause::OtherHistory);
         let has_lost_all_writes = revision <= 1 && last.revision > 1;
@@ -180,6 +201,8 @@ impl Candidate<'_> {
         if !must_wait {
             return Duration::ZERO;
         }
+        // Even an idle backup writes a segment every 60 seconds, and may be 4 seconds late. If
+        // `last` is 20 seconds old, 44 more seconds without a segment show that its backup is gone.
         (IDLE_INTERVAL + TAKEOVER_DELAY).saturating_sub(now.since(last.time))
     }
 }

@@ -1,4 +1,15 @@
 //! Reads the source, and sends what it finds to the writer.
+//!
+//! Five loops run side by side:
+//!
+//! - `read_changes` receives the changes of keys from a watch.
+//! - `poll_revision` sends *marks*, which say when the source had which revision. Events carry no
+//!   times, so a restore to a time depends on these.
+//! - `poll_leases` and `poll_auth` read the *unversioned* state. Leases, users and roles change
+//!   without a new revision, so no watch reports them.
+//! - `check_source` notices a source that has been restored or fenced.
+//!
+//! After a request to stop, the three polls finish their work and return, which ends the others.
 
 use super::writer::{Link, Update};
 use super::{Backup, unversioned};
@@ -24,6 +35,14 @@ const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// The silence after which kine's newest revisions are taken to have no events.
 const KINE_SILENCE: Duration = Duration::from_secs(3);
 
+/// What the watch has delivered so far. The watch is alive as long as either number changes.
+#[derive(Default, PartialEq, Eq)]
+struct WatchPosition {
+    /// The last revision that has reached the writer.
+    revision: i64,
+    responses: u64,
+}
+
 pub(super) struct Reader<'a> {
     pub(super) backup: &'a Backup,
     pub(super) source: &'a Upstream<'a>,
@@ -48,9 +67,11 @@ impl Reader<'_> {
         }
     }
 
+    /// Sends the watch's changes to the writer, together with the TTLs of the leases that they use.
     async fn read_changes(&self, mut watch: Changes) -> Result<()> {
         let mut source = self.source.clone();
-        // Leases are looked up again from time to time, because a client can reuse an ID.
+        // `known_leases` saves asking for the same TTL with every change. It is cleared regularly,
+        // because a client can revoke a lease and grant one with the same ID but another TTL.
         let mut known_leases = HashSet::new();
         let mut cleared_at = Instant::now();
         loop {
@@ -91,7 +112,7 @@ impl Reader<'_> {
     async fn poll_revision(&self, responses: &Cell<u64>) -> Result<()> {
         let mut source = self.source.clone();
         let progress = &self.link.progress;
-        let mut last_watch_position = (0, 0);
+        let mut last_watch_position = WatchPosition::default();
         let mut watch_active_at = Instant::now();
         let mut stop_revision = None;
         loop {
@@ -104,9 +125,13 @@ impl Reader<'_> {
                 return Err(anyhow!("the revision of the source went back").into());
             }
 
-            // The watch is silent only while events are due, the writer can take them, and nothing
-            // arrives.
-            let watch_position = (received, responses.get());
+            // A watch that delivers nothing has not necessarily stalled. The source may have no new
+            // revision, or the writer may be full, in which case the watch is not being read. The
+            // time of silence starts again in both cases.
+            let watch_position = WatchPosition {
+                revision: received,
+                responses: responses.get(),
+            };
             let has_advanced = watch_position != last_watch_position;
             let is_caught_up = revision <= received;
             if has_advanced || is_caught_up || progress.borrow().is_full {
@@ -117,12 +142,15 @@ impl Reader<'_> {
             if is_stopping {
                 stop_revision.get_or_insert(revision);
             }
-            let is_silent =
+            // kine can report a revision that has no events, say 105 while the last event is at
+            // 103. A stop would wait forever for 105, and so would a mark, because the writer
+            // stores it only after the events of its revision. After a short silence, 103 therefore
+            // counts as the source's revision.
+            let is_kine_ahead_without_events =
                 source.is_known_as(ServerKind::Kine) && watch_active_at.elapsed() > KINE_SILENCE;
-            let is_done = stop_revision.is_some_and(|wanted| received >= wanted || is_silent);
-            if is_silent {
-                // The writer stores a mark only after the events of its revision, and this one has
-                // none.
+            let is_done = stop_revision
+                .is_some_and(|wanted| received >= wanted || is_kine_ahead_without_events);
+            if is_kine_ahead_without_events {
                 revision = received;
             } else if watch_active_at.elapsed() > SILENCE_MAX {
                 let text = format!(
@@ -153,8 +181,11 @@ impl Reader<'_> {
         self.poll("users and roles", read).await
     }
 
-    /// Calls `read` regularly, and once more after a request to stop. Its failures do not hold up
-    /// the backup of the keys.
+    /// Calls `read` regularly, and once more after a request to stop. Sends the records that it
+    /// returns to the writer.
+    ///
+    /// A failed read is reported and retried, so that it does not hold up the backup of the keys.
+    /// This fails only if the last read does, or if the error calls for a new timeline.
     async fn poll(
         &self,
         what: &str,
@@ -187,7 +218,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Fails once the source has been restored or fenced.
+    /// Fails once the source has been restored or fenced. It also passes the source's Raft index to
+    /// the writer, so that a backup that resumes later can notice that the index has gone back.
     async fn check_source(&self) -> Result<()> {
         let mut source = self.source.clone();
         loop {

@@ -1,5 +1,19 @@
-//! Runs a backup for each instance of the source, but only while that instance changes. An idle
-//! instance can thus close.
+//! Runs a backup for each instance of the source, but only while that instance changes.
+//!
+//! A running backup keeps its instance open, so a backup that never stopped would keep a server
+//! from closing the instances that nobody uses. This file therefore lists the instances regularly.
+//! A listing gives each instance a *version*, a text that changes whenever the instance does. The
+//! backup of one instance, called a *part*, goes through these steps:
+//!
+//! 1. It starts when the archive is not known to have the listed version.
+//! 2. It is asked to stop once the version has not changed for `IDLE_INTERVALS`.
+//! 3. When it has stopped, the instance is *idle* until a listing shows another version.
+//!
+//! Each instance has an archive of its own. Two objects describe them all: the *manifest* names the
+//! instances and the generation that owns the archives, and the *idle record* says which archives
+//! were still up to date at the time of a recent listing.
+//!
+//! The constants count in *intervals*, the configured time between two segments.
 
 use super::other::IN_USE;
 use super::ownership::Source;
@@ -40,7 +54,8 @@ struct Listing {
     listed: ListTenantsResponse,
     generation: Option<u64>,
     time: Time,
-    /// Whether the backup ends when it has reached these versions.
+    /// Whether this is the final listing, made after the request to stop. The backup ends once it
+    /// has stored these versions.
     is_last: bool,
 }
 
@@ -68,8 +83,19 @@ struct Run {
     started_at: Instant,
     /// The instance's version when the backup was asked to stop. The backup stores that version
     /// before it ends.
-    stopped_at: Option<String>,
+    version_at_stop: Option<String>,
     abort: AbortHandle,
+}
+
+/// An instance whose backup is waiting to start. The derived order, which compares the fields from
+/// top to bottom, is the order in which the backups start.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Due<'a> {
+    /// Instances without a failure go first, and then those that failed longest ago.
+    failed_at: Option<Instant>,
+    /// An instance that was closed at the start and has not changed since is less urgent.
+    is_unused: bool,
+    name: &'a String,
 }
 
 impl Part {
@@ -80,7 +106,7 @@ impl Part {
 
     /// Stops the instance's backup if it runs, because the source has a new `generation`. What the
     /// archive has of the old one does not count for the new one.
-    fn restart_for(&mut self, generation: Option<u64>) {
+    fn reset_for_generation(&mut self, generation: Option<u64>) {
         if let Some(run) = self.run.take() {
             run.abort.abort();
         }
@@ -94,9 +120,9 @@ impl Part {
     /// succeeded is known to have stored a version.
     fn finish(&mut self, is_stored: bool) {
         self.status.set_active(false);
-        let stopped_at = self.run.take().and_then(|run| run.stopped_at);
+        let version_at_stop = self.run.take().and_then(|run| run.version_at_stop);
         if is_stored {
-            self.archived = stopped_at;
+            self.archived = version_at_stop;
             self.failed_at = None;
         } else {
             self.archived = None;
@@ -115,12 +141,14 @@ impl Backup {
             stored_idle => stored_idle?,
         };
         if let Some(old) = &manifest {
-            self.wait_for_owner(old).await?;
+            self.check_owner_has_stopped(old).await?;
         }
 
         // Four loops run side by side. They list the instances, record the idle ones, check the
         // archives of those, and schedule the backups. Only the last loop ends without an error.
-        let first = self.list(&mut manifest, stored_idle.time, false).await?;
+        let first = self
+            .list_and_store_manifest(&mut manifest, stored_idle.time, false)
+            .await?;
         let (listings, receiver) = watch::channel(first);
         let idle = watch::Sender::new(Idle::default());
         let keep_listing = async {
@@ -128,7 +156,10 @@ impl Backup {
                 let pause = self.interval.saturating_mul(INTERVALS_PER_LIST);
                 let is_last = timeout(pause, self.stop.wait()).await.is_ok();
                 let listed_at = listings.borrow().time;
-                match self.list(&mut manifest, listed_at, is_last).await {
+                match self
+                    .list_and_store_manifest(&mut manifest, listed_at, is_last)
+                    .await
+                {
                     Ok(listing) => drop(listings.send_replace(listing)),
                     Err(error) if is_last || matches!(error.kind, Kind::Usage) => return error,
                     Err(error) => self.status.report(error),
@@ -197,6 +228,8 @@ impl Backup {
             if queue.is_empty() {
                 queue.extend(idle.borrow().tenants.iter().cloned());
             }
+
+            // Each round checks only a limited number, and the others stay queued for the next.
             for name in queue.split_off(queue.len().saturating_sub(IDLE_CHECKS_MAX)) {
                 match has_latest_state(&self.archive.of_tenant(Some(&name))).await {
                     Ok(true) => {}
@@ -210,7 +243,7 @@ impl Backup {
 
     /// Lists the instances, and brings the archive's `manifest` up to date. The list that the
     /// manifest was made from is not older than `listed_at`.
-    async fn list(
+    async fn list_and_store_manifest(
         &self,
         manifest: &mut Option<Manifest>,
         listed_at: Time,
@@ -225,7 +258,9 @@ impl Backup {
         let mut new = Manifest::of(&listed);
         new.origin = source.origin();
 
-        // A second backup, or an upload with an unknown outcome, may have changed the owner.
+        // `manifest` is only this process's copy. If it names another origin than the source has,
+        // the stored one may have changed: a second backup may have replaced it, or an upload that
+        // seemed to fail may have succeeded. The owner is then checked against the stored one.
         if manifest
             .as_ref()
             .is_some_and(|old| old.origin != new.origin)
@@ -254,8 +289,10 @@ impl Backup {
         })
     }
 
-    /// Fails unless `source` may replace the manifest `old`. If that changes the generation, returns
-    /// when the archive was last written.
+    /// Fails unless `source` may replace the manifest `old`.
+    ///
+    /// If the source is another generation of the same cluster, and so takes the archive over, this
+    /// returns the time of the previous owner's last idle record. Otherwise it returns `None`.
     async fn check_owner(&self, source: &Source, old: &Manifest) -> Result<Option<Time>> {
         let candidate = self.candidate(source);
         let origin = old.origin.as_ref();
@@ -269,9 +306,12 @@ impl Backup {
         Ok(Some(written))
     }
 
-    /// Fails if another generation owns the archive and its backup still runs. Only a process that
-    /// starts has to find that out, because one that runs is that backup.
-    async fn wait_for_owner(&self, old: &Manifest) -> Result<()> {
+    /// Fails if another generation owns the archive and its backup still runs.
+    ///
+    /// A running backup renews the idle record regularly. So if that record is recent, this sleeps
+    /// until the next one is overdue, and fails if one has appeared. The check is needed only at
+    /// the start, because from then on this process is the archive's backup.
+    async fn check_owner_has_stopped(&self, old: &Manifest) -> Result<()> {
         let client = self.dialer.connect().await.map_err(SourceError::from)?;
         let listed = tenants::list(&client).await.map_err(SourceError::from)?;
         let source = identify(&client, listed.cluster_id).await?;
@@ -308,7 +348,8 @@ impl Backup {
         let mut parts = Parts::new();
         let mut running = FuturesUnordered::new();
         let mut ticks = interval(SCHEDULE_INTERVAL);
-        // The instances whose backups have failed after the last listing. They are not retried.
+        // The instances whose backups have failed since the final listing. They are not retried, so
+        // that the command ends.
         let mut failed = Vec::new();
         let mut is_last = false;
         let mut listed_at = Time::default();
@@ -325,7 +366,7 @@ impl Backup {
         loop {
             if listings.has_changed()? {
                 let listing = listings.borrow_and_update();
-                self.update(&mut parts, &listing);
+                self.apply_listing(&mut parts, &listing);
                 is_last = listing.is_last;
                 listed_at = listing.time;
                 report_idle(&parts, listed_at);
@@ -353,13 +394,7 @@ impl Backup {
             let (name, is_stored): (String, bool) = tokio::select! {
                 _ = ticks.tick() => continue,
                 Some(name) = lost.recv() => {
-                    if let Some(part) = parts.get_mut(&name).filter(|part| part.is_archived()) {
-                        let name = some_of(&[name]);
-                        let error = anyhow!("objects have disappeared from the archive of {name}");
-                        self.status.report(error);
-                        // The instance's own backup then stores a new base.
-                        part.archived = None;
-                    }
+                    self.note_lost_objects(&mut parts, name);
                     continue;
                 }
                 Some(Ok(ended)) = running.next() => ended,
@@ -374,8 +409,22 @@ impl Backup {
         }
     }
 
-    /// Brings `parts` up to date with the instances in `listing`.
-    fn update(&self, parts: &mut Parts, listing: &Listing) {
+    /// Handles the finding that the archive of the instance `name` has lost an object.
+    ///
+    /// If the instance is still idle, it ceases to count as archived. Its backup therefore starts,
+    /// notices the loss and stores a new base. Otherwise that backup is already due or running.
+    fn note_lost_objects(&self, parts: &mut Parts, name: String) {
+        if let Some(part) = parts.get_mut(&name).filter(|part| part.is_archived()) {
+            let name = some_of(&[name]);
+            let error = anyhow!("objects have disappeared from the archive of {name}");
+            self.status.report(error);
+            part.archived = None;
+        }
+    }
+
+    /// Brings `parts` up to date with the instances in `listing`. This aborts the backups of
+    /// deleted instances, and all backups if the source has a new generation.
+    fn apply_listing(&self, parts: &mut Parts, listing: &Listing) {
         let tenants = &listing.listed.tenants;
         let names: HashSet<_> = tenants.iter().map(|tenant| tenant.name()).collect();
         parts.retain(|name, part| {
@@ -405,7 +454,7 @@ impl Backup {
                 .or_insert_with(new_part);
 
             if listing.generation.is_some() && part.generation != listing.generation {
-                part.restart_for(listing.generation);
+                part.reset_for_generation(listing.generation);
             }
             if part.version != tenant.version {
                 part.version = tenant.version.clone();
@@ -434,8 +483,9 @@ impl Backup {
 
             match &mut part.run {
                 Some(run) if !part.status.is_active() => {
-                    // A backup that keeps failing must not hold up the others, so it counts as
-                    // starting only for a while.
+                    // This backup is not recording yet, so it counts against `STARTS_AT_ONCE`. It
+                    // does so only for a while, because otherwise a few backups that keep failing
+                    // would prevent all others from starting.
                     let has_just_started = !has_passed(run.started_at, IDLE_INTERVALS);
                     if has_just_started {
                         starting_count += 1;
@@ -444,22 +494,25 @@ impl Backup {
                 Some(run) if is_idle => {
                     let is_first_request = run.backup.stop.set(()).is_ok();
                     if is_first_request {
-                        run.stopped_at = Some(part.version.clone());
+                        run.version_at_stop = Some(part.version.clone());
                     }
                 }
-                None if is_due => due.push((part.failed_at, part.changed_at.is_none(), name)),
+                None if is_due => due.push(Due {
+                    failed_at: part.failed_at,
+                    is_unused: part.changed_at.is_none(),
+                    name,
+                }),
                 _ => {}
             }
         }
 
-        // Instances without a failure go first. Among those, the ones that were open or have
-        // changed go first.
         due.sort_unstable();
         due.truncate(STARTS_AT_ONCE.saturating_sub(starting_count));
-        Vec::from_iter(due.into_iter().map(|(.., name)| name.clone()))
+        Vec::from_iter(due.into_iter().map(|instance| instance.name.clone()))
     }
 
-    /// Returns the backup of an instance, which yields its name and whether it has succeeded.
+    /// Marks `part` as running, and returns the future of its backup for the caller to poll. The
+    /// future yields the instance's name and whether the backup has succeeded.
     fn start(
         &self,
         name: String,
@@ -493,7 +546,7 @@ impl Backup {
         part.run = Some(Run {
             backup,
             started_at: Instant::now(),
-            stopped_at: None,
+            version_at_stop: None,
             abort,
         });
         running

@@ -1,4 +1,9 @@
 //! Stores bases, keeps the archive small, and notices lost objects.
+//!
+//! Three loops run beside the writer, one for each of these jobs. Most of their failures are only
+//! reported, because the log can go on without them. The exception is a loss in the *latest state*,
+//! which consists of the newest base and all segments since. No segment that is appended after
+//! such a loss could be restored, so the upkeep ends and the backup starts a new timeline.
 
 use super::Backup;
 use super::decisions::{Tidied, base_delay};
@@ -35,14 +40,16 @@ pub(super) async fn run(
     tokio::select! {
         never = upkeep.store_bases(take_base) => never,
         lost = upkeep.check_latest() => lost,
-        cause = upkeep.tidy() => Ok(cause),
+        cause = upkeep.prune_and_merge() => Ok(cause),
     }
 }
 
 struct Upkeep<'a> {
     backup: &'a Backup,
     link: &'a Link,
-    /// Held while a base is stored, because a merge must know where that base begins.
+    /// Held while a base is stored and while merges are planned. A merged object must not reach
+    /// across the first segment of a base. The plan learns those segments by listing the bases, and
+    /// would miss one that is still being uploaded.
     storing: Mutex<()>,
 }
 
@@ -51,6 +58,12 @@ impl Upkeep<'_> {
     fn newest(&self) -> (Base, u64) {
         let progress = self.link.progress.borrow();
         (progress.base.clone(), progress.last.number)
+    }
+
+    /// Returns whether `base` is still the newest one. Once it has a successor, a prune may delete
+    /// it and its segments, so their absence no longer means that the latest state is lost.
+    fn is_still_newest(&self, base: &Base) -> bool {
+        self.newest().0.object == base.object
     }
 
     fn report(&self, context: &str, error: impl Into<BackupError>) {
@@ -74,8 +87,10 @@ impl Upkeep<'_> {
         }
     }
 
+    /// Uploads a base, and waits until the writer has stored the segment that announces it.
     async fn store_base(&self, take_base: impl AsyncFn(&Header) -> Result<Base>) -> Result<()> {
-        // The source should not send snapshots that cannot be stored.
+        // A snapshot is costly for the source. Without this check, each retry during an outage of
+        // the store would download one, only to fail at the upload.
         self.backup.archive.check_writable().await?;
 
         let _storing = self.storing.lock().await;
@@ -97,17 +112,15 @@ impl Upkeep<'_> {
             sleep(self.backup.interval.saturating_mul(INTERVALS_PER_CHECK)).await;
             let (base, last) = self.newest();
             match self.backup.archive.has_all_from(&base, last).await {
-                Ok(false) if self.newest().0.object == base.object => {
+                Ok(false) if self.is_still_newest(&base) => {
                     return Err(anyhow!("objects have disappeared from the archive").into());
                 }
                 Ok(_) => {}
                 Err(error) => self.backup.status.report(error),
             }
 
-            // A base that has got a successor meanwhile may have been pruned, so a failure counts
-            // only while the base is still the newest.
             if let Err(error) = self.verify_altered(&base, last, &mut stamps).await
-                && self.newest().0.object == base.object
+                && self.is_still_newest(&base)
             {
                 let is_lost = error.data_loss().is_some();
                 self.report("cannot verify the latest state", error);
@@ -148,7 +161,9 @@ impl Upkeep<'_> {
     }
 
     /// Prunes and checks the archive after each base, and merges the segments in between.
-    async fn tidy(&self) -> Cause {
+    ///
+    /// Returns only if a merge finds a loss in the latest state. Without `keep`, it does nothing.
+    async fn prune_and_merge(&self) -> Cause {
         let Some(keep) = self.backup.keep else {
             return std::future::pending().await;
         };
@@ -174,7 +189,8 @@ impl Upkeep<'_> {
         }
     }
 
-    /// Prunes, and then counts the losses in the whole archive, which a new base cannot make up for.
+    /// Prunes, and then looks for lost objects in the whole archive. A new base cannot bring back
+    /// the earlier states that such a loss affects, so it is only counted and logged.
     async fn prune_and_check(&self, keep: Duration) -> Result<()> {
         let archive = &self.backup.archive;
         if let Err(error) = prune::delete_unneeded(archive, keep, 0, false).await {
@@ -192,8 +208,8 @@ impl Upkeep<'_> {
         Ok(())
     }
 
-    /// Merges the segments from `first` on, and returns where to go on. The timeline breaks if the
-    /// latest state needs a corrupt one.
+    /// Merges the segments from `first` on. Returns `Continue` with the segment at which the next
+    /// call should begin, or `Break` if a merge has found a loss in the latest state.
     async fn merge(&self, first: u64) -> Result<ControlFlow<Cause, u64>> {
         let storing = self.storing.lock().await;
         let (merges, next) = merge::plan(&self.backup.archive, first).await?;

@@ -1,4 +1,11 @@
 //! Collects updates, and appends them to the log as segments.
+//!
+//! The reader and the upkeep send `Update`s through a `Link`. The writer gathers them until a
+//! segment is due, and goes on gathering while it uploads that segment. In the other direction it
+//! publishes its `Progress`, which makes the reader wait when too many records are pending.
+//!
+//! Backups take no lock on an archive. Each segment is created only if its number is free, so of
+//! two backups only one can write it. The other one has been *overtaken*, and stops writing.
 
 use super::changes::fingerprint;
 use super::decisions::segment_delay;
@@ -28,14 +35,23 @@ pub(super) enum Update {
     Base(Base),
 }
 
+/// The outcome of appending a segment, if the store has not failed.
+enum Appended {
+    Stored,
+    /// Another backup has written a segment with this number.
+    Overtaken,
+}
+
 /// How far the writer has come.
 #[derive(Default)]
 pub(super) struct Progress {
-    /// The last revision that it has received, and whether it can take no more records.
+    /// The last revision that the writer has received. It may not be in the archive yet.
     pub(super) revision: i64,
+    /// Whether so many records are pending that the writer takes no more.
     pub(super) is_full: bool,
-    /// The last segment and the newest base in the archive.
+    /// The last segment in the archive.
     pub(super) last: Header,
+    /// The newest base that a stored segment announces.
     pub(super) base: Base,
     /// Whether the last segment was so slow to upload that no bandwidth is left for other work.
     pub(super) is_late: bool,
@@ -49,6 +65,7 @@ pub(super) struct Link {
 }
 
 impl Link {
+    /// Passes `update` to the writer. A record first waits until the writer has capacity for it.
     pub(super) async fn send(&self, update: Update) {
         if let Update::Record(_) = update {
             self.wait_for(|progress| !progress.is_full).await;
@@ -94,15 +111,15 @@ impl<'a> Writer<'a> {
     /// Writes segments until the link is dropped, and then a final one.
     pub(super) async fn run(mut self) -> Result<End> {
         let mut started = Instant::now();
-        let mut had_news = false;
+        let mut had_records = false;
         let mut stored_at = None;
         loop {
-            self.collect(started, had_news).await;
+            self.collect(started, had_records).await;
             let is_final = !self.is_open;
             let (header, records) = self.pending.take(&self.progress.borrow().last, is_final);
             self.publish();
             started = Instant::now();
-            had_news = !records.is_empty();
+            had_records = !records.is_empty();
 
             // Updates for the next segment are received while this one is stored.
             let mut storing = pin!(store(self.backup, header, records, &mut stored_at));
@@ -130,10 +147,11 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Receives updates until the next segment is due. The previous one began at `started`.
-    async fn collect(&mut self, started: Instant, had_news: bool) {
+    /// Receives updates until the next segment is due. The upload of the previous one began at
+    /// `started`, and `had_records` says whether that one had any records.
+    async fn collect(&mut self, started: Instant, had_records: bool) {
         while self.is_open {
-            let delay = segment_delay(&self.pending, had_news, self.backup.interval);
+            let delay = segment_delay(&self.pending, had_records, self.backup.interval);
             let until_due = delay.saturating_sub(started.elapsed());
             if until_due.is_zero() {
                 return;
@@ -163,6 +181,8 @@ impl<'a> Writer<'a> {
             }
             Some(Update::Mark(revision, time)) => {
                 self.pending.mark(revision, time);
+                // If the archive already has this revision, it is up to date as of `time`, although
+                // an idle backup may not write its next segment for a minute.
                 if revision == self.progress.borrow().last.revision {
                     self.backup.status.confirm(time);
                 }
@@ -195,8 +215,8 @@ async fn store(
     let mut has_failed = false;
     loop {
         match append(&backup.archive, &header, segment.clone(), *stored_at).await {
-            Ok(true) => break,
-            Ok(false) => return Ok(None),
+            Ok(Appended::Stored) => break,
+            Ok(Appended::Overtaken) => return Ok(None),
             Err(error) if error.is_data_loss() || error.needs_restart() => Err(error)?,
             Err(error) => backup.status.report(error),
         }
@@ -211,7 +231,7 @@ async fn store(
     Ok(Some(header))
 }
 
-/// Makes one attempt to append a segment. Returns `false` if another backup has overtaken this one.
+/// Makes one attempt to append a segment. `stored_at` is when this backup last stored one.
 ///
 /// A free number alone does not prove that this backup owns the end of the log, because pruning and
 /// merging free numbers too.
@@ -220,20 +240,24 @@ async fn append(
     header: &Header,
     segment: PutPayload,
     stored_at: Option<Instant>,
-) -> Result<bool, ArchiveError> {
-    // The preceding segment must exist, single or merged. Otherwise this part of the log was pruned
-    // or deleted.
+) -> Result<Appended, ArchiveError> {
+    // The preceding segment must exist. If it is not there as a single object, reading its header
+    // finds it in a merged one, or fails because this part of the log was pruned or deleted.
     let number = header.number;
     if !archive.has(&path(LOG, number - 1)).await? {
         archive.header(number - 1).await?;
     }
 
     if !archive.append(header, segment).await? {
-        return Ok(false);
+        return Ok(Appended::Overtaken);
     }
 
-    // During a pause, another backup may have written this number and merged its segment.
+    // While this backup was paused, another one may have written this number and then merged its
+    // segment, which has freed the number again. Finding that out costs a listing, so it is done
+    // only for the first segment and after a pause.
     let has_paused = stored_at.is_none_or(|at| at.elapsed() > PAUSE_MAX);
-    let is_overtaken = has_paused && archive.is_merged_up_to(number).await?;
-    Ok(!is_overtaken)
+    if has_paused && archive.is_merged_up_to(number).await? {
+        return Ok(Appended::Overtaken);
+    }
+    Ok(Appended::Stored)
 }
