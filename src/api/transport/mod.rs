@@ -2,6 +2,10 @@
 //!
 //! This replaces tonic's server, which cannot upgrade a connection to a WebSocket, boxes every
 //! call, and clones the service twice per call.
+//!
+//! `Transport::serve` gives each connection a task, which detects the HTTP version from the first
+//! bytes. hyper serves HTTP/1.1. The module `http2` serves HTTP/2, and lets short calls run
+//! *inline*, on the connection's task, so that they need no task of their own.
 
 pub(crate) mod authority;
 pub(crate) mod budget;
@@ -107,7 +111,10 @@ impl ConnectionService for Routes {
 }
 
 /// Serves connections with the given limits.
-pub struct Transport(Limits, Arc<Memory>);
+pub struct Transport {
+    limits: Limits,
+    memory: Arc<Memory>,
+}
 
 impl Transport {
     /// Creates a transport with `limits`.
@@ -117,7 +124,10 @@ impl Transport {
 
     /// Creates a transport whose connections count against `memory`.
     pub(crate) fn within(limits: &Limits, memory: &Arc<Memory>) -> Self {
-        Self(*limits, memory.clone())
+        Self {
+            limits: *limits,
+            memory: memory.clone(),
+        }
     }
 
     /// Serves connections until the stream ends or `stopped` completes. Open connections then
@@ -135,8 +145,8 @@ impl Transport {
             let mut connections = pin!(connections.take_until(stopped));
             while let Some(connection) = connections.next().await {
                 let service = service.clone();
-                let limits = self.0;
-                let memory = self.1.clone();
+                let limits = self.limits;
+                let memory = self.memory.clone();
                 let mut stopping = stopping.clone();
                 crate::runtime::task::spawn(async move {
                     if let Err(error) =
@@ -214,7 +224,8 @@ async fn serve_connection(
     let serving = builder.serve_connection(TokioIo::new(connection), calls);
     let mut serving = pin!(serving.with_upgrades());
 
-    // Close a connection whose first request does not arrive in time.
+    // hyper's timeout for headers is the long `IDLE_MAX`, which suits a pooled connection between
+    // requests. A connection that never sends a whole request is closed sooner, by this timeout.
     let first_request = tokio::time::timeout(OPENING_TIMEOUT, request_arrived.notified());
     let first_request_timed_out = async {
         if first_request.await.is_ok() {

@@ -1,4 +1,14 @@
 //! Encodes a response with many key-value pairs while it is sent, so that it is not in memory twice.
+//!
+//! The pairs make up nearly all of such a response. So everything else is encoded at once, and the
+//! pairs are kept as they are, in *sections*. A transaction with two ranges becomes:
+//!
+//! 1. A section with the gRPC prefix, the transaction's own fields and those of the first range,
+//!    followed by the pairs of that range.
+//! 2. A section with the fields of the second range, followed by its pairs.
+//!
+//! The length of each nested message is computed while it still has its pairs, so the chunks add up
+//! to one valid protobuf message.
 
 use super::framing::{PREFIX_BYTES, ok_trailers};
 use crate::error::{Error, Result};

@@ -23,15 +23,22 @@ pub(crate) struct Meter(Option<RawFd>);
 /// The numbers of bytes since the start of a connection.
 #[derive(Debug, Clone, Copy)]
 struct Counters {
+    /// What has arrived from the other side.
     received: u64,
+    /// What this process has passed to the kernel, whether or not it has been sent.
     written: u64,
+    /// The part of `written` that the other side's kernel has acknowledged.
     acknowledged: u64,
 }
 
 impl Counters {
     /// Returns whether the other side has sent something since `before`, or is working through a
-    /// backlog. Acknowledgements alone prove nothing, since the kernel of a frozen process sends
-    /// them too. So they count only while data that was already written at `before` still waits.
+    /// backlog.
+    ///
+    /// Acknowledgements alone prove nothing, since the kernel of a frozen process sends them too.
+    /// So they count only while data that was already written at `before` still waits. Suppose that
+    /// 900 bytes were written then, and 100 acknowledged. If 500 are acknowledged now, the link is
+    /// slow but moving. If all 900 are, nothing holds up a ping among them, and a response is due.
     fn show_progress_since(&self, before: &Self) -> bool {
         let is_draining =
             before.acknowledged < self.acknowledged && self.acknowledged < before.written;
@@ -80,8 +87,11 @@ impl Meter {
     }
 }
 
-/// A timeout that starts again whenever its connection makes progress. It counts readings instead
-/// of time, so a pause of this process does not use it up.
+/// A timeout that starts again whenever its connection makes progress.
+///
+/// It counts readings instead of time. With a timeout of 20 seconds, it reads the counters once a
+/// second, and expires after 20 readings in a row without progress. If this process is paused for
+/// a minute, that costs only one reading, so the other side is not blamed for the pause.
 pub(super) struct StallTimer {
     meter: Meter,
     timeout: Duration,

@@ -134,8 +134,10 @@ impl Deadline {
         }
     }
 
-    /// Runs `work` until the deadline. It is never polled afterwards, so a late write is not
-    /// started.
+    /// Runs `work` until the deadline.
+    ///
+    /// Unlike Tokio's `timeout`, this checks the deadline before it polls `work`. A write whose
+    /// client has already given up is therefore not started.
     pub(crate) async fn limit<F: Future>(self, work: F) -> Result<F::Output, Status> {
         let mut work = pin!(work);
         let mut expired = pin!(self.expired());

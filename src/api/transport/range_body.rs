@@ -1,7 +1,9 @@
 //! Range responses that are encoded while they are sent.
 //!
-//! A tonic service returns a message that is encoded in one step. To avoid that, the service
-//! returns an empty message with the real response in an extension, and [`unfold`] substitutes it.
+//! A tonic service returns a message, which tonic encodes in one step. For a large range, the keys
+//! and their encoded copy would then be in memory together. So the service returns an empty
+//! message as a placeholder, with the real response in an extension. After tonic has built the HTTP
+//! response, [`unfold`] replaces its body with one that encodes a chunk at a time.
 
 use super::framing::{PREFIX_BYTES, ok_trailers, trailers};
 use super::pairs_body::PairsBody;
@@ -84,6 +86,9 @@ impl http_body::Body for RangeBody {
         if let Self::Begin(range) | Self::Rest(range) = &mut *self {
             ready!(range.poll_ready(context));
         }
+
+        // A chunk that is already encoded is sent without a copy. The first chunk never is, because
+        // it has to begin with the prefix.
         if let Self::Rest(range) = &mut *self
             && let Some(chunk) = range.take_encoded()
         {

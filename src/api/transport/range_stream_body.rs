@@ -1,7 +1,9 @@
 //! The response body of a `RangeStream`, whose chunks arrive already encoded.
 //!
-//! tonic would copy every chunk. As in [`range_body`](super::range_body), the service therefore also
-//! returns the chunks in an extension, and [`unfold`] substitutes them for tonic's body.
+//! A tonic service must return decoded messages, which tonic would then encode again, copying every
+//! chunk. As in [`range_body`](super::range_body), the service therefore also puts the encoded
+//! chunks in an extension of the response. [`unfold`] later finds them there, and replaces tonic's
+//! body with one that sends them as they are.
 
 use super::framing::{PREFIX_BYTES, ok_trailers, trailers};
 use crate::error::{Error, Result};

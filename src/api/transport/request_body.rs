@@ -1,4 +1,7 @@
 //! The body of an HTTP/2 request, whose messages count against the connection's memory budget.
+//!
+//! A gRPC message begins with its length. So the memory for the whole message is reserved as soon
+//! as that prefix arrives, and a request that does not fit fails before it has been buffered.
 
 use super::budget::CallBudget;
 use super::framing::{PREFIX_BYTES, is_grpc};
@@ -61,6 +64,8 @@ impl RequestBody {
             return Err(Deadline::exceeded());
         }
 
+        // A gRPC request reserves what its prefixes announce. Any other body has no prefixes, so it
+        // is counted as it arrives.
         let bytes = match &mut self.messages {
             Some(messages) => messages.largest(&data),
             None => self.budget.count_unanswered(data.len()),
@@ -115,11 +120,15 @@ pub(crate) struct MessageSizes {
 }
 
 impl MessageSizes {
-    /// Reads the next part of the body. Returns the most memory that a message whose prefix ends in
-    /// this part can need, or 0 if there is none.
+    /// Advances over the next part of the body. Every part must be passed once, and in order.
+    ///
+    /// Returns the most memory that a message whose prefix ends in this part can need, or 0 if
+    /// there is none. The size of a compressed message is unknown until it is unpacked, so the
+    /// worst case is assumed: 1,000 compressed bytes count as 1,032,000.
     pub(crate) fn largest(&mut self, mut data: &[u8]) -> usize {
         let mut largest = 0;
         loop {
+            // Skip the rest of the current message, and then take one byte of the next prefix.
             let skipped = self.rest_bytes.min(data.len());
             self.rest_bytes -= skipped;
             let Some((byte, rest)) = data[skipped..].split_first() else {
@@ -130,6 +139,7 @@ impl MessageSizes {
             self.prefix[self.prefix_bytes] = *byte;
             self.prefix_bytes = (self.prefix_bytes + 1) % PREFIX_BYTES;
             if self.prefix_bytes == 0 {
+                // The prefix is complete.
                 let [compressed, length @ ..] = self.prefix;
                 self.rest_bytes = u32::from_be_bytes(length) as usize;
                 let ratio = if compressed == 0 { 1 } else { GZIP_RATIO_MAX };

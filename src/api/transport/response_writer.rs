@@ -1,4 +1,13 @@
 //! Waits for the response of an HTTP/2 call and writes it to the stream, until the call's deadline.
+//!
+//! A `ResponseWriter` polls the handler and sends the headers. A `BodyWriter` then passes the body
+//! to the stream, one chunk at a time. That only *queues* a chunk: it stays in memory until the
+//! client's flow control lets the HTTP/2 library send it. The call's `CallBudget` counts those
+//! unsent bytes, its *backlog*.
+//!
+//! A client that stops reading would hold that memory for as long as it likes. So later chunks wait
+//! while the backlog is large, and a response that has *stalled* is reset if other clients need the
+//! memory.
 
 use super::budget::{CallBudget, Chunk};
 use super::framing::{decode_printable, is_grpc, trailers};
@@ -40,7 +49,7 @@ pub(super) struct ResponseWriter<F, B> {
     responding: Option<Pin<Box<F>>>,
     responder: Responder,
     /// Counts the call as pending until its response starts.
-    underway: Option<Call>,
+    pending_call: Option<Call>,
     /// Writes the body, once the headers have been sent.
     sending: Option<BodyWriter<B>>,
     /// The timer for the deadline. Calls that never wait do not need one.
@@ -52,11 +61,11 @@ where
     F: Future<Output = Response<B>>,
     B: Body<Data = Bytes, Error: Into<StdError>> + Unpin,
 {
-    pub(super) fn new(responding: F, responder: Responder, underway: Option<Call>) -> Self {
+    pub(super) fn new(responding: F, responder: Responder, pending_call: Option<Call>) -> Self {
         Self {
             responding: Some(Box::pin(responding)),
             responder,
-            underway,
+            pending_call,
             sending: None,
             timer: None,
         }
@@ -98,7 +107,7 @@ where
                 return Poll::Ready(Err(reason.into()));
             };
             self.responding = None;
-            self.underway = None;
+            self.pending_call = None;
 
             let (mut head, body) = response.into_parts();
             decode_printable(&mut head.headers);
@@ -148,8 +157,15 @@ struct BodyWriter<B> {
     pause: Option<BoxFuture<'static, ()>>,
     /// Whether the whole response has been passed to the stream.
     is_queued: bool,
-    /// The timer for the next check for progress, and the progress at the last one.
-    stall: Option<(Pin<Box<Sleep>>, usize)>,
+    stall_check: Option<StallCheck>,
+}
+
+/// A running check of whether the client still reads the response.
+struct StallCheck {
+    timer: Pin<Box<Sleep>>,
+    /// The budget's count of progress when the timer was started. If it is the same when the timer
+    /// expires, the response has stalled.
+    progress_at_start: usize,
 }
 
 impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
@@ -162,7 +178,7 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
             is_first: true,
             pause: None,
             is_queued: false,
-            stall: None,
+            stall_check: None,
         }
     }
 
@@ -193,12 +209,15 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 return Poll::Pending;
             }
 
-            let start = || (Box::pin(sleep(STALL_TIMEOUT)), progress);
-            let (timer, progress_before) = self.stall.get_or_insert_with(start);
-            ready!(timer.poll_unpin(context));
+            let start = || StallCheck {
+                timer: Box::pin(sleep(STALL_TIMEOUT)),
+                progress_at_start: progress,
+            };
+            let check = self.stall_check.get_or_insert_with(start);
+            ready!(check.timer.poll_unpin(context));
 
             let connection = &budget.connection;
-            if *progress_before == progress && connection.memory().is_contended() {
+            if check.progress_at_start == progress && connection.memory().is_contended() {
                 connection.memory().record_abort(connection.client);
                 // Clients see RESOURCE_EXHAUSTED for a response of known size. For any other they
                 // see INTERNAL, after which etcd's clients resume a watch.
@@ -208,11 +227,17 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 });
                 return Poll::Ready(());
             }
-            self.stall = None;
+
+            // The client has read something, or nobody needs the memory, so a new check begins.
+            self.stall_check = None;
         }
     }
 
-    /// Passes the body to the stream.
+    /// Passes the body to the stream, and completes once all of it is queued or the stream is
+    /// reset.
+    ///
+    /// Each round of the loop queues the chunk that the previous round has left in `data`, and then
+    /// takes the next frame from the body.
     fn queue(
         &mut self,
         budget: &Arc<CallBudget>,
@@ -237,6 +262,8 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
                 Poll::Pending => Poll::Pending,
             };
             let Poll::Ready(frame) = frame else {
+                // The body may stay pending for long, as that of a watch does. A reset by the
+                // client must end the call meanwhile.
                 let reason = ready!(self.stream.poll_reset(context))?;
                 return Poll::Ready(Err(reason.into()));
             };
@@ -272,8 +299,11 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
         }
     }
 
-    /// Ends the response early with `status`. If the client would not understand a status or is not
-    /// reading, or a message may be half sent, this resets the stream instead.
+    /// Ends the response early, with `status` in the trailers if possible.
+    ///
+    /// It resets the stream with `reason` instead if trailers would not work: a client that does
+    /// not speak gRPC would take the truncated body for complete, a chunk in `data` may be the rest
+    /// of a half-sent message, and a client that is not reading would never get to the trailers.
     fn abort(&mut self, status: &Status, reason: Reason) -> Result<(), h2::Error> {
         let is_reading = self.pause.is_none() && !self.is_queued;
         if self.is_grpc && self.data.is_none() && is_reading {
@@ -289,6 +319,10 @@ impl<B: Body<Data = Bytes, Error: Into<StdError>> + Unpin> BodyWriter<B> {
     }
 
     /// Waits until the connection and the server may buffer another chunk of this body.
+    ///
+    /// If the server is short of memory, this call's previous chunks must have been sent. If the
+    /// connection has a large backlog, that must have drained. Neither the first chunk nor the
+    /// trailers wait, so a small response is never held up here.
     fn poll_backlog(&mut self, budget: &CallBudget, context: &mut Context<'_>) -> Poll<()> {
         let connection = &budget.connection;
         if !self.is_first && connection.memory().is_tight() && !self.has_all_data() {

@@ -1,7 +1,12 @@
 //! Closes an outgoing HTTP/2 connection whose server has stopped responding.
 //!
-//! hyper sends the pings, but its own timeout would also close a connection on which the ping merely
-//! waits behind data. So that timeout is set to [`NEVER`], and this stream watches the frames.
+//! hyper sends keep-alive pings, and would close the connection if one is not acknowledged in time.
+//! But on a slow link a ping can wait behind a large request or response, although the server is
+//! healthy. So hyper's timeout is set to [`NEVER`], and the watchdog takes over that job.
+//!
+//! hyper does not say when a ping is outstanding, so the watchdog finds the pings and their
+//! acknowledgements in the bytes that pass. While the server owes an acknowledgement or a write is
+//! blocked, a `StallTimer` runs, which expires only if no data moves.
 
 use super::hooked::{Hooked, Hooks, Output};
 use super::progress::{Meter, StallTimer};
@@ -17,8 +22,9 @@ pub(crate) const NEVER: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// The length of the preface that a client sends before its first frame.
 const PREFACE_BYTES: usize = 24;
 const HEADER_BYTES: usize = 9;
-/// The frame type of pings, and the flag of an acknowledgement.
+/// The frame type of pings.
 const PING: u8 = 6;
+/// The flag that marks a ping frame as the acknowledgement of a ping.
 const ACK: u8 = 1;
 
 /// The client's side of an HTTP/2 connection. It fails if a ping is unanswered or a write is blocked,
@@ -48,7 +54,8 @@ impl Watchdog {
         Hooked { stream, hooks }
     }
 
-    /// Runs the timer while the server is expected to act.
+    /// Runs the timer while a ping is unacknowledged or a write is blocked, and fails if it
+    /// expires.
     fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         if !self.is_ping_pending && !self.is_write_blocked {
             self.timer = None;
@@ -80,9 +87,11 @@ impl Hooks for Watchdog {
         }
 
         let new_bytes = &buffer.filled()[filled_before..];
-        if self.received.has_ping(new_bytes, ACK) {
+        if self.received.scan_for_ping(new_bytes, ACK) {
             self.is_ping_pending = false;
         }
+
+        // The server has sent something, so any wait for it starts again.
         self.timer = None;
         Poll::Ready(Ok(()))
     }
@@ -98,7 +107,7 @@ impl Hooks for Watchdog {
             for slice in slices {
                 let written = &slice[..unscanned_bytes.min(slice.len())];
                 unscanned_bytes -= written.len();
-                if self.sent.has_ping(written, 0) {
+                if self.sent.scan_for_ping(written, 0) {
                     self.is_ping_pending = true;
                 }
             }
@@ -111,26 +120,32 @@ impl Hooks for Watchdog {
 
 /// Follows the frame boundaries in one direction of a connection.
 struct FrameScanner {
-    /// The number of bytes before the next header.
-    skipped: usize,
-    /// The part of the next header that has passed.
+    /// The number of bytes that are still to pass before the next frame's header.
+    bytes_to_skip: usize,
+    /// The part of the next header that has passed. A header can be split across reads or writes.
     header: Vec<u8>,
 }
 
 impl FrameScanner {
-    /// Creates a scanner for a stream whose first frame follows `skipped` other bytes.
-    fn after(skipped: usize) -> Self {
+    /// Creates a scanner for a stream whose first frame follows `bytes_to_skip` other bytes.
+    fn after(bytes_to_skip: usize) -> Self {
         let header = Vec::with_capacity(HEADER_BYTES);
-        Self { skipped, header }
+        Self {
+            bytes_to_skip,
+            header,
+        }
     }
 
-    /// Scans the next bytes, and returns whether they complete the header of a ping whose
-    /// acknowledgement flag is `ack`.
-    fn has_ping(&mut self, mut bytes: &[u8], ack: u8) -> bool {
+    /// Advances over `bytes`, and returns whether they complete the header of a ping frame. `ack`
+    /// is `ACK` to look for an acknowledgement, or 0 to look for a ping itself.
+    ///
+    /// Every byte of the stream must be passed exactly once, or the frame boundaries are lost.
+    fn scan_for_ping(&mut self, mut bytes: &[u8], ack: u8) -> bool {
         let mut is_found = false;
         while !bytes.is_empty() {
-            let skipped = self.skipped.min(bytes.len());
-            self.skipped -= skipped;
+            // Skip the rest of the current frame, and then collect the header of the next one.
+            let skipped = self.bytes_to_skip.min(bytes.len());
+            self.bytes_to_skip -= skipped;
             let wanted = (HEADER_BYTES - self.header.len()).min(bytes.len() - skipped);
             self.header.extend(&bytes[skipped..skipped + wanted]);
             bytes = &bytes[skipped + wanted..];
@@ -141,7 +156,7 @@ impl FrameScanner {
                 if kind == PING && flags & ACK == ack {
                     is_found = true;
                 }
-                self.skipped = u32::from_be_bytes([0, high, middle, low]) as usize;
+                self.bytes_to_skip = u32::from_be_bytes([0, high, middle, low]) as usize;
                 self.header.clear();
             }
         }

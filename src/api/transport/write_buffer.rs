@@ -1,9 +1,16 @@
 //! Write coalescing for connections.
 //!
 //! The HTTP/2 library writes each piece of data separately on every poll, which costs nearly one
-//! system call per response. This module buffers writes until the poll ends and, if more responses
-//! are pending, until the other ready tasks have run. Data that does not fit in the buffer is not
-//! copied, but follows the buffer in one vectored write.
+//! system call per response. So a connection is split into two halves that share a buffer:
+//!
+//! - The library writes to a `CoalescingIo`, which only appends to the buffer, and reports a flush
+//!   as done without sending anything.
+//! - A `Driver` polls the library's future, and sends the buffer after each poll. If calls are
+//!   still being handled, it first lets the other ready tasks run once, so that their responses
+//!   share the system call.
+//!
+//! Data that does not fit in the buffer is not copied, but follows the buffer in one vectored
+//! write.
 
 use parking_lot::Mutex;
 use std::future::poll_fn;
@@ -26,7 +33,7 @@ pub(crate) fn coalesce<T>(io: T) -> (CoalescingIo<T>, Driver<T>) {
     let state = Arc::new(Mutex::new(State {
         io,
         waiting: Vec::new(),
-        passed: 0,
+        written_bytes: 0,
         is_flushing: false,
         is_driven: true,
         failure: None,
@@ -45,18 +52,19 @@ struct State<T> {
     /// The buffered bytes.
     waiting: Vec<u8>,
     /// The number of bytes at the start of `waiting` that have already been written to `io`.
-    passed: usize,
+    written_bytes: usize,
     /// Whether the inner stream still holds bytes that the socket has not accepted, as TLS can.
     is_flushing: bool,
-    /// Whether a driver writes the buffer. If not, flushing does.
+    /// Whether the driver still runs. Once it has ended, a flush has to write the buffer itself.
     is_driven: bool,
-    /// A write error that has not been reported yet.
+    /// The error of the driver's last write. The library took that data for sent when it was
+    /// buffered, so it gets the error from its next read, write or flush.
     failure: Option<io::Error>,
 }
 
 impl<T: AsyncWrite + Unpin> State<T> {
     /// Returns the error of the driver's last write, if it has not been reported yet.
-    fn check(&mut self) -> io::Result<()> {
+    fn take_failure(&mut self) -> io::Result<()> {
         match self.failure.take() {
             Some(error) => Err(error),
             None => Ok(()),
@@ -71,14 +79,14 @@ impl<T: AsyncWrite + Unpin> State<T> {
     ) -> Poll<io::Result<usize>> {
         self.is_flushing = true;
         loop {
-            let buffered = &self.waiting[self.passed..];
+            let buffered = &self.waiting[self.written_bytes..];
             let all_slices = [&[IoSlice::new(buffered)], slices].concat();
             match ready!(Pin::new(&mut self.io).poll_write_vectored(context, &all_slices))? {
                 0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
-                written if written <= buffered.len() => self.passed += written,
+                written if written <= buffered.len() => self.written_bytes += written,
                 written => {
                     let taken = written - buffered.len();
-                    self.passed = 0;
+                    self.written_bytes = 0;
                     self.waiting.clear();
                     return Poll::Ready(Ok(taken));
                 }
@@ -88,15 +96,15 @@ impl<T: AsyncWrite + Unpin> State<T> {
 
     /// Writes the buffer to the inner stream and flushes it.
     fn poll_write_buffer(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        while self.passed < self.waiting.len() {
+        while self.written_bytes < self.waiting.len() {
             let io = Pin::new(&mut self.io);
-            match ready!(io.poll_write(context, &self.waiting[self.passed..]))? {
+            match ready!(io.poll_write(context, &self.waiting[self.written_bytes..]))? {
                 0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
-                written => self.passed += written,
+                written => self.written_bytes += written,
             }
         }
 
-        self.passed = 0;
+        self.written_bytes = 0;
         self.waiting.clear();
         self.waiting.shrink_to(KEPT_BYTES_MAX);
 
@@ -127,14 +135,18 @@ impl<T: AsyncWrite + Unpin> Driver<T> {
             } else if state.waiting.is_empty() && !state.is_flushing {
                 return polled;
             } else if !has_waited && has_pending_calls() {
-                // A task that wakes itself is scheduled after the tasks that are already ready.
+                // More responses may be about to be written, so the buffer is held back for one
+                // poll. A task that wakes itself is scheduled after the tasks that are already
+                // ready, which gives the handlers of those calls a chance to finish.
                 has_waited = true;
                 context.waker().wake_by_ref();
                 return polled;
             }
             has_waited = false;
 
-            // Write even if this task's cooperative budget is spent.
+            // Tokio makes I/O return `Pending` once a task has done much work in one poll.
+            // `serving` may have used up that budget, which must not delay the responses it has
+            // buffered.
             let writing = pin!(unconstrained(poll_fn(
                 |context| state.poll_write_buffer(context)
             )));
@@ -156,7 +168,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for CoalescingIo<T> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let state = &mut *self.0.lock();
-        state.check()?;
+        state.take_failure()?;
         Pin::new(&mut state.io).poll_read(context, buffer)
     }
 }
@@ -176,7 +188,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
         slices: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let state = &mut *self.0.lock();
-        state.check()?;
+        state.take_failure()?;
         let bytes: usize = slices.iter().map(|slice| slice.len()).sum();
         if state.waiting.len() + bytes > WAITING_BYTES_MAX {
             return state.poll_write_through(context, slices);
@@ -194,7 +206,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
 
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let state = &mut *self.0.lock();
-        state.check()?;
+        state.take_failure()?;
         if state.is_driven {
             return Poll::Ready(Ok(()));
         }
@@ -203,7 +215,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for CoalescingIo<T> {
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         let state = &mut *self.0.lock();
-        state.check()?;
+        state.take_failure()?;
         ready!(state.poll_write_buffer(context))?;
         Pin::new(&mut state.io).poll_shutdown(context)
     }
