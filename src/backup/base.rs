@@ -98,7 +98,8 @@ pub(super) fn open(archive: &Archive, keys: &Identities, base: &Base) -> Result<
         copied.with_context(|| format!("cannot unpack {}", base.object))
     });
 
-    // Corruption looks like a wrong key or a bad compression, so the hash is reported first.
+    // A corrupt object makes the decoder fail as if the key were wrong or the compression invalid.
+    // So the hash is checked before the decoder's error is returned, to report the real cause.
     download.finish(base)?;
     decoded?;
     Ok(SnapshotReader::new(database(&copy.file)?.0)?)
@@ -114,7 +115,8 @@ struct Download {
     body: Box<dyn Read>,
     hash: digest::Context,
     bar: ProgressBar,
-    /// The store's error, which must not be taken for the end of a truncated object.
+    /// The error with which the store has cut the download short. Without it, `finish` would find a
+    /// wrong hash, and report an intact object as corrupt.
     failure: Option<ArchiveError>,
 }
 
@@ -126,7 +128,10 @@ impl Download {
         Ok(Self {
             body: match response.payload {
                 GetResultPayload::File(file, _) => Box::new(file),
-                GetResultPayload::Stream(chunks) => Box::new(Body(Bytes::new(), chunks)),
+                GetResultPayload::Stream(chunks) => Box::new(Body {
+                    chunk: Bytes::new(),
+                    chunks,
+                }),
             },
             hash: digest::Context::new(&digest::SHA256),
             bar,
@@ -134,6 +139,7 @@ impl Download {
         })
     }
 
+    /// Reads the rest of the object, and fails unless it has the hash that `base` records.
     fn finish(mut self, base: &Base) -> Result<(), ArchiveError> {
         // The hash covers the whole object, so whatever the caller has left is read now.
         let mut buffer = vec![0; BUFFER_BYTES];
@@ -159,12 +165,17 @@ impl Read for Download {
     }
 }
 
-/// The rest of a response's current chunk, and its further chunks.
-struct Body(Bytes, BoxStream<'static, object_store::Result<Bytes>>);
+/// A blocking reader of a response's body.
+struct Body {
+    /// The unread part of the current chunk.
+    chunk: Bytes,
+    /// The chunks after that one.
+    chunks: BoxStream<'static, object_store::Result<Bytes>>,
+}
 
 impl Read for Body {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let Self(chunk, chunks) = self;
+        let Self { chunk, chunks } = self;
         while chunk.is_empty() {
             match Handle::current().block_on(chunks.try_next()) {
                 Ok(Some(next)) => *chunk = next,

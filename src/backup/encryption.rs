@@ -40,8 +40,9 @@ pub(crate) struct Recipients {
     keys: Vec<Box<dyn Recipient + Send + Sync>>,
     /// Identifies the keys without revealing them.
     pub(crate) id: Option<String>,
-    /// The key for fingerprints of values. A reader of the archive who lacks the public keys cannot
-    /// test guesses of a value.
+    /// The key for the fingerprints in segment headers, which is made from the public keys. Headers
+    /// are not encrypted, so a plain hash of a change would let any reader of the archive test
+    /// guesses of its value. With this key, the reader would need the public keys for that.
     pub(super) fingerprint_key: hmac::Key,
 }
 

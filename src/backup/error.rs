@@ -143,6 +143,9 @@ impl ArchiveError {
     }
 
     /// Returns whether the error lasts until the process is started with other variables.
+    ///
+    /// Temporary credentials in `AWS_SESSION_TOKEN` cannot be renewed while the process runs, so no
+    /// retry helps once they have expired.
     pub(super) fn needs_restart(&self) -> bool {
         let has_token =
             std::env::var_os("AWS_SESSION_TOKEN").is_some_and(|token| !token.is_empty());
@@ -176,8 +179,11 @@ impl From<object_store::Error> for ArchiveError {
     }
 }
 
-/// The cause of a failed request. It is not a `source` of the [`ArchiveError`], because a broken
-/// pipe among the sources counts as success, and because their texts can hold a credential.
+/// The cause of a failed request. It is deliberately not a `source` of the [`ArchiveError`].
+///
+/// A command counts as successful if the sources of its error include a broken pipe, as they do
+/// when its output is piped to `head`. A broken connection to the store must not pass for that.
+/// The texts of the sources can also hold a credential, which the `Display` of this type removes.
 #[derive(Debug, Clone)]
 pub(crate) struct StoreError(Arc<dyn Error + Send + Sync>);
 

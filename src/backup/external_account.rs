@@ -1,4 +1,8 @@
 //! Gets Google's access tokens by workload identity federation, which `object_store` lacks.
+//!
+//! The workload has a *subject token* from another issuer, such as Kubernetes. Google's Security
+//! Token Service exchanges it for an access token. If the configuration names a service account,
+//! a second request exchanges that token for one of the service account.
 
 use super::Time;
 use super::http::{BoxError, Connector, failure_of};
@@ -16,7 +20,7 @@ use tonic::async_trait;
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 const GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const TOKEN_TYPE: &str = "urn:ietf:params:oauth:token-type:access_token";
-/// The lifetime of a token unless its response names another. Half of it is used.
+/// The longest lifetime that is assumed for a token, and the default if its response names none.
 const LIFETIME_SECONDS: u64 = 3600;
 
 type Result<T> = std::result::Result<T, BoxError>;
@@ -26,8 +30,14 @@ type Result<T> = std::result::Result<T, BoxError>;
 pub(super) struct ExternalAccount {
     config: Value,
     client: HttpClient,
-    /// The access token, and when to replace it.
-    token: Mutex<Option<(Arc<GcpCredential>, Instant)>>,
+    token: Mutex<Option<CachedToken>>,
+}
+
+#[derive(Debug)]
+struct CachedToken {
+    credential: Arc<GcpCredential>,
+    /// When to replace the token, which is after half of its lifetime.
+    refresh_at: Instant,
 }
 
 /// Returns the string that a JSON pointer selects.
@@ -136,16 +146,18 @@ impl CredentialProvider for ExternalAccount {
 
     async fn get_credential(&self) -> object_store::Result<Arc<GcpCredential>> {
         let mut token = self.token.lock().await;
-        if let Some((credential, _)) = token
-            .as_ref()
-            .filter(|(_, refresh_at)| Instant::now() < *refresh_at)
+        if let Some(cached) = token.as_ref()
+            && Instant::now() < cached.refresh_at
         {
-            return Ok(credential.clone());
+            return Ok(cached.credential.clone());
         }
 
         let (bearer, seconds) = self.fetch().await.map_err(failure_of("GCS"))?;
         let refresh_at = Instant::now() + Duration::from_secs(seconds) / 2;
-        let (credential, _) = token.insert((GcpCredential { bearer }.into(), refresh_at));
-        Ok(credential.clone())
+        let cached = token.insert(CachedToken {
+            credential: Arc::new(GcpCredential { bearer }),
+            refresh_at,
+        });
+        Ok(cached.credential.clone())
     }
 }

@@ -82,9 +82,11 @@ fn client_options() -> ClientOptions {
     ClientOptions::new().with_allow_http(true)
 }
 
-/// Returns the retry policy of `object_store`. It retries only a few times, so that errors appear
-/// quickly; `backup run` and `retries.rs` add their own attempts. A retry repeats the signature of
-/// its request, which S3 accepts for 15 minutes.
+/// Returns the retry policy of `object_store`.
+///
+/// It retries only a few times, so that errors appear quickly; `backup run` and `retries.rs` add
+/// their own attempts. A retry reuses the signature of the first request, which S3 accepts for 15
+/// minutes, so the timeout has to stay below that.
 fn retries() -> RetryConfig {
     RetryConfig {
         max_retries: 4,
@@ -187,7 +189,8 @@ impl CredentialArgs {
             }
         }
 
-        // A bucket with Object Lock refuses an upload without a checksum.
+        // A bucket with Object Lock refuses an upload without a checksum. So one is sent, unless
+        // the user has chosen an algorithm, or has asked for checksums only where required.
         let calculation = variable(variables, "AWS_REQUEST_CHECKSUM_CALCULATION");
         let is_declined =
             calculation.is_some_and(|when| when.eq_ignore_ascii_case("when_required"));
@@ -248,6 +251,7 @@ impl CredentialArgs {
 }
 
 fn local(path: &Path) -> Result<Store> {
+    // This only checks that the directory exists and can be read.
     path.read_dir()?;
     let store = LocalFileSystem::new_with_prefix(path)?;
     Ok(Arc::new(store.with_fsync(true)))

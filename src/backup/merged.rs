@@ -1,6 +1,9 @@
-//! The format of a merged object: a line with the format and the size of a table, the compressed
-//! table, and the records of consecutive segments. The table has the two lines of each segment's
-//! header, and a line with the size of its records.
+//! The format of a merged object, which holds consecutive segments. It has three parts:
+//!
+//! 1. A line such as `kvtool-merged 2 1234`, with the format and the size of the next part.
+//! 2. The compressed *table*. For each segment, it has the two lines of the header and a line with
+//!    the size of the records. A reader that needs only headers can stop after it.
+//! 3. The records of all segments, one after another.
 //!
 //! The segments are unchanged, so merging needs no key and keeps the chain of hashes.
 
@@ -89,8 +92,8 @@ fn decode_into(
     let mut table = Bytes::from(table);
     let mut records = bytes.slice(table_range.end..);
     for number in span.first..=span.last {
-        // `parse` returns all that follows the header as records. Here, that is the rest of the
-        // table.
+        // `parse` expects a single segment, and so returns all that follows the header as its
+        // records. Here that is really the rest of the table, which begins with the records' size.
         let mut segment = Segment::parse(&object, number, &table)?;
         table = std::mem::take(&mut segment.records);
         let (size, line_bytes) = first_line(&table).ok_or_else(corrupt)?;

@@ -188,9 +188,12 @@ impl Segment {
     }
 }
 
-/// An entry of a segment. It holds either changes of keys, or an observation of the leases or of
-/// the users and roles, which have no revisions. A revision can span several records, but not
-/// several segments.
+/// An entry of a segment, which is one of two kinds:
+///
+/// - Changes of keys, in `changes`, with the TTLs of their leases. A revision can span several
+///   records, but not several segments.
+/// - An *observation*: what the backup found when it polled the leases or the users and roles.
+///   Those change without a revision, so `revision` and `millis` say when it was made.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Record {
     /// A deletion has the version 0.
@@ -223,7 +226,8 @@ impl Record {
         let _ = self.encode(records);
     }
 
-    /// Like [`write`](Self::write), but splits very many changes, because a restore holds a whole record.
+    /// Like [`write`](Self::write), but writes very many changes as several records. A restore
+    /// decodes one whole record at a time, so this limits the memory that it needs.
     pub(super) fn write_in_parts(mut self, records: &mut Vec<u8>) {
         let mut changes = std::mem::take(&mut self.changes).into_iter();
         loop {

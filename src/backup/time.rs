@@ -26,7 +26,8 @@ const ZONE_DIRECTORIES: [&str; 4] = [
 pub(crate) struct Time(DateTime<Utc>);
 
 impl Time {
-    /// Returns the next whole millisecond, so that a displayed time is the stored one.
+    /// Returns the current time, rounded up to a whole millisecond. Times are displayed in
+    /// milliseconds, so one that a user copies from the output is exactly the stored one.
     pub(crate) fn now() -> Self {
         Self::from_millis(Utc::now().timestamp_millis() + 1)
     }
@@ -61,8 +62,9 @@ impl FromStr for Time {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let time = parse(text, Local::now()).map(Self)?;
 
-        // An unknown zone in `TZ` matters only if the text depends on the zone. It does not if it
-        // has an offset or counts back from now, and then two different zones give the same time.
+        // If `TZ` names an unknown zone, chrono silently uses another, and `14:03` could be off by
+        // hours. That does not matter for `14:03 +01:00` or `10m ago`. To find out whether the text
+        // depends on the zone, it is parsed in two different zones, and the results are compared.
         let in_zone = |hours| {
             let zone = FixedOffset::east_opt(hours * 3600)?;
             parse(text, time.0.with_timezone(&zone)).ok()
@@ -80,7 +82,8 @@ impl FromStr for Time {
 /// Returns whether chrono understands this value of `TZ`. Otherwise it silently uses another zone.
 fn is_known_zone(zone: &str) -> bool {
     let name = zone.strip_prefix(':').unwrap_or(zone);
-    // A rule such as `CET-1CEST` has an offset after its first name.
+    // `TZ` can also hold a POSIX rule instead of a zone's name. A rule begins with at least three
+    // letters and an offset, as in `CET-1CEST`, or with a name in angle brackets, as in `<+03>-3`.
     let after_name = zone.trim_start_matches(|c: char| c.is_ascii_alphabetic());
     let is_rule = zone.len() >= after_name.len() + 3
         && after_name.starts_with(|c| "+-0123456789".contains(c));

@@ -79,6 +79,8 @@ impl Cleanup {
         }
     }
 
+    /// Returns whether the benchmark has written `kv`. A key that only parses as an index is not
+    /// enough: `bench/42` has the index 42, but the benchmark's own key may be `bench/000042`.
     fn is_written(&self, kv: &KeyValue) -> bool {
         let index = self.keys.index_of(&kv.key);
         kv.mod_revision > self.revision

@@ -44,6 +44,14 @@ pub struct Cluster {
     is_first_in_batch: bool,
 }
 
+/// The outcome of preparing a put.
+enum Preparation {
+    /// The put is in the transaction, which can now be committed.
+    Ready,
+    /// The key has this revision instead of the expected one, so nothing was written.
+    Mismatch(i64),
+}
+
 impl Cluster {
     /// Connects and creates the directory.
     pub async fn open(options: &Options, is_first_in_batch: bool) -> Result<Self> {
@@ -134,9 +142,13 @@ impl Cluster {
         loop {
             let prepared = self.prepare(&transaction, key, value, expected).await;
             match prepared {
-                // The put is in the transaction, which can now be committed.
-                Ok(None) => {}
-                Ok(Some(conflict)) => return Ok(conflict),
+                Ok(Preparation::Ready) => {}
+                Ok(Preparation::Mismatch(revision)) => {
+                    return Ok(PutIf {
+                        succeeded: false,
+                        revision,
+                    });
+                }
                 Err(error) => {
                     transaction = transaction.on_error(error).await?;
                     continue;
@@ -156,15 +168,14 @@ impl Cluster {
         }
     }
 
-    /// Adds one put to a transaction. Returns the conflict instead if the revision is not
-    /// `expected`.
+    /// Adds one put to a transaction, unless the key's revision differs from `expected`.
     async fn prepare(
         &self,
         transaction: &Transaction,
         key: &Bytes,
         value: &Bytes,
         expected: Option<i64>,
-    ) -> Result<Option<PutIf>, FdbError> {
+    ) -> Result<Preparation, FdbError> {
         if self.is_first_in_batch {
             transaction.set_raw_option(FIRST_IN_BATCH, None)?;
         }
@@ -172,14 +183,11 @@ impl Cluster {
         let stored = transaction.get(&self.layout.current(key), false).await?;
         let revision = stored.as_deref().map_or(0, revision_of);
         if expected.is_some_and(|expected| expected != revision) {
-            return Ok(Some(PutIf {
-                succeeded: false,
-                revision,
-            }));
+            return Ok(Preparation::Mismatch(revision));
         }
 
         self.write(transaction, 0, key, value, stored.as_deref());
-        Ok(None)
+        Ok(Preparation::Ready)
     }
 
     /// Writes the three records of a put at `position` within the transaction: the key's current
@@ -239,8 +247,10 @@ fn stamped_key(key: &[u8]) -> Vec<u8> {
     [key, &position.to_le_bytes()].concat()
 }
 
-/// Derives a revision from a versionstamp by dropping its first two bytes, which stay constant for
-/// years.
+/// Derives a revision from the versionstamp with which `record` begins.
+///
+/// A versionstamp has ten bytes, and a revision has eight. The two highest bytes are dropped, since
+/// they stay constant for years.
 fn revision_of(record: &[u8]) -> i64 {
     let low_bytes = record
         .get(2..STAMP_BYTES)

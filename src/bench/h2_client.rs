@@ -169,6 +169,9 @@ impl H2Channel {
         let (requests, mut connection) = opened.map_err(|error| error_chain(&error))?;
         let pings = connection.ping_pong();
 
+        // With several calls in flight, their responses tend to arrive together, and each prompts a
+        // new request. The driver then delays its write, so that those share one system call. A
+        // lone call has no other request to wait for.
         let awaiting_headers = PendingCalls::default();
         let calls = awaiting_headers.clone();
         let driven = driver.drive(connection, move || calls.count() > 1);
@@ -214,7 +217,7 @@ impl H2Channel {
         future::poll_fn(|cx| self.requests.poll_ready(cx)).await?;
         let (response, mut stream) = self.begin(head)?;
         stream.send_data(message, true)?;
-        Ok(self.waiting(response))
+        Ok(self.track_response(response))
     }
 
     /// Starts a call with the current token.
@@ -231,7 +234,7 @@ impl H2Channel {
     }
 
     /// Wraps the response future of a call that has been sent, and counts the call as pending.
-    fn waiting(&self, response: ResponseFuture) -> PendingResponse {
+    fn track_response(&self, response: ResponseFuture) -> PendingResponse {
         PendingResponse {
             response,
             _call: self.awaiting_headers.begin(),
@@ -280,7 +283,10 @@ async fn keep_alive(
     }
 }
 
-/// Sends a request body. The last chunk carries END_STREAM if the end is already known.
+/// Sends a request body.
+///
+/// It reads one chunk ahead if that needs no wait. The last chunk can then carry END_STREAM, which
+/// saves an empty frame at the end of the request.
 async fn upload(mut body: Body, mut stream: SendStream<Bytes>) -> Result<(), Status> {
     let mut chunk = next_chunk(&mut body).await?;
     while let Some(data) = chunk {
@@ -341,7 +347,7 @@ impl Service<Request<Body>> for H2Channel {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         match self.send(request) {
-            Ok(response) => self.waiting(response).left_future(),
+            Ok(response) => self.track_response(response).left_future(),
             Err(status) => future::err(status).right_future(),
         }
     }

@@ -7,9 +7,9 @@ use bytes::Bytes;
 use rand::{RngExt, SeedableRng, rngs::SmallRng, seq::SliceRandom};
 use std::ops::Range;
 
-/// The limits on the random pool that values are sliced from. It is small enough for the CPU cache
-/// where possible, and grows with the values so that neighbors rarely overlap and cannot be
-/// compressed together.
+/// Each value is a slice of one pool of random bytes. The pool has the size of `POOL_VALUES`
+/// values, within these limits. A small pool stays in the CPU's cache. But in one that is too
+/// small, consecutive values would often overlap, and a store could compress them together.
 const POOL_BYTES_MIN: usize = 1 << 20;
 const POOL_BYTES_MAX: usize = 16 << 20;
 const POOL_VALUES: usize = 4096;

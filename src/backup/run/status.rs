@@ -26,12 +26,13 @@ pub(crate) struct Status {
 struct State {
     newest: Newest,
     base_time: Time,
+    /// Whether this process is recording the source, rather than connecting or waiting.
     is_active: bool,
     errors: u64,
     /// The number of losses, once the archive has been checked.
     problems: Option<usize>,
-    /// When a read last found a loss, which a listing may not show.
-    damaged_at: Option<Instant>,
+    /// When a read last found a missing or corrupt object, which a listing may not show.
+    loss_found_at: Option<Instant>,
     warned_at: Option<Instant>,
 }
 
@@ -57,8 +58,9 @@ impl Status {
         self.whole.is_some()
     }
 
-    /// Combines the states of the tenants' backups by taking the worst of each value. An idle
-    /// tenant needs no new base.
+    /// Combines the states of the tenants' backups: the oldest restorable point, the oldest base
+    /// and the sum of the problems. The base of a tenant whose backup is not running is left out,
+    /// because an idle tenant gets no new bases, and its base's age would grow without limit.
     pub(super) fn summarize<'a>(&self, parts: impl Iterator<Item = &'a Self>) {
         let mut time = Time::now();
         let mut base_time = Time::now();
@@ -97,12 +99,15 @@ impl Status {
         self.state.lock().is_active = is_active;
     }
 
-    /// Records the number of lost objects that a listing shows. A loss that only a read has found
-    /// counts as one problem until `keep` has passed.
+    /// Records the number of lost objects that a listing shows.
+    ///
+    /// A corrupt object looks normal in a listing, so the next listing would reset the count to 0
+    /// although the object is still corrupt. A loss that a read has found therefore counts as one
+    /// problem for the time `keep`, which is how far back restores must reach.
     pub(super) fn set_problems(&self, listed: usize, keep: Duration) {
         let mut state = self.state.lock();
-        let is_damaged = state.damaged_at.is_some_and(|at| at.elapsed() < keep);
-        let found_by_reads = usize::from(is_damaged);
+        let has_recent_loss = state.loss_found_at.is_some_and(|at| at.elapsed() < keep);
+        let found_by_reads = usize::from(has_recent_loss);
         state.problems = Some(listed.max(found_by_reads));
     }
 
@@ -129,7 +134,7 @@ impl Status {
         let error = error.into();
         if error.data_loss().is_some() {
             let mut state = self.state.lock();
-            state.damaged_at = Some(Instant::now());
+            state.loss_found_at = Some(Instant::now());
             state.problems = state.problems.max(Some(1));
         }
 
