@@ -1,4 +1,8 @@
 //! Takes a snapshot of the source and stores it as a base.
+//!
+//! A *fingerprint* is a hash of the changes of one revision. A backup that resumes reads its last
+//! revision again and compares the two, to notice a source with another history. The log of a new
+//! timeline has no changes yet, so its first fingerprint has to come from the snapshot.
 
 use super::Backup;
 use super::changes::{fingerprint, revision_bytes_max};
@@ -55,8 +59,10 @@ pub(super) async fn store(
     Ok((base, fingerprint))
 }
 
-/// Reads the revision, the auth state and the fingerprint of a base from its file, because the source
-/// may have moved on since any request.
+/// Reads the revision, the auth state and the fingerprint of a base from its file.
+///
+/// Asking the source would not do. It keeps taking writes, so the response to another request can
+/// describe an earlier or a later state than the snapshot has.
 fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<String>)> {
     let reader = SnapshotReader::new(database(file)?.0)?;
     // Find the highest revision in the file, and collect its changes for the fingerprint.
@@ -75,7 +81,8 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
             last_bytes += held_bytes(&change.kv);
             last_changes.push(change.kv);
         }
-        // The watch could not hold this revision for a comparison, so it gets no fingerprint.
+        // A resumed backup could not hold so large a revision in memory to compare it, so the
+        // revision gets no fingerprint.
         if last_bytes > revision_bytes_max() {
             last_changes.clear();
         }
@@ -89,7 +96,8 @@ fn read_contents(file: &File, recipients: &Recipients) -> Result<(Base, Option<S
         ..Base::default()
     };
 
-    // A file that is compacted at its last revision may lack some of its changes.
+    // If the file is compacted at its last revision, some changes of that revision may be gone. A
+    // fingerprint of the rest would not match, and would suggest another history.
     if revision <= reader.compacted {
         return Ok((base, None));
     }
