@@ -20,8 +20,13 @@ const WAITING_MAX: usize = 4096;
 /// The limit on bytes per sync, which the last record may exceed.
 const SYNCED_BYTES_MAX: usize = 8 << 20;
 
-/// A key, its value, and the channel to notify once they are durable.
-type Record = (Bytes, Bytes, oneshot::Sender<()>);
+/// A write that waits for the log thread.
+struct Record {
+    key: Bytes,
+    value: Bytes,
+    /// Notified once the key and value have been synced.
+    durable: oneshot::Sender<()>,
+}
 
 /// A handle to the log thread.
 pub struct Log(mpsc::Sender<Record>);
@@ -49,8 +54,13 @@ impl Log {
     /// Appends a key and value, and waits until they are durable.
     pub async fn write(&self, key: Bytes, value: Bytes) -> Result<()> {
         let (durable_sender, durable_receiver) = oneshot::channel();
+        let record = Record {
+            key,
+            value,
+            durable: durable_sender,
+        };
         // Both fail only after a write error, which the log thread has already reported.
-        self.0.send((key, value, durable_sender)).await?;
+        self.0.send(record).await?;
         Ok(durable_receiver.await?)
     }
 }
@@ -61,11 +71,12 @@ fn write_loop(file: &File, mut records: mpsc::Receiver<Record>) {
     let mut waiters = Vec::new();
     let mut offset = 0;
     while let Some(first) = records.blocking_recv() {
+        // Add the records that are already waiting, so that they all share one sync.
         let mut next = Some(first);
-        while let Some((key, value, waiter)) = next {
-            bytes.extend_from_slice(&key);
-            bytes.extend_from_slice(&value);
-            waiters.push(waiter);
+        while let Some(record) = next {
+            bytes.extend_from_slice(&record.key);
+            bytes.extend_from_slice(&record.value);
+            waiters.push(record.durable);
             if bytes.len() >= SYNCED_BYTES_MAX {
                 break;
             }

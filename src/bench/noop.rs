@@ -111,11 +111,11 @@ struct State {
     kvs: Vec<KeyValue>,
     value: Bytes,
     revision: AtomicI64,
-    /// The ID of the next lease.
-    leases: AtomicI64,
+    next_lease_id: AtomicI64,
     watchers: Mutex<Vec<Watcher>>,
     /// The number of watchers, which puts read without taking the lock.
     watching: AtomicUsize,
+    /// The storage of the bare server. The no-op server has none.
     storage: Option<BareStorage>,
 }
 
@@ -150,7 +150,7 @@ impl Noop {
             kvs: (0..keys.count()).map(kv).collect(),
             value: value.clone(),
             revision: AtomicI64::new(1),
-            leases: AtomicI64::new(1),
+            next_lease_id: AtomicI64::new(1),
             watchers: Mutex::default(),
             watching: AtomicUsize::new(0),
             storage,
@@ -166,6 +166,8 @@ impl Noop {
         })
     }
 
+    /// Responds to a range request. Only the bare server's reads of single keys see earlier writes.
+    /// On the no-op server, every single key appears to exist. A list returns the simulated keys.
     fn read(&self, request: &RangeRequest) -> RangeResponse {
         let mut response = RangeResponse {
             header: self.header(),
@@ -231,7 +233,7 @@ impl Noop {
     }
 
     /// Runs the success branch of a transaction, without evaluating its comparisons.
-    async fn run(&self, request: TxnRequest) -> GrpcResult<TxnResponse> {
+    async fn run_txn(&self, request: TxnRequest) -> GrpcResult<TxnResponse> {
         let mut responses = Vec::new();
         for op in request.success {
             let response = match op.request {
@@ -255,8 +257,11 @@ impl Noop {
         })
     }
 
-    /// Completes `work` inline if it cannot block. Otherwise boxes it, to keep the future of every
-    /// call small.
+    /// Completes `work` inline if it cannot block, and boxes it otherwise.
+    ///
+    /// A write waits only for the bare server's log or for a watcher's queue. Returning its future
+    /// directly would make the future of every call large, and always boxing it would add an
+    /// allocation to every call. Either would lower the upper bound that this server measures.
     fn inline_or_boxed<'a, T: Send + 'a>(
         &self,
         work: impl Future<Output = GrpcResult<T>> + Send + 'a,
@@ -266,6 +271,7 @@ impl Noop {
             return Either::Right(work.boxed());
         }
 
+        // The write can block after all if the first watcher has appeared since the check above.
         let result = work.now_or_never().unwrap_or_else(|| {
             Err(Status::unavailable(
                 "a watcher was created during the request",
@@ -406,7 +412,8 @@ impl KvHandler for Noop {
         _: RequestContext,
         request: TxnRequest,
     ) -> impl Future<Output = GrpcResult<Reply<TxnResponse>>> + Send {
-        self.inline_or_boxed(self.run(request)).map_ok(Reply::Whole)
+        self.inline_or_boxed(self.run_txn(request))
+            .map_ok(Reply::Whole)
     }
 }
 
@@ -440,7 +447,7 @@ impl Kv for Noop {
     }
 
     async fn txn(&self, request: Request<TxnRequest>) -> GrpcResult<Response<TxnResponse>> {
-        Ok(Response::new(self.run(request.into_inner()).await?))
+        Ok(Response::new(self.run_txn(request.into_inner()).await?))
     }
 
     async fn compact(
@@ -510,7 +517,7 @@ impl Lease for Noop {
     ) -> GrpcResult<Response<LeaseGrantResponse>> {
         Ok(Response::new(LeaseGrantResponse {
             header: self.header(),
-            id: self.0.leases.fetch_add(1, Ordering::Relaxed),
+            id: self.0.next_lease_id.fetch_add(1, Ordering::Relaxed),
             ttl: request.get_ref().ttl,
             ..LeaseGrantResponse::default()
         }))

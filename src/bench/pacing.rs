@@ -1,4 +1,9 @@
 //! Decides when a client may send its next request, and when the run ends.
+//!
+//! The clients of one thread share a `Gate`, and take a `Ticket` from it before each request.
+//! Without a rate, a ticket is due at once. With a rate, ticket `n` is due `n / rate` seconds after
+//! the start, even if no client is free to take it until later. Tickets that are due during the
+//! warm-up are issued like the others, but do not count toward the limit.
 
 use super::{
     plan::Limit,
@@ -30,8 +35,8 @@ pub struct Gate {
     start: Instant,
     measured_from: Instant,
     deadline: Option<Instant>,
-    /// The number of measured requests remaining.
-    quota: Cell<u64>,
+    /// The number of measured requests remaining. A run with a time limit starts at `u64::MAX`.
+    remaining: Cell<u64>,
     /// The index of the next ticket.
     next: Cell<u64>,
     /// With a rate, the schedule of the requests and the pacer that releases them.
@@ -52,7 +57,7 @@ impl Gate {
         stop: Arc<Stop>,
     ) -> Self {
         let measured_from = start + warmup;
-        let (quota, deadline) = match limit {
+        let (remaining, deadline) = match limit {
             Limit::Total(total) => (total, None),
             Limit::Time(time) => (u64::MAX, Some(measured_from + time)),
         };
@@ -65,7 +70,7 @@ impl Gate {
             start,
             measured_from,
             deadline,
-            quota: Cell::new(quota),
+            remaining: Cell::new(remaining),
             next: Cell::new(0),
             paced,
             exhausted: Notify::new(),
@@ -91,19 +96,19 @@ impl Gate {
                 tokio::select! {
                     () = pacer.next() => self.start + schedule.due_at(self.next.get()),
                     () = self.exhausted.notified() => return None,
-                    () = self.over() => return None,
+                    () = self.deadline_or_stop() => return None,
                 }
             }
         };
 
         // Check again: another client may have taken the last ticket during the wait.
-        if self.quota.get() == 0 || self.deadline.is_some_and(|deadline| due >= deadline) {
+        if self.remaining.get() == 0 || self.deadline.is_some_and(|deadline| due >= deadline) {
             return None;
         }
 
         if due >= self.measured_from {
-            self.quota.set(self.quota.get() - 1);
-            if self.quota.get() == 0 {
+            self.remaining.set(self.remaining.get() - 1);
+            if self.remaining.get() == 0 {
                 self.exhausted.notify_waiters();
             }
         }
@@ -115,6 +120,9 @@ impl Gate {
 
     /// Returns the number of measured requests that were scheduled but not sent because no client
     /// was free. Omitting them would favor a server that cannot sustain the rate.
+    ///
+    /// For example, at 10 per second, 1 second of warm-up and 2 of measuring schedule 30 requests.
+    /// If 25 tickets were issued, 5 requests are unsent.
     pub fn unsent(&self) -> u64 {
         let (Some((schedule, _)), Some(deadline)) = (&self.paced, self.deadline) else {
             return 0;
@@ -123,6 +131,7 @@ impl Gate {
             return 0;
         }
 
+        // `due_by` includes a request that is due exactly at `end`, so stop a nanosecond short.
         let due_before = |end: Instant| {
             let elapsed = end.duration_since(self.start);
             schedule.due_by(elapsed.saturating_sub(Duration::from_nanos(1)))
@@ -132,21 +141,21 @@ impl Gate {
         due_before(deadline).saturating_sub(sent)
     }
 
-    /// Completes `grace` after the run ends, to limit the wait for requests that never get a
-    /// response.
+    /// Completes `grace` after the deadline or a stop, to limit the wait for requests that never
+    /// get a response. In a run with a total instead of a deadline, only a stop starts that time.
     pub async fn overdue(&self, grace: Duration) {
-        self.over().await;
+        self.deadline_or_stop().await;
         tokio::time::sleep(grace).await;
     }
 
     fn is_over(&self, now: Instant) -> bool {
         self.stop.is_set()
-            || self.quota.get() == 0
+            || self.remaining.get() == 0
             || self.deadline.is_some_and(|deadline| now >= deadline)
     }
 
-    /// Waits for the deadline or a stop. It does not notice that the quota is used up.
-    async fn over(&self) {
+    /// Waits for the deadline or a stop. It does not notice that the last ticket has been issued.
+    async fn deadline_or_stop(&self) {
         match self.deadline {
             // The run ends at the deadline or on a stop, whichever comes first.
             Some(deadline) => {

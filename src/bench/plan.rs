@@ -211,7 +211,9 @@ impl Plan {
         })
     }
 
-    /// Returns the size of the puts that are known in advance, or `None` if the run puts nothing.
+    /// Returns the size of the keys and values that the run is known to put, or `None` if it puts
+    /// nothing. With a duration but no rate, the number of requests is unknown, so only the prefill
+    /// counts.
     pub fn least_written_bytes(&self) -> Option<u64> {
         let put_share = match self.workload {
             Workload::Put | Workload::TxnPut { .. } | Workload::Watch { .. } => 1.0,

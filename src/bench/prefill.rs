@@ -91,7 +91,9 @@ pub fn put(key: Bytes, value: Bytes) -> PutRequest {
     }
 }
 
-/// Writes the keys in one transaction, and returns the mod revision of each.
+/// Writes the keys in one transaction, and returns the mod revision of each. It retries while the
+/// server is at its memory limit, and falls back to single puts if the server rejects such a
+/// transaction.
 pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>, Status> {
     let op = |put: &PutRequest| RequestOp {
         request: Some(Request::RequestPut(put.clone())),
@@ -115,7 +117,8 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
     };
 
     match response {
-        // kine accepts only the transactions of an API server, so the keys are put one by one.
+        // kine, which implements etcd's API on SQL databases, accepts only the transactions that an
+        // API server sends. The keys are then put one by one below.
         Err(status) if status.message().contains("unsupported operations in txn") => {}
         response => {
             let header = response?.into_inner().header.unwrap_or_default();

@@ -1,4 +1,9 @@
 //! Keeps a benchmark from filling the quota of a store that has other data.
+//!
+//! A store that reaches its quota rejects writes, including those of its real clients. So before a
+//! run, the guard checks that the planned bytes fit. The amount that a run writes is often unknown
+//! in advance, so the guard also polls the store's size and stops the run before the store is full.
+//! A store that has only the keys of benchmarks is not guarded.
 
 use super::stop::Stop;
 use super::target::BenchServer;
@@ -35,8 +40,8 @@ impl QuotaGuard {
         Self { is_off, refusal }
     }
 
-    /// Fails if a server with keys outside `prefix` has no room for `planned_bytes`. Otherwise, it
-    /// sets `stop` if such a server comes close to its quota later.
+    /// Fails if a server with keys outside `prefix` has no space for `planned_bytes`. Otherwise, it
+    /// starts a task for each such server, which sets `stop` if it comes close to its quota.
     pub async fn protect(
         &self,
         servers: impl IntoIterator<Item = &BenchServer>,
@@ -51,8 +56,9 @@ impl QuotaGuard {
         for server in servers.into_iter().filter(|server| server.target.is_none()) {
             let dialer = Dialer::new(&server.client)?;
             let mut client = dialer.connect().await?;
-            // The run itself reports a server that does not respond.
-            let Some((mut used, quota)) = usage(&client).await else {
+            // A server without a quota needs no guard. One that does not respond is reported by the
+            // run itself.
+            let Some(Space { mut used, quota }) = read_space(&client).await else {
                 continue;
             };
             if !has_other_keys(&client, prefix).await {
@@ -74,10 +80,10 @@ impl QuotaGuard {
 
                     let previously_used = used;
                     used = status.db_size_in_use.max(0) as u64;
-                    // The store may grow as much again before the next poll shows it.
-                    if let Err(error) =
-                        check(&name, used + used.saturating_sub(previously_used), quota)
-                    {
+                    // The store may grow as much again before the next poll shows it. After a step
+                    // from 70 to 76 MB, for example, the guard checks whether 82 MB would fit.
+                    let expected = used + used.saturating_sub(previously_used);
+                    if let Err(error) = check(&name, expected, quota) {
                         refusal.get_or_init(|| error);
                         stop.set();
                     }
@@ -96,6 +102,7 @@ impl QuotaGuard {
     }
 }
 
+/// Fails if `expected` bytes would fill too much of the quota of the server `name`.
 fn check(name: &str, expected: u64, quota: u64) -> Result<(), Error> {
     if expected <= quota / 100 * FILL_PERCENT_MAX {
         return Ok(());
@@ -111,8 +118,15 @@ fn check(name: &str, expected: u64, quota: u64) -> Result<(), Error> {
     Err(Error::relayed(Code::FailedPrecondition, &message))
 }
 
-/// Returns the bytes in use and the quota, if the server reports one.
-async fn usage(client: &Client) -> Option<(u64, u64)> {
+/// The size of a store and its limit, in bytes.
+struct Space {
+    used: u64,
+    quota: u64,
+}
+
+/// Returns `None` if the server does not respond or reports no quota. The quota comes from the
+/// metrics or, if those cannot be fetched, from the Status RPC.
+async fn read_space(client: &Client) -> Option<Space> {
     let (status, _) = client.status().await.ok()?;
     let quota = match timeout(METRICS_TIMEOUT, Metrics::fetch(client.endpoint())).await {
         Ok(Ok(metrics)) => metrics.quota_bytes(),
@@ -120,11 +134,17 @@ async fn usage(client: &Client) -> Option<(u64, u64)> {
             .ok()
             .filter(|quota| *quota > 0),
     };
-    Some((status.db_size_in_use.max(0) as u64, quota?))
+    Some(Space {
+        used: status.db_size_in_use.max(0) as u64,
+        quota: quota?,
+    })
 }
 
 /// Returns `true` unless the server is known to have only the keys of benchmarks.
 async fn has_other_keys(client: &Client, prefix: &str) -> bool {
+    // Other benchmarks may have left keys elsewhere under `bench/`, so a run under `bench/memory/`
+    // treats all of `bench/` as benchmark data. An empty prefix would cover every key, so it is
+    // treated like the default too.
     let is_default = prefix.is_empty() || prefix.starts_with(DEFAULT_PREFIX);
     let bench_prefix = if is_default { DEFAULT_PREFIX } else { prefix };
     let bench_range = KeyRange::prefix(bench_prefix.as_bytes());

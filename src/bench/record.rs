@@ -1,4 +1,8 @@
 //! The measurements of one generator thread, and their merging across threads.
+//!
+//! A workload can have several *kinds* of operation, each with its own latencies. Its *headline*
+//! kinds are those that count toward the totals. For example, the watch workload measures the put,
+//! each watcher and the last watcher, but only the last watcher counts as an operation.
 
 use hdrhistogram::Histogram;
 use std::{
@@ -35,7 +39,9 @@ pub struct Second {
 /// Everything measured by one thread, or by several once merged.
 #[derive(Debug, Clone)]
 pub struct Record {
+    /// The end of the warm-up. Operations that were due earlier are ignored.
     start: Instant,
+    /// The time of the latest error or completed headline operation.
     end: Instant,
     /// The latencies of each kind of operation.
     kinds: Vec<Histogram<u64>>,
@@ -128,6 +134,8 @@ impl Record {
 
     /// Merges in an earlier run, as if this run had followed it without a pause.
     pub fn prepend(&mut self, mut earlier: Self) {
+        // The earlier run's seconds go first. This run's series is then empty, so that `merge`
+        // copies the joined series instead of summing the two second by second.
         self.start -= earlier.elapsed();
         earlier.series.append(&mut self.series);
         self.merge(earlier);

@@ -48,17 +48,21 @@ pub struct Measured {
 /// A server that is connected and ready for runs.
 pub struct Prepared {
     kind: Kind,
+    /// The server's local processes, whose usage is summed.
     pids: Vec<u32>,
     /// The load generator and the `--watch-pid` processes.
     others: Vec<(String, u32)>,
 }
 
+/// What receives the requests, with the connection that prepares it and cleans it up.
 enum Kind {
+    /// A server with etcd's API, which may be the no-op or bare server.
     Server {
         dialer: Arc<Dialer>,
         client: Box<Client>,
         // Dropping this stops the no-op server.
         noop: Option<Box<Noop>>,
+        /// Deletes the run's keys afterwards, with `--cleanup`.
         cleanup: Option<Cleanup>,
     },
     /// FoundationDB directly, without a server.
@@ -253,8 +257,9 @@ impl Prepared {
         let mut before = None;
         let mut merged: Option<Record> = None;
         let mut tick = tokio::time::interval(PROGRESS_INTERVAL);
-        // Read the initial usage after the warm-up, so that its cost is excluded too.
-        // The timer is set when the workers start.
+        // The requests of the warm-up are not counted, so their CPU time must not be either. The
+        // initial usage is therefore read when the warm-up ends. That time is unknown until all
+        // workers are ready, so the timer starts out as never and is reset then.
         let mut warmup_end = pin!(tokio::time::sleep(Duration::MAX));
 
         while finished < workers {
@@ -290,6 +295,8 @@ impl Prepared {
             }
         }
 
+        // If a process has exited during the run, its usage cannot be read. The latencies are still
+        // worth reporting, so the error is returned next to them instead of in their place.
         let (after, usage_result) = match self.usages() {
             Ok(usages) => (usages, Ok(())),
             Err(error) => (Usages::default(), Err(error)),

@@ -1,4 +1,9 @@
 //! Measures the bytes that a server writes and the disk space that it uses.
+//!
+//! A `Meter` takes one `Reading` before a load and one after it, and their difference is a
+//! `Storage` report. A server may go on flushing and merging files after its last response. Those
+//! writes are part of the load's cost, so each reading first waits for the server to *settle*: to
+//! write almost nothing for the duration of `--settle`.
 
 use super::process::Usage;
 use super::stats::ratio;
@@ -66,8 +71,11 @@ pub struct Reading {
     pub server: Option<Usage>,
     /// The usage of the load generator, followed by that of each `--watch-pid` process.
     others: Vec<(String, Usage)>,
+    /// The allocated size of the `--data-dir` directories or, without any, the database size.
     disk_bytes: Option<u64>,
+    /// The bytes that the devices of those directories have received since the machine started.
     device_bytes: Option<u64>,
+    /// Whether background writes had ended, instead of the wait timing out or being stopped.
     is_settled: bool,
 }
 
@@ -129,7 +137,7 @@ impl Meter<'_> {
 
     /// Waits for background writes to end and reads the counters. Fails if a process has exited or
     /// a directory is unreadable.
-    pub async fn read(&self, stop: &Stop) -> Result<Reading> {
+    pub async fn settle_and_read(&self, stop: &Stop) -> Result<Reading> {
         let message = format!("waiting for the background writes of {}", self.side.name);
         let status_line = progress::status().with_message(message);
 
@@ -161,6 +169,7 @@ impl Meter<'_> {
         sizes.sum()
     }
 
+    /// Reads the counters of the processes and devices. The caller fills in the other fields.
     fn read_processes(&self) -> Result<Reading> {
         let others = self.others.iter();
         let others = others.map(|(name, pid)| Ok((name.clone(), Usage::of(*pid)?)));

@@ -94,6 +94,7 @@ impl Kv {
     }
 }
 
+/// Sends `request` with a copy of the prebuilt `head`, and decodes the response.
 async fn call<Q: Message, A: Message + Default>(
     channel: &mut H2Channel,
     head: &Request<()>,
@@ -102,13 +103,15 @@ async fn call<Q: Message, A: Message + Default>(
     let pending_response = channel
         .send_unary(head.clone(), framed::<Q>(request)?)
         .await?;
+    // The second field counts the call as unfinished, so it must live until the body has been read.
     let (head, ResponseBody(body, _unfinished)) = pending_response.await?.into_parts();
+    // A server that fails a call at once sends the gRPC status in the headers, without a body.
     check(&head.headers)?;
     if !head.status.is_success() {
         let message = format!("the server responded with HTTP status {}", head.status);
         return Err(Status::unknown(message));
     }
-    received(body).await
+    read_response(body).await
 }
 
 /// Encodes a message with its prefix. An owned message is freed here instead of when the response
@@ -126,7 +129,7 @@ fn framed<M: Message>(message: impl Borrow<M>) -> Result<Bytes, Status> {
 }
 
 /// Reads the single message of a response and checks the trailers.
-async fn received<A: Message + Default>(mut body: RecvStream) -> Result<A, Status> {
+async fn read_response<A: Message + Default>(mut body: RecvStream) -> Result<A, Status> {
     // Most responses arrive in one chunk, which needs no copy.
     let mut first_chunk = Bytes::new();
     let mut joined_chunks = BytesMut::new();

@@ -2,7 +2,12 @@
 //!
 //! Every value starts with a random run ID, the put's number and its scheduled time. A watcher can
 //! thus compute the latency from the event alone, even if it arrives before the put's response, and
-//! can ignore events from other writers.
+//! can ignore events from other writers. These three numbers are the value's *stamp*.
+//!
+//! One writer sends the puts, and the watchers are spread over all workers. A put is *in flight*
+//! until its last watcher has received it. The *window* limits how many are: the writer takes a
+//! permit for each put, and the last watcher returns it. Without `--rate`, there is one permit, so
+//! each put is delivered completely before the next is sent.
 
 use super::h2_client::Connection;
 use super::plan::{Plan, Workload};
@@ -58,6 +63,7 @@ const LAST_WATCHER: usize = 2;
 pub struct Fanout {
     /// A random ID that distinguishes this run's puts from others.
     run: u64,
+    /// The time from which the scheduled times in stamps count.
     epoch: Instant,
     /// The number of watchers that receive each put.
     expected: u64,
@@ -116,8 +122,9 @@ impl Fanout {
         &self.slots[number as usize % self.slots.len()]
     }
 
-    /// Waits until another put may be sent. Returns `false` if a watch has failed.
-    async fn enter(&self, number: u64) -> bool {
+    /// Waits for a permit, and resets the delivery count for put `number`. Returns `false` if a
+    /// watch has failed.
+    async fn admit_put(&self, number: u64) -> bool {
         let Ok(permit) = self.window.acquire().await else {
             return false;
         };
@@ -129,10 +136,12 @@ impl Fanout {
         true
     }
 
-    /// Records that a watcher received the put. Returns whether it was the last one.
-    fn seen(&self, number: u64) -> bool {
+    /// Records that a watcher received put `number`. If it was the last watcher, this releases the
+    /// put's permit and returns `true`.
+    fn count_delivery(&self, number: u64) -> bool {
         let slot = self.slot(number);
-        // A failed put's slot is reused, so ignore its events if they arrive after all.
+        // A put that returned an error may have been applied anyway. If its events arrive after a
+        // later put has taken over the slot, they must not count as deliveries of that put.
         if slot.number.load(Ordering::Acquire) != number {
             return false;
         }
@@ -145,7 +154,7 @@ impl Fanout {
     }
 
     /// Releases the permit of a put that failed or was not sent.
-    fn give_up(&self) {
+    fn release_permit(&self) {
         self.window.add_permits(1);
     }
 
@@ -202,12 +211,12 @@ pub async fn run(
         _ => None,
     };
 
-    let Some(run) = worker.ready().await else {
+    let Some(run) = worker.wait_for_start().await else {
         return Ok(None);
     };
 
     for stream in streams {
-        spawn_local(watch(stream, run.clone(), fanout.clone()));
+        spawn_local(receive_events(stream, run.clone(), fanout.clone()));
     }
     let work = async {
         match writer {
@@ -220,7 +229,8 @@ pub async fn run(
     Ok(Some(run.finish()))
 }
 
-/// Returns the create requests of stream `number`.
+/// Returns the create requests of stream `number`. The streams take the watchers in turn: with
+/// three streams, stream 1 has the watchers 1, 4, 7 and so on.
 fn create_requests(plan: &Plan, number: u64) -> Vec<WatchRequest> {
     let Workload::Watch {
         watchers,
@@ -268,7 +278,9 @@ pub struct WatchStream {
 }
 
 /// Returns a request stream that sends `creates` and stays open until the sender is dropped.
-/// The stream must end then, or the call would continue even after its responses are dropped.
+///
+/// A request stream that never ended would keep the call, and so its watches, alive on the server
+/// even after the client had dropped the responses.
 pub fn held_open(
     creates: Vec<WatchRequest>,
 ) -> (
@@ -337,10 +349,11 @@ impl WatchStream {
     }
 }
 
-async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
+/// Records the events of `stream` until it fails.
+async fn receive_events(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
     let reason = loop {
         match stream.next().await {
-            Ok(response) => arrived(&response, &run, &fanout),
+            Ok(response) => record_events(&response, &run, &fanout),
             Err(reason) => break reason,
         }
     };
@@ -351,12 +364,12 @@ async fn watch(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanout>) {
 }
 
 /// Records the latency of each event in `response` that a put of this run has caused.
-fn arrived(response: &WatchResponse, run: &Run, fanout: &Fanout) {
+fn record_events(response: &WatchResponse, run: &Run, fanout: &Fanout) {
     let now = Instant::now();
     let values = response.events.iter().filter_map(|event| event.kv.as_ref());
     for (number, due) in values.filter_map(|kv| fanout.read_stamp(&kv.value)) {
         run.done(EACH_WATCHER, due, now);
-        if fanout.seen(number) {
+        if fanout.count_delivery(number) {
             run.done(LAST_WATCHER, due, now);
         }
     }
@@ -390,11 +403,12 @@ impl Writer {
         }
     }
 
+    /// Sends puts until the run ends, and then waits for their last events.
     async fn run(mut self, run: &Run, fanout: &Fanout) {
         let mut number = 0;
-        while fanout.enter(number).await {
+        while fanout.admit_put(number).await {
             let Some(ticket) = run.gate.ticket(Instant::now()).await else {
-                fanout.give_up();
+                fanout.release_permit();
                 break;
             };
 
@@ -414,7 +428,7 @@ impl Writer {
     async fn put(&mut self, request: PutRequest, fanout: &Fanout) -> Result<usize, Status> {
         let response = self.kv.put(request).await;
         if response.is_err() {
-            fanout.give_up();
+            fanout.release_permit();
         }
         response.map(|_| PUT)
     }
@@ -474,22 +488,25 @@ mod tests {
     #[tokio::test]
     async fn last_watcher_admits_the_next_put() {
         let fanout = Fanout::with(3, 1);
-        assert!(fanout.enter(0).await);
+        assert!(fanout.admit_put(0).await);
         assert_eq!(
-            [0; 3].map(|number| fanout.seen(number)),
+            [0; 3].map(|number| fanout.count_delivery(number)),
             [false, false, true]
         );
-        assert!(fanout.enter(1).await);
-        assert!(!fanout.seen(0), "a finished put is not counted again");
-        fanout.give_up();
-        assert!(fanout.enter(2).await);
+        assert!(fanout.admit_put(1).await);
+        assert!(
+            !fanout.count_delivery(0),
+            "a finished put is not counted again"
+        );
+        fanout.release_permit();
+        assert!(fanout.admit_put(2).await);
     }
 
     #[tokio::test]
     async fn a_broken_watch_ends_the_run() {
         let fanout = Fanout::with(1, 1);
         fanout.window.close();
-        assert!(!fanout.enter(0).await);
+        assert!(!fanout.admit_put(0).await);
         fanout.finish().await;
         assert!(fanout.over.is_set());
     }

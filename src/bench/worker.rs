@@ -2,6 +2,10 @@
 //!
 //! Threads share nothing on the request path, so that on a small machine the generator takes as
 //! little CPU time from the server as possible.
+//!
+//! A worker connects, reports that it is ready, and waits for the start time that `runner`
+//! announces to all workers. Each of its clients then sends one request at a time until the gate in
+//! `pacing` closes, and the worker returns its record.
 
 use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
@@ -233,7 +237,7 @@ impl Worker {
             .map(|(number, client)| open(ClientSlot::new(&self, number, client)))
             .collect();
 
-        let Some(run) = self.ready().await else {
+        let Some(run) = self.wait_for_start().await else {
             return Ok(None);
         };
 
@@ -254,11 +258,13 @@ impl Worker {
 
     /// Reports that this worker is ready and waits for the start. Returns `None` if another worker
     /// failed.
-    pub async fn ready(mut self) -> Option<Rc<Run>> {
+    pub async fn wait_for_start(mut self) -> Option<Rc<Run>> {
         self.events.send(Event::Ready).await.ok()?;
         let announced_start = *self.start.wait_for(|start| start.is_some()).await.ok()?;
         let start = announced_start?;
 
+        // The workers that send requests divide the total and the rate among themselves. In a watch
+        // run, only the first sends, so it keeps both whole and the others need no schedule.
         let load = &self.plan.load;
         let senders = self.plan.workload.senders(self.workers);
         let limit = match load.limit {
@@ -312,7 +318,9 @@ impl Run {
         }
     }
 
-    /// Sends one request and records its result. Returns the current time.
+    /// Sends one request and records its result, which on success is the index of its kind. After
+    /// an error, it pauses briefly. Returns the current time, which saves the caller from reading
+    /// the clock again for its next ticket.
     pub async fn measure(
         &self,
         ticket: Ticket,

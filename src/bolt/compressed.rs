@@ -9,7 +9,8 @@ use std::path::Path;
 use zip::ZipArchive;
 use zip::result::ZipError;
 
-/// Covers both meta pages at the largest page size.
+/// How much of an input is read to recognize a snapshot. A bbolt file begins with two meta pages,
+/// and a page has at most 64 KiB.
 const HEAD_BYTES: usize = 128 << 10;
 
 /// Opens a snapshot file, or standard input for `-`. Anything but a regular file without
@@ -89,8 +90,11 @@ fn zip_error(error: ZipError) -> io::Error {
 /// Returns whether one of the two meta pages in `head` has bbolt's magic number.
 pub(crate) fn is_database(head: &[u8]) -> bool {
     let has_magic = |at: usize| u32_at(head, at + PAGE_HEADER_BYTES) == Some(MAGIC);
-    // The second meta page begins at the page size, which is a power of two from 1 to 64 KiB.
-    // In a tar archive, the first page of a file can lie where a second meta page would.
+    // If the first meta page is corrupt, the second still identifies the file. It begins at the
+    // page size, which is unknown here, so every power of two from 1 to 64 KiB is tried.
+    //
+    // A tar archive that contains a snapshot can have that snapshot's first page at one of those
+    // offsets. They therefore count only if the input is not recognized as another format.
     let is_foreign = forms::reject_foreign(head).is_err();
     has_magic(0) || (!is_foreign && (10..=16).any(|shift| has_magic(1 << shift)))
 }

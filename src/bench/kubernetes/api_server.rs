@@ -19,9 +19,10 @@ use tonic::Status;
 
 /// kube-apiserver shares a lease among at most this many events.
 const LEASE_EVENTS: u64 = 1000;
-/// It attaches events to a lease for at most this long.
+/// kube-apiserver attaches new events to a lease for at most this long after granting it.
 const LEASE_REUSE: Duration = Duration::from_secs(60);
-/// That time is also limited to the TTL divided by this number.
+/// A lease is also reused for no longer than its TTL divided by this number. With a TTL of ten
+/// minutes, that is 30 seconds.
 const LEASE_REUSE_PART: u32 = 20;
 
 /// One API server of a cluster.
@@ -71,8 +72,9 @@ impl ApiServer {
         for index in 0..args.watches as usize {
             let (resource, directory) = match Resource::WATCHED.get(index) {
                 Some(&resource) => (resource, cluster.objects.directory(resource)),
-                // With a client for each idle watch, a few hundred tenants would use up the
-                // generator's ports. These watches share the one client that never reads.
+                // The remaining watches are idle: they cover prefixes that nothing writes to. With
+                // a client for each, a few hundred tenants would use up the generator's ports. So
+                // they share the client for events, which has no watch of its own.
                 None => (
                     Resource::Event,
                     format!("{}resource-{index}/", args.prefix()),

@@ -27,8 +27,9 @@ pub(crate) enum Written {
 pub(crate) struct ResourceClient {
     version: Version,
     connections: Vec<Connection>,
-    /// The unused clones of each connection. Cloning for each request would cost too much.
-    spare: RefCell<Vec<Vec<Kv>>>,
+    /// The idle KV clients of each member. Every request in flight needs a client of its own, and
+    /// cloning one for each request would cost too much, so they are reused.
+    idle_clients: RefCell<Vec<Vec<Kv>>>,
     /// Counts the requests. Modulo the number of connections, it selects the next member.
     next: Cell<usize>,
 }
@@ -39,7 +40,7 @@ impl ResourceClient {
         Self {
             version,
             connections: connections.to_vec(),
-            spare: RefCell::new(vec![Vec::new(); connections.len()]),
+            idle_clients: RefCell::new(vec![Vec::new(); connections.len()]),
             next: Cell::new(first),
         }
     }
@@ -56,10 +57,10 @@ impl ResourceClient {
     /// Runs `send` with a client of the next member, and keeps that client for later requests.
     async fn call<T>(&self, send: impl AsyncFnOnce(&mut Kv) -> T) -> T {
         let (member, connection) = self.next_member();
-        let spare = self.spare.borrow_mut()[member].pop();
-        let mut kv = spare.unwrap_or_else(|| connection.kv.clone());
+        let idle = self.idle_clients.borrow_mut()[member].pop();
+        let mut kv = idle.unwrap_or_else(|| connection.kv.clone());
         let response = send(&mut kv).await;
-        self.spare.borrow_mut()[member].push(kv);
+        self.idle_clients.borrow_mut()[member].push(kv);
         response
     }
 
@@ -73,7 +74,8 @@ impl ResourceClient {
         self.call(async |kv| kv.range(&request).await).await
     }
 
-    /// Returns the current revision, by reading the absent key that has the name of `directory`.
+    /// Returns the current revision. For the directory `pods/`, it reads the key `pods`, which does
+    /// not exist, so the response has only a header.
     pub(crate) async fn revision(&self, directory: &str) -> Result<i64, Status> {
         let key = directory.trim_end_matches('/').to_owned();
         let response = self.get(key.into()).await?;
@@ -119,7 +121,8 @@ impl ResourceClient {
         revision: i64,
         mut txn: TxnRequest,
     ) -> Result<Written, Status> {
-        // A creation has no failure branch in any version.
+        // The failure branch reads the key. Kubernetes omits it from a creation, which compares
+        // with revision 0, and newer versions omit it from every write.
         let reads_on_failure = revision != 0 && self.version < Version::OMITS_FAILURE_BRANCH;
         if !reads_on_failure {
             txn.failure.clear();
@@ -165,6 +168,7 @@ impl ResourceClient {
     pub(crate) async fn list_whole(&self, directory: &str, revision: i64) -> Result<u64, Status> {
         if self.version >= Version::STREAMS_LISTS {
             match self.stream(list_request(directory, revision, 0)).await {
+                // A server without `RangeStream` is read in pages instead.
                 Err(status) if status.code() == Code::Unimplemented => {}
                 listed => return listed,
             }
@@ -172,6 +176,7 @@ impl ResourceClient {
         self.list(directory, revision, WHOLE_PAGE_KEYS).await
     }
 
+    /// Sends `request` with `RangeStream`, and returns the number of keys in all chunks.
     async fn stream(&self, request: RangeRequest) -> Result<u64, Status> {
         let (_, connection) = self.next_member();
         let mut lists = connection.lists.clone();

@@ -1,5 +1,12 @@
 //! Schedules the requests, whole lists and compactions of one step. A step is a run at one cluster
 //! size, and a whole list reads all objects of a resource.
+//!
+//! All tasks of a step run on one thread. Each client takes a ticket from the gate, chooses a
+//! cluster, a kind of request and an object, and waits for the response. Other tasks read the
+//! watches, compact and send the periodic whole lists. The step ends in one of three ways:
+//! - At a fixed rate, after all requests that were due within `--duration`.
+//! - With `--clients`, after `--duration`.
+//! - With `--whole-lists`, after the last list.
 
 use super::KubernetesArgs;
 use super::api_server::{ApiServer, Watcher};
@@ -25,12 +32,13 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// The requests that one API server has in flight at most, as kube-apiserver does by default.
+/// The most requests that one API server has in flight, which is the default of kube-apiserver.
 const IN_FLIGHT: u64 = 600;
 /// The fractional parts of this number's multiples spread evenly between 0 and 1. Choosing the kind
 /// of each request by them interleaves the kinds in their right proportions.
 const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
-const POLL: Duration = Duration::from_millis(50);
+/// How often a step checks whether it has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The measurements of one step.
 pub struct Outcome {
@@ -69,16 +77,18 @@ struct Step {
     compactions: Cell<u64>,
 }
 
-/// Connects the API servers of cluster `number`, and a client for its compactions.
+/// Connects the API servers of cluster `cluster_number`, and a client for its compactions.
 async fn connect(
     args: &KubernetesArgs,
     cluster: Rc<Cluster>,
-    number: u64,
+    cluster_number: u64,
 ) -> Result<(Running, Vec<Watcher>, Client)> {
     let compactor = cluster.dialer.connect().await?;
     let mut api_servers = Vec::new();
     let mut all_watchers = Vec::new();
-    for number in number..number + args.api_servers {
+    // An API server's number selects the members that it watches. Counting from the cluster's
+    // number keeps the watches of all clusters from landing on the same member.
+    for number in cluster_number..cluster_number + args.api_servers {
         let (server, watchers) = ApiServer::connect(args, cluster.clone(), number as usize).await?;
         api_servers.push(Rc::new(server));
         all_watchers.extend(watchers);
@@ -126,7 +136,10 @@ pub async fn run(
         compactors,
     } = connected;
     let rate = args.traffic.rate(size);
-    let (limit, planned) = match (args.traffic.whole_lists, rate) {
+    // Only a step with a fixed rate and duration knows its number of requests in advance. For
+    // example, 200 per second for 30 seconds are 6,000. If a slow server keeps some from being sent
+    // in time, they count as unfinished. The other steps plan none.
+    let (limit, planned_requests) = match (args.traffic.whole_lists, rate) {
         (Some(_), _) => (Limit::Total(u64::MAX), 0),
         (None, None) => (Limit::Time(args.duration), 0),
         (None, Some(rate)) => {
@@ -137,6 +150,7 @@ pub async fn run(
 
     let members = clusters[0].api_servers[0].cluster.dialer.endpoints().len();
     let start = Instant::now();
+    // With `--whole-lists`, the gate has no limit, so it is closed after the last list.
     let lists_done = Arc::new(Stop::default());
     let step = Rc::new(Step {
         clusters,
@@ -160,7 +174,7 @@ pub async fn run(
         lists_done.set();
         duration = start.elapsed();
     }
-    let unfinished = step.wait(planned, duration, stop).await;
+    let unfinished = step.wait_for_end(planned_requests, duration, stop).await;
 
     let mut record = step.operations.record.borrow().clone();
     record.abandoned(unfinished, 0);
@@ -176,7 +190,23 @@ pub async fn run(
     }
 }
 
+impl Running {
+    /// Returns the object for the next request of the kind `MIX[kind_index]` or, for a list, the
+    /// namespace. The requests of a kind visit each of them in turn, in a scattered order.
+    fn next_object(&self, kind_index: usize, size: Size) -> u64 {
+        let kind = &MIX[kind_index];
+        let objects = size.objects(kind.resource);
+        let count = objects.div_ceil(kind.objects_each());
+
+        let cursor = &self.cursors[kind_index];
+        let position = cursor.get() % count;
+        cursor.set(cursor.get() + 1);
+        position * SCATTER % count
+    }
+}
+
 impl Step {
+    /// Starts the watchers, the compactions, the periodic whole lists and the clients.
     fn spawn_all(
         self: &Rc<Self>,
         args: &KubernetesArgs,
@@ -196,18 +226,7 @@ impl Step {
         }
 
         if let Some(interval) = args.traffic.list_interval() {
-            let count = (self.size.clusters * args.api_servers) as u32;
-            let servers = self
-                .clusters
-                .iter()
-                .flat_map(|cluster| &cluster.api_servers);
-            for (number, server) in (1..=count).zip(servers) {
-                let first_delay = interval * number / count;
-                tasks.spawn_local(
-                    self.clone()
-                        .check_caches(server.clone(), first_delay, interval),
-                );
-            }
+            self.spawn_cache_checks(&mut tasks, args.api_servers, interval);
         }
 
         for _ in 0..args.traffic.clients.unwrap_or(IN_FLIGHT * args.api_servers) {
@@ -216,9 +235,32 @@ impl Step {
         tasks
     }
 
+    /// Starts the periodic whole lists of every API server, spread evenly over `interval`. With
+    /// three API servers and five minutes, the first lists begin after 100, 200 and 300 seconds.
+    fn spawn_cache_checks(
+        self: &Rc<Self>,
+        tasks: &mut JoinSet<()>,
+        servers_per_cluster: u64,
+        interval: Duration,
+    ) {
+        let count = (self.size.clusters * servers_per_cluster) as u32;
+        let servers = self
+            .clusters
+            .iter()
+            .flat_map(|cluster| &cluster.api_servers);
+        for (number, server) in (1..=count).zip(servers) {
+            let first_delay = interval * number / count;
+            tasks.spawn_local(
+                self.clone()
+                    .check_caches(server.clone(), first_delay, interval),
+            );
+        }
+    }
+
     /// Waits until `duration` has passed, the `planned` requests have been sent and nothing is
-    /// pending, or until a stop. Returns how many operations were left after the grace period.
-    async fn wait(&self, planned: u64, duration: Duration, stop: &Stop) -> u64 {
+    /// pending. Returns how many requests and watch events were still missing after the grace
+    /// period, or 0 after a stop.
+    async fn wait_for_end(&self, planned: u64, duration: Duration, stop: &Stop) -> u64 {
         let bar = progress::counted("measuring", "seconds");
         while !stop.is_set() {
             let elapsed = self.gate.measured_from().elapsed();
@@ -228,7 +270,7 @@ impl Step {
                 return outstanding;
             }
             progress::advance(&bar, elapsed.min(duration).as_secs(), duration.as_secs());
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         0
     }
@@ -254,7 +296,8 @@ impl Step {
         self.operations.failed(format!("cannot compact: {reason}"));
     }
 
-    /// Lists every watched resource after `first_delay`, and then after each `interval`.
+    /// Lists every watched resource, as an API server does to check its watch caches. The first
+    /// lists begin after `first_delay`, and the later ones after a pause of `interval`.
     async fn check_caches(
         self: Rc<Self>,
         server: Rc<ApiServer>,
@@ -296,15 +339,7 @@ impl Step {
         while let Some(ticket) = self.gate.ticket(Instant::now()).await {
             let running = &self.clusters[rand::random_range(0..self.clusters.len())];
             let kind_index = self.kind_of(ticket);
-            let kind = &MIX[kind_index];
-
-            // The requests of a kind visit each of its objects in turn, in a scattered order.
-            let objects = self.size.objects(kind.resource);
-            let count = objects.div_ceil(kind.objects_each());
-            let cursor = &running.cursors[kind_index];
-            let position = cursor.get() % count;
-            cursor.set(cursor.get() + 1);
-            let index = position * SCATTER % count;
+            let index = running.next_object(kind_index, self.size);
 
             let server = &running.api_servers[ticket.index as usize % running.api_servers.len()];
             self.sent.update(|count| count + 1);
@@ -316,7 +351,8 @@ impl Step {
 
     /// Returns the index in [`MIX`] of a request's kind.
     fn kind_of(&self, ticket: Ticket) -> usize {
-        // The kinds divide the range from 0 to `total` by their weights. Find the one with `point`.
+        // Lay the weights end to end, and find the kind in whose part `point` lies. With the
+        // weights 3 and 1, a point below 3 selects the first kind, and one from 3 to 4 the second.
         let total: f64 = self.weights.iter().sum();
         let mut point = (ticket.index as f64 * GOLDEN_RATIO).fract() * total;
         for (kind, weight) in self.weights.iter().enumerate() {
@@ -325,6 +361,7 @@ impl Step {
                 return kind;
             }
         }
+        // Only a rounding error can leave the point beyond the last part.
         0
     }
 

@@ -98,7 +98,8 @@ impl Size {
         }
     }
 
-    /// Returns the requests per second of one kind, in all clusters.
+    /// Returns the requests per second of one kind, in all clusters. For example, 30,000 pods that
+    /// are each read every 300 seconds cause 100 gets per second, but only 0.1 lists of 1,000 pods.
     pub fn rate(self, kind: &Kind) -> f64 {
         (self.clusters * self.objects(kind.resource)) as f64
             / (kind.objects_each() * u64::from(kind.period)) as f64

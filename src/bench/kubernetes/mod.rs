@@ -43,7 +43,8 @@ use std::time::Duration;
 use tokio::task::LocalSet;
 use traffic::TrafficArgs;
 
-/// At these limits, the generator's table of revisions takes 2 GB.
+/// The generator keeps an 8-byte revision for each object. With this many nodes and the most pods
+/// per node, that takes 2 GB.
 const NODES_MAX: u64 = 1_000_000;
 const PODS_PER_NODE_MAX: u64 = 250;
 const API_SERVERS_MAX: u64 = 16;
@@ -184,7 +185,8 @@ Fields of a step:
 /// Measures each server in turn.
 pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
     let mut servers = args.check()?;
-    // Invalid flags must fail before the guard connects.
+    // The meters are created again later. This call only validates `--data-dir`, so that a wrong
+    // flag is reported before the password prompt and before the quota guard connects.
     args.storage.meters(&servers)?;
     ask_password(&mut servers.all)?;
     let stop = stop_on_signals()?;
@@ -213,6 +215,8 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
     generator.await?
 }
 
+/// Measures the servers one after another, and prints the report. If one fails, the others are
+/// still measured, and the first error is returned at the end.
 async fn measure_all(
     args: &KubernetesArgs,
     servers: &BenchServers,
@@ -279,12 +283,12 @@ async fn measure(
         check_interrupted(stop)?;
 
         let connected = load::connect_all(args, clusters).await?;
-        let before = meter.read(stop).await?;
+        let before = meter.settle_and_read(stop).await?;
         check_interrupted(stop)?;
 
         let outcome = load::run(args, connected, size, stop).await;
         let is_complete = !stop.is_set();
-        let after = meter.read(stop).await?;
+        let after = meter.settle_and_read(stop).await?;
 
         let stored_nodes = clusters.nodes();
         let mut step = StepReport::new(
@@ -300,21 +304,22 @@ async fn measure(
             step.members = MemberReport::all(dialer, &outcome.record, outcome.seconds).await;
         }
 
+        // A step that a signal has cut short is reported, but not checked.
         let mut checked = Ok(());
-        match args.max_p99 {
-            // A step that a signal has cut short is reported, but not checked.
-            _ if !is_complete => {}
-            None => checked = step.check(args.max_error_rate),
-            Some(limit) => {
-                let held = step.holds(limit);
-                let verdict = if held { "held" } else { "missed" };
-                progress::note(format!(
-                    "{} {verdict} the limit with {nodes} nodes",
-                    report.server
-                ));
-                step.held = Some(held);
-                let max = args.max_nodes.min(NODES_MAX / size.clusters);
-                next_nodes = report.search.next(nodes, held, args.precision, max);
+        if is_complete {
+            match args.max_p99 {
+                None => checked = step.check(args.max_error_rate),
+                Some(limit) => {
+                    let held = step.holds(limit);
+                    let verdict = if held { "held" } else { "missed" };
+                    progress::note(format!(
+                        "{} {verdict} the limit with {nodes} nodes",
+                        report.server
+                    ));
+                    step.held = Some(held);
+                    let max = args.max_nodes.min(NODES_MAX / size.clusters);
+                    next_nodes = report.search.next(nodes, held, args.precision, max);
+                }
             }
         }
 

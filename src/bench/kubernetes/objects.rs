@@ -1,4 +1,8 @@
 //! The keys, values and revisions of a simulated cluster's objects.
+//!
+//! An object is identified by its resource and an index, from which its key is computed. A pod's
+//! key also ends in a *generation*, which rises with each replacement. The index thus stays the
+//! same when a pod is deleted and another takes its place.
 
 use super::client::list_request;
 use super::mix::{NAMESPACE_PODS, Resource, Size, WHOLE_PAGE_KEYS};
@@ -13,7 +17,8 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 
-/// A prime above every object count, so that multiplying by it permutes the objects.
+/// A prime above every object count. `index * SCATTER % count` therefore yields each number below
+/// `count` exactly once, out of order. For a count of 7, the order is 0, 5, 3, 1, 6, 4, 2.
 pub const SCATTER: u64 = 2_654_435_761;
 
 /// The objects that have been written to one cluster.
@@ -90,19 +95,22 @@ impl Objects {
     }
 
     /// Returns the key of the pod that replaces pod `index`.
-    pub fn successor(&self, index: u64) -> Bytes {
+    pub fn next_pod_key(&self, index: u64) -> Bytes {
         self.pod_key(index, self.generation(index) + 1).into()
     }
 
-    /// Makes `successor` the pod `index`, and returns the key of the pod that it replaces. Returns
-    /// `None` if another request has done that.
-    pub fn replace(&self, index: u64, successor: &Bytes) -> Option<Bytes> {
-        if self.successor(index) != successor {
+    /// Records that pod `index` now has `new_key`, and returns the old key to delete.
+    ///
+    /// Two requests may replace the same pod at once, and then both put the same new key. Only the
+    /// first advances the generation. The second gets `None`, and has nothing to delete.
+    pub fn switch_pod_key(&self, index: u64, new_key: &Bytes) -> Option<Bytes> {
+        if self.next_pod_key(index) != new_key {
             return None;
         }
-        let replaced = self.key(Resource::Pod, index);
+
+        let old_key = self.key(Resource::Pod, index);
         *self.generations.borrow_mut().entry(index).or_default() += 1;
-        Some(replaced)
+        Some(old_key)
     }
 
     /// Returns a new value, which begins with the time at which its write was `due`.
@@ -143,21 +151,7 @@ impl Objects {
         advance: impl Fn(u64),
     ) -> Result<()> {
         for resource in Resource::WATCHED {
-            let mut request = list_request(&self.directory(resource), 0, WHOLE_PAGE_KEYS);
-            request.keys_only = true;
-            let mut kv = client.kv.clone();
-            let mut stored = HashMap::new();
-            loop {
-                let page = kv.range(client.request(request.clone())).await;
-                let page = page
-                    .context("cannot read the keys for --reuse")?
-                    .into_inner();
-                stored.extend(page.kvs.iter().map(|kv| (kv.key.clone(), kv.mod_revision)));
-                match page.kvs.last() {
-                    Some(last) if page.more => request.key = successor(&last.key),
-                    _ => break,
-                }
-            }
+            let mut stored = self.read_stored_revisions(client, resource).await?;
 
             let indexes = self.count(resource)..size.objects(resource);
             let revisions = Vec::from_iter(
@@ -167,6 +161,29 @@ impl Objects {
             self.revisions.borrow_mut()[resource as usize].extend(revisions);
         }
         Ok(())
+    }
+
+    /// Reads the mod revision of every key that the server has for `resource`.
+    async fn read_stored_revisions(
+        &self,
+        client: &Client,
+        resource: Resource,
+    ) -> Result<HashMap<Bytes, i64>> {
+        let mut request = list_request(&self.directory(resource), 0, WHOLE_PAGE_KEYS);
+        request.keys_only = true;
+        let mut kv = client.kv.clone();
+        let mut stored = HashMap::new();
+        loop {
+            let page = kv.range(client.request(request.clone())).await;
+            let page = page
+                .context("cannot read the keys for --reuse")?
+                .into_inner();
+            stored.extend(page.kvs.iter().map(|kv| (kv.key.clone(), kv.mod_revision)));
+            match page.kvs.last() {
+                Some(last) if page.more => request.key = successor(&last.key),
+                _ => return Ok(stored),
+            }
+        }
     }
 
     /// Writes the objects that a cluster of `size` has beyond those already written. A stop leaves
@@ -189,6 +206,7 @@ impl Objects {
                 prefill::put_all(client, indexes.map(put).collect()).await
             });
 
+            // The results must stay in order, because a revision's position is its object's index.
             let mut txns = stream::iter(txns).buffered(prefill::TXNS_IN_FLIGHT);
             while let Some(written) = txns.next().await {
                 if stop.is_set() {

@@ -1,4 +1,8 @@
 //! Performs each kind of operation through an API server, and records its result.
+//!
+//! A record keeps one histogram for each kind in `MIX`, followed by those that the constants below
+//! name. The latency of an operation counts from the time at which it was *due*, not from when it
+//! was sent. Each value carries that time, so that a watcher can compute the latency of its event.
 
 use super::KubernetesArgs;
 use super::api_server::{ApiServer, Watcher};
@@ -32,9 +36,12 @@ pub(crate) struct Operations {
     event_ttl: i64,
     api_servers: i64,
     pub(crate) record: RefCell<Record>,
-    /// The number of requests in flight, and of watch events that have yet to arrive.
+    /// The number of operations in flight, plus the watch events that have yet to arrive. It can be
+    /// negative, because a write that returned an error may have been applied and cause events.
     pub(crate) pending: Cell<i64>,
+    /// The total size of the values that were put.
     pub(crate) value_bytes: Cell<u64>,
+    /// The number of progress requests that reads from a watch cache have sent.
     pub(crate) progress_requests: Cell<u64>,
 }
 
@@ -59,6 +66,7 @@ impl Operations {
         self.record.borrow_mut().failed(now, now, text);
     }
 
+    /// Records an operation that was due at `due` and has completed just now.
     fn done(&self, kind: usize, due: Instant) {
         self.record.borrow_mut().done(kind, due, Instant::now());
     }
@@ -79,6 +87,7 @@ impl Operations {
             }
             self.done(kind_index, due);
 
+            // A new pod is bound to a node and then reports its status, one update after another.
             if verb == Verb::Replace {
                 for _ in 0..STARTUP_UPDATES {
                     let due = Instant::now();
@@ -95,11 +104,14 @@ impl Operations {
         self.pending.update(|count| count - 1);
         if let Err(status) = result {
             self.failed(status_message(&status));
-            // A closed connection fails at once, so a client without a rate would never yield.
+            // A request on a closed connection fails without waiting. A client without a rate
+            // would then loop forever and starve the other tasks of this thread.
             tokio::task::yield_now().await;
         }
     }
 
+    /// Gets an object or lists a namespace, from the server or through the watch cache, as the
+    /// simulated Kubernetes version would.
     async fn read(
         &self,
         server: &ApiServer,
@@ -113,7 +125,8 @@ impl Operations {
             Verb::Get if self.version < Version::GETS_FROM_CACHE => {
                 let key = objects.key(resource, index);
                 let is_missing = client.get(key.clone()).await?.kvs.is_empty();
-                // A pod that was replaced in the meantime has another key.
+                // Another request may have replaced the pod and deleted this key during the read.
+                // The pod then has a new key, and the absence of the old one is no error.
                 if is_missing && key == objects.key(resource, index) {
                     return Err(missing_key());
                 }
@@ -134,6 +147,8 @@ impl Operations {
         Ok(())
     }
 
+    /// Creates, updates or replaces an object. A replacement puts the new pod under a new key, and
+    /// then deletes the old one.
     async fn write(
         &self,
         server: &ApiServer,
@@ -146,12 +161,12 @@ impl Operations {
         let client = server.client(resource);
         // Only events are created with a lease, and nothing watches them. Any other write causes
         // one watch event on each API server.
-        let (lease, watchers) = match verb {
+        let (lease, expected_events) = match verb {
             Verb::Create => (server.lease(self.event_ttl).await?, 0),
             _ => (0, self.api_servers),
         };
         let (mut key, mut revision) = match verb {
-            Verb::Replace => (objects.successor(index), 0),
+            Verb::Replace => (objects.next_pod_key(index), 0),
             _ => (
                 objects.key(resource, index),
                 objects.revision(resource, index),
@@ -160,19 +175,20 @@ impl Operations {
         let value = objects.value(resource, due);
 
         // The watch events are counted first, because they may arrive before the response.
-        self.pending.update(|count| count + watchers);
+        self.pending.update(|count| count + expected_events);
         // Like kube-apiserver, retry a conflict with the key's current revision.
         let revision = loop {
             match client.put(&key, &value, revision, lease).await {
                 Ok(Written::At(revision)) => break revision,
                 Ok(Written::Conflict(current)) => revision = current,
                 Err(status) => {
-                    self.pending.update(|count| count - watchers);
+                    self.pending.update(|count| count - expected_events);
                     return Err(status);
                 }
             }
             if verb == Verb::Update {
-                // The pod may have been replaced.
+                // The conflict may mean that the pod was replaced. Retrying with its old key would
+                // create the deleted pod again.
                 key = objects.key(resource, index);
             }
         };
@@ -182,9 +198,9 @@ impl Operations {
         self.value_bytes.update(|sum| sum + value.len() as u64);
 
         if verb == Verb::Replace
-            && let Some(replaced) = objects.replace(index, &key)
+            && let Some(old_key) = objects.switch_pod_key(index, &key)
         {
-            client.delete(&replaced, previous_revision).await?;
+            client.delete(&old_key, previous_revision).await?;
         }
         Ok(())
     }
@@ -210,7 +226,8 @@ impl Operations {
         }
 
         if resource == Resource::Pod {
-            // A pod that is being replaced exists twice.
+            // A pod that is being replaced exists under two keys, so a few extra pods are normal.
+            // More than a tenth suggests that an earlier run has left its pods under the prefix.
             if listed > expected + expected.div_ceil(10) {
                 progress::note(format!(
                     "a whole list had {listed} pods instead of {expected}; use another --prefix \
@@ -233,7 +250,8 @@ impl Operations {
 
             let written = response.events.iter().filter_map(|event| event.kv.as_ref());
             for due in written.filter_map(|kv| objects.due(&kv.value)) {
-                // A write that an earlier step abandoned may still be applied.
+                // A write that an earlier step abandoned may be applied during this one. Its event
+                // was never added to `pending` here, so it is ignored.
                 if due >= self.start {
                     self.pending.update(|count| count - 1);
                     self.done(WATCH, due);

@@ -28,8 +28,8 @@ use tonic::Code;
 const IN_FLIGHT: usize = 64;
 /// Puts sent before the baseline is read, so that a server's one-time allocations are not counted.
 const WARM_UP_PUTS: u64 = 2000;
-/// Streams and watchers are spread as real clients spread them. Many servers and proxies allow 100
-/// streams per connection.
+/// Streams are spread over connections as a real client must spread them: many servers and proxies
+/// allow only 100 per connection.
 const STREAMS_PER_CONNECTION: u64 = 100;
 const WATCHERS_PER_STREAM: u64 = 1000;
 /// The lease TTL, after which a lease that could not be revoked expires.
@@ -52,7 +52,7 @@ pub struct Fixture<'a> {
 
 impl<'a> Fixture<'a> {
     /// Connects and deletes any keys left by an earlier run.
-    pub async fn open(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
+    pub async fn connect_and_clear(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
         let connections = plan.streams.div_ceil(STREAMS_PER_CONNECTION).max(1);
         let first_client = dialer.connect().await?;
         // Only one process is measured, so all connections go to the endpoint that has responded.
@@ -90,7 +90,7 @@ impl<'a> Fixture<'a> {
     pub async fn make(&mut self, kind: ObjectKind) -> Result<()> {
         let plan = self.plan;
         match kind {
-            ObjectKind::Connection => self.connect().await,
+            ObjectKind::Connection => self.open_idle_connections().await,
             ObjectKind::Stream => {
                 let streams = (0..plan.streams).map(|number| vec![self.own_key(number)]);
                 let streams = streams.collect();
@@ -114,7 +114,8 @@ impl<'a> Fixture<'a> {
             ObjectKind::Lease => self.grant().await.map(drop),
             ObjectKind::KeyWithLease => self.grant_with_keys().await,
             ObjectKind::KeyWritten => match &plan.keys {
-                // A stop drops this whole future, so it needs no stop flag of its own.
+                // On a stop, the caller drops this future, which ends the writes. So they get a
+                // stop flag that is never set.
                 Some(keys) => {
                     prefill::write(self.client(), keys, keys.keys.count(), &Stop::default()).await
                 }
@@ -179,7 +180,7 @@ impl<'a> Fixture<'a> {
     }
 
     /// Opens the idle connections, and sends one read on each.
-    async fn connect(&mut self) -> Result<()> {
+    async fn open_idle_connections(&mut self) -> Result<()> {
         let connections = self.plan.connections;
         let idle = self.dialer.connect_many(&self.endpoints, connections);
         self.idle = idle.await?;
@@ -205,6 +206,7 @@ impl<'a> Fixture<'a> {
         Ok(())
     }
 
+    /// Grants the planned number of leases, and returns their IDs.
     async fn grant(&mut self) -> Result<Vec<i64>> {
         let clients = self.clients.iter().cycle();
         let grants = clients.take(self.plan.leases as usize).map(|client| async {
@@ -228,6 +230,7 @@ impl<'a> Fixture<'a> {
         Ok(granted)
     }
 
+    /// Grants the planned number of leases, and attaches one key to each.
     async fn grant_with_keys(&mut self) -> Result<()> {
         let leases = self.grant().await?;
         let Some(data) = &self.plan.leased else {
@@ -254,6 +257,7 @@ impl<'a> Fixture<'a> {
         response.context("cannot write a key").map(drop)
     }
 
+    /// Revokes a lease, unless it has already expired.
     async fn revoke(&self, client: &Client, id: i64) -> Result<()> {
         let request = client.request(LeaseRevokeRequest { id });
         match client.lease.clone().lease_revoke(request).await {

@@ -1,6 +1,9 @@
 //! `kvtool bench memory`: measures a server's memory use per object.
 //!
-//! All objects are kept until the end, so that no kind reuses memory that another has freed.
+//! It creates many objects of one kind, such as leases, waits until the server's resident memory is
+//! stable, and attributes the growth to them. Then it goes on to the next kind. All objects are
+//! kept until the end, so that no kind reuses memory that another has freed.
+//!
 //! - `fixture` creates and removes the objects on one server.
 //! - `steady` reads the process's memory use once it has stabilized.
 //! - `report` shows the servers side by side.
@@ -107,8 +110,14 @@ pub struct Plan {
     leases: u64,
     prefix: String,
     steady: Duration,
-    /// Each server with the ID of its process.
-    servers: Vec<(BenchServer, u32)>,
+    servers: Vec<ServerProcess>,
+}
+
+/// A server, and the local process whose memory is read.
+#[derive(Debug)]
+struct ServerProcess {
+    server: BenchServer,
+    pid: u32,
 }
 
 /// The kinds of object that are measured, in order.
@@ -234,7 +243,7 @@ fn data(args: &MemoryArgs, sub_prefix: &str, count: u64) -> Result<Option<Data>,
 }
 
 /// Returns each server with the ID of its process. Fails unless it has exactly one.
-fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
+fn servers(args: &MemoryArgs) -> Result<Vec<ServerProcess>, UsageError> {
     let flags = &args.servers;
     let sides = ServerArgs::single_round(&flags.name, &flags.compare, &flags.pid);
     let sides = BenchServers::new(&sides, &args.client)?.all.into_iter();
@@ -252,7 +261,7 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
         };
         Usage::of(pid)
             .map_err(|error| UsageError::new(format!("--pid {name}={pid}: {error:#}")))?;
-        Ok((server, pid))
+        Ok(ServerProcess { server, pid })
     });
     with_process.collect()
 }
@@ -260,16 +269,16 @@ fn servers(args: &MemoryArgs) -> Result<Vec<(BenchServer, u32)>, UsageError> {
 /// Measures each server in sequence.
 pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
     let mut plan = Plan::new(args)?;
-    ask_password(plan.servers.iter_mut().map(|(server, _)| server))?;
+    ask_password(plan.servers.iter_mut().map(|process| &mut process.server))?;
 
     let stop = stop_on_signals()?;
-    let sides = plan.servers.iter().map(|(server, _)| server);
+    let sides = plan.servers.iter().map(|process| &process.server);
     let bytes = args.keys.saturating_mul(args.value_size as u64);
     guard.protect(sides, &args.prefix, bytes, &stop).await?;
 
     let mut servers = Vec::new();
     let mut outcome = Ok(());
-    for (server, pid) in &plan.servers {
+    for ServerProcess { server, pid } in &plan.servers {
         let mut report = None;
         outcome = measure(&plan, server, *pid, &stop, &mut report).await;
         servers.extend(report);
@@ -302,8 +311,8 @@ async fn measure(
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
     let dialer = Dialer::new(&server.client)?;
-    let mut fixture = Fixture::open(&dialer, plan).await?;
-    let filled = fill(plan, &mut fixture, &server.name, pid, stop, report).await;
+    let mut fixture = Fixture::connect_and_clear(&dialer, plan).await?;
+    let filled = measure_each_kind(plan, &mut fixture, &server.name, pid, stop, report).await;
     // Prefer the measurement error, since a cleanup error may only be its consequence.
     let cleared = fixture.clear().await;
     filled.and(cleared)?;
@@ -320,8 +329,9 @@ async fn measure(
     Ok(())
 }
 
-/// Creates each kind of object and records the memory growth.
-async fn fill(
+/// Creates each kind of object and records the memory growth. `report` is set once the idle
+/// server has been read. A stop after that is no error, and leaves the kinds measured so far.
+async fn measure_each_kind(
     plan: &Plan,
     fixture: &mut Fixture<'_>,
     name: &str,
@@ -346,16 +356,19 @@ async fn fill(
             continue;
         }
 
-        let made = async {
+        let create_and_read = async {
             fixture.make(kind).await?;
             steady_memory(plan, pid, stop).await
         };
-        let after = tokio::select! {
-            made = made => match made {
-                Err(error) if error.is::<Interrupted>() => break,
-                other => other?,
-            },
+        let reading = tokio::select! {
+            reading = create_and_read => reading,
             () = stop.wait() => break,
+        };
+        let after = match reading {
+            Ok(after) => after,
+            // `steady_memory` also waits for the stop, and may be the first to notice it.
+            Err(error) if error.is::<Interrupted>() => break,
+            Err(error) => return Err(error),
         };
 
         report.costs.push(Cost::new(kind, count, before, after));
@@ -365,6 +378,7 @@ async fn fill(
     Ok(())
 }
 
+/// Waits until the memory use of `pid` is stable, and reads it. A stop fails with `Interrupted`.
 async fn steady_memory(plan: &Plan, pid: u32, stop: &Stop) -> Result<MemoryReading> {
     tokio::select! {
         reading = steady::read_when_stable(pid, plan.steady) => reading,

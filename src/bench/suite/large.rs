@@ -1,4 +1,7 @@
 //! The rows with many large values. They share one key space, which is filled once in random order.
+//!
+//! Each server is filled first, and the rows with `Setup::Fill` measure that. The remaining rows
+//! then read or update the keys.
 
 use super::super::prefill;
 use super::rows::{Row, Setup};
@@ -57,6 +60,9 @@ impl<'a> LargeRows<'a> {
         outcome
     }
 
+    /// Prepares and fills each server, and then runs the other rows. `servers` receives those that
+    /// were prepared, so that the caller can close them even after a failure. `runs` has one entry
+    /// for each row.
     async fn measure(&self, servers: &mut Vec<Prepared>, runs: &mut [Runs]) -> Result<()> {
         let Some((_, largest)) = self.rows.iter().max_by_key(|(row, _)| row.keys) else {
             return Ok(());
@@ -83,7 +89,11 @@ impl<'a> LargeRows<'a> {
         Ok(())
     }
 
-    /// Writes all keys. Each fill row continues the one before it and includes its time and costs.
+    /// Writes all keys to one server, and measures the fill rows on the way.
+    ///
+    /// Each fill row continues the one before it. With rows of 100,000 and 1,000,000 keys, the
+    /// second writes only the other 900,000. Its report adds the time and costs of the first, so
+    /// that it describes the whole fill.
     async fn fill(
         &self,
         meter: &Meter<'_>,
@@ -93,7 +103,7 @@ impl<'a> LargeRows<'a> {
     ) -> Result<()> {
         let keys = &fill_plan.data.keys;
         let shuffled_keys = keys.shuffled(fill_plan.data.seed);
-        let before = meter.read(self.stop).await?;
+        let before = meter.settle_and_read(self.stop).await?;
 
         let mut filled = 0;
         let mut earlier: Option<Record> = None;
@@ -108,15 +118,20 @@ impl<'a> LargeRows<'a> {
             }
             filled = row.keys;
             earlier = Some(measured.record.clone());
-            self.add(meter, plan, measured, &before, runs).await?;
+            self.settle_and_report(meter, plan, measured, &before, runs)
+                .await?;
         }
 
         if filled == keys.count() || self.stop.is_set() {
             return Ok(());
         }
-        // The remaining keys are not measured, so those of an earlier run can be used.
+
+        // The selected rows need more keys than the fill rows have written, for example with
+        // `--only large-get`. Writing the rest is not measured, so it is skipped if an earlier run
+        // has left all keys on the server.
         let client = meter.connect().await?;
-        if prefill::check(&client, &fill_plan.data).await.is_err() {
+        let has_all_keys = prefill::check(&client, &fill_plan.data).await.is_ok();
+        if !has_all_keys {
             let remaining_plan =
                 fill_plan.filling(Arc::new(shuffled_keys.slice(filled..keys.count())));
             prefill::write(
@@ -134,7 +149,7 @@ impl<'a> LargeRows<'a> {
     async fn read(&self, plan: &Arc<Plan>, servers: &[Prepared], runs: &mut Runs) -> Result<()> {
         let mut readings = Vec::new();
         for meter in self.meters {
-            readings.push(meter.read(self.stop).await?);
+            readings.push(meter.settle_and_read(self.stop).await?);
         }
 
         let servers = self.meters.iter().map(|meter| meter.side).zip(servers);
@@ -142,7 +157,7 @@ impl<'a> LargeRows<'a> {
         alternate(plan, servers.collect(), self.sides, self.stop, reports).await?;
 
         for (meter, before) in self.meters.iter().zip(&readings) {
-            let after = meter.read(self.stop).await?;
+            let after = meter.settle_and_read(self.stop).await?;
             runs.storage.push(after.since(before, &meter.side.name, 0));
         }
         Ok(())
@@ -156,20 +171,22 @@ impl<'a> LargeRows<'a> {
             }
             let name = &meter.side.name;
             let interval = self.args.compact_interval;
-            let before = meter.read(self.stop).await?;
+            let before = meter.settle_and_read(self.stop).await?;
             let client = meter.connect().await?;
             let key = plan.data.keys.prefix();
 
             let running = server.run(plan, name, self.stop);
             let (measured, compacted) = compact_during(client, key, interval, running).await;
-            self.add(meter, plan, measured?, &before, runs).await?;
+            self.settle_and_report(meter, plan, measured?, &before, runs)
+                .await?;
             compacted.with_context(|| format!("cannot compact {name}"))?;
         }
         Ok(())
     }
 
-    /// Adds a run of puts, whose costs include the background work that follows it.
-    async fn add(
+    /// Waits for the server's background writes to end, and adds a run of puts to `runs`. The usage
+    /// in `measured` ends with the last response, so it is replaced by one that includes that work.
+    async fn settle_and_report(
         &self,
         meter: &Meter<'_>,
         plan: &Plan,
@@ -179,7 +196,7 @@ impl<'a> LargeRows<'a> {
     ) -> Result<()> {
         let name = &meter.side.name;
         let interrupted = self.stop.is_set();
-        let after = meter.read(self.stop).await?;
+        let after = meter.settle_and_read(self.stop).await?;
         measured.usage = before.server.zip(after.server);
         measured.others = after.others_since(before);
 

@@ -1,4 +1,9 @@
 //! `kvtool bench all`: runs each row of the standard suite and checks its performance goals.
+//!
+//! A *row* is one benchmark, and one line of the report. `rows` defines them all. The rows with
+//! small values run first, and then `large` runs those with large values, if any were selected. A
+//! *side* is one of the compared servers, and a *goal* limits the ratio of the first side's result
+//! to another's.
 
 mod large;
 mod rows;
@@ -233,6 +238,8 @@ fn plans(args: &AllArgs, sides: &BenchServers) -> Result<Vec<(Row, Arc<Plan>)>, 
             "the large rows need the address of a server instead of --target",
         ));
     }
+
+    // Each fill row writes only the keys that the one before it has not, so it needs more keys.
     let fills = rows.iter().filter(|row| row.setup == Setup::Fill);
     if !fills.is_sorted_by(|start, whole| start.keys < whole.keys) {
         return Err(UsageError::new(
@@ -270,11 +277,12 @@ fn chosen(mut rows: Vec<Row>, only: &[String]) -> Result<Vec<Row>, UsageError> {
 
 impl Row {
     fn plan(&self, args: &AllArgs) -> Result<Plan, UsageError> {
-        // Every request of a large row that writes counts toward its bytes, so it has no warm-up.
+        // A large row that writes has no warm-up. The server's written bytes would include the
+        // puts of the warm-up, but the value bytes that they are divided by would not.
         let (total, duration, warmup) = match (self.setup, self.metric) {
             (Setup::Fill, _) => (Some(self.keys), args.duration, Duration::ZERO),
             (Setup::Compact, _) => (None, args.steady_duration, Duration::ZERO),
-            // One large list can take longer than a run.
+            // One large list can take longer than `--duration`, so a run is exactly one list.
             (Setup::Filled, Metric::P50) => (Some(1), args.duration, Duration::ZERO),
             _ => (None, args.duration, WARM_UP),
         };
@@ -305,6 +313,7 @@ impl Row {
         Plan::new(self.workload.clone(), &load, &data)
     }
 
+    /// Summarizes the row, and checks each ratio against the goals for that kind of server.
     fn report(
         &self,
         comparison: Comparison,

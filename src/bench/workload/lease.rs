@@ -71,7 +71,8 @@ impl LeaseSession {
                     .map_err(|_| stream_closed())?;
                 stream
             }
-            // The server may send response headers only after the first request.
+            // The server may send its response headers only after the first request. Opening the
+            // stream waits for those headers, so the request must already be queued.
             None => self.open(LeaseKeepAliveRequest { id }).await?,
         };
 

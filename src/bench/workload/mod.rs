@@ -67,9 +67,12 @@ impl<C: Clone> ClientSlot<C> {
     pub fn new(worker: &Worker, number: u64, client: &C) -> Self {
         let data = &worker.plan.data;
         let order = if data.sequential {
-            Some((worker.number as u64, worker.workers as u64))
+            KeyOrder::Sequential {
+                worker: worker.number as u64,
+                workers: worker.workers as u64,
+            }
         } else {
-            None
+            KeyOrder::Random
         };
         Self {
             number,
@@ -89,18 +92,27 @@ impl<C: Clone> ClientSlot<C> {
 /// Picks the key of each request.
 pub struct Picker {
     keys: Arc<Keys>,
-    /// For sequential keys, the worker's index and the number of workers. The workers take the keys
-    /// in turn.
-    order: Option<(u64, u64)>,
+    order: KeyOrder,
     rng: SmallRng,
+}
+
+/// The order in which the clients of one worker use the keys.
+#[derive(Clone, Copy)]
+enum KeyOrder {
+    Random,
+    /// The workers take the keys in turn. With three workers, worker 1 takes 1, 4, 7 and so on.
+    Sequential {
+        worker: u64,
+        workers: u64,
+    },
 }
 
 impl Picker {
     /// Returns the key index, below `count`, for the worker's request `index`.
     pub fn index(&mut self, index: u64, count: u64) -> u64 {
         match self.order {
-            Some((worker, workers)) => (index * workers + worker) % count,
-            None => self.rng.random_range(0..count),
+            KeyOrder::Sequential { worker, workers } => (index * workers + worker) % count,
+            KeyOrder::Random => self.rng.random_range(0..count),
         }
     }
 
@@ -134,7 +146,7 @@ impl Picker {
 mod tests {
     use super::*;
 
-    fn picker(order: Option<(u64, u64)>) -> Picker {
+    fn picker(order: KeyOrder) -> Picker {
         Picker {
             keys: Arc::new(Keys::new("k", 5, 10)),
             order,
@@ -146,12 +158,12 @@ mod tests {
     fn sequential_workers_cover_every_key_once() {
         let mut seen = Vec::new();
         for worker in 0..2 {
-            let mut picker = picker(Some((worker, 2)));
+            let mut picker = picker(KeyOrder::Sequential { worker, workers: 2 });
             seen.extend((0..5).map(|index| picker.key(index)));
         }
         seen.sort();
         let all: Vec<_> = (0..10)
-            .map(|index| picker(None).keys().key(index))
+            .map(|index| picker(KeyOrder::Random).keys().key(index))
             .collect();
         assert_eq!(seen, all);
     }
@@ -159,6 +171,6 @@ mod tests {
     #[test]
     fn random_keys_follow_the_seed() {
         let run = |mut picker: Picker| (0..20).map(|i| picker.key(i)).collect::<Vec<_>>();
-        assert_eq!(run(picker(None)), run(picker(None)));
+        assert_eq!(run(picker(KeyOrder::Random)), run(picker(KeyOrder::Random)));
     }
 }

@@ -1,4 +1,8 @@
 //! Kubernetes-style writes: put a key if its mod revision is unchanged.
+//!
+//! The revisions of all keys are read before the run. Each client then owns a part of the keys and
+//! tracks their revisions, so that the clients do not conflict with each other. With four clients,
+//! client 1 owns the keys 1, 5, 9 and so on. New keys get indexes beyond the key space.
 
 use super::{ClientSlot, Picker, PutIf, Session, Writer};
 use crate::bench::keys::{Keys, Values};
