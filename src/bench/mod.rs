@@ -341,6 +341,8 @@ Examples:
 pub async fn run(args: BenchArgs) -> Result<()> {
     let guard = QuotaGuard::new(args.ignore_quota);
     let outcome = run_guarded(args.choice, &guard).await;
+    // The guard ends a run through the same flag as a signal. Its error comes first, so that the
+    // user sees the real cause instead of an interruption.
     guard.outcome().and(outcome)
 }
 
@@ -392,6 +394,8 @@ fn check_interrupted(stop: &Stop) -> Result<()> {
     Ok(())
 }
 
+/// Measures a single server or compares several, and prints the results. The results of a run are
+/// printed before the errors that do not invalidate them, such as a failed cleanup, are returned.
 async fn measure(
     common: &CommonArgs,
     plan: &Arc<Plan>,
@@ -416,7 +420,8 @@ async fn measure(
     }
 
     // Only the suite overwrites the keys before it measures.
-    let (comparison, outcome) = compare::run(plan, servers, 0, stop).await?;
+    let overwrites = 0;
+    let (comparison, outcome) = compare::run(plan, servers, overwrites, stop).await?;
     common
         .output
         .print(&comparison, compare::Comparison::text)?;

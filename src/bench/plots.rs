@@ -21,7 +21,8 @@ const RATE: Axis = Axis {
     is_logarithmic: false,
     label: |rate| rate.to_string(),
 };
-/// The value n stands for the latency that one in n operations exceeds.
+/// The value n on this axis stands for the latency that one in n operations exceeds. So 10, 100 and
+/// 1,000 are evenly spaced, and are labeled 90%, 99% and 99.9%.
 const PERCENTILE: Axis = Axis {
     title: "Percentile",
     is_logarithmic: true,
@@ -49,14 +50,7 @@ impl Plots {
             return;
         };
 
-        let mut servers: Vec<(&str, Vec<&Report>)> = Vec::new();
-        for run in runs.iter().filter(|run| run.counts_for(&run.server)) {
-            match servers.iter_mut().find(|(name, _)| *name == run.server) {
-                Some((_, runs)) => runs.push(run),
-                None => servers.push((&run.server, vec![run])),
-            }
-        }
-
+        let servers = group_by_server(runs);
         let plot = |x: &Axis, y: &Axis, points: fn(&Report) -> Vec<(f64, f64)>| {
             let series = servers.iter().map(|(name, runs)| Series {
                 name,
@@ -91,6 +85,18 @@ impl Plots {
     }
 }
 
+/// Returns the name and the valid runs of each server, in the order of their first runs.
+fn group_by_server(runs: &[Report]) -> Vec<(&str, Vec<&Report>)> {
+    let mut servers: Vec<(&str, Vec<&Report>)> = Vec::new();
+    for run in runs.iter().filter(|run| run.counts_for(&run.server)) {
+        match servers.iter_mut().find(|(name, _)| *name == run.server) {
+            Some((_, runs)) => runs.push(run),
+            None => servers.push((&run.server, vec![run])),
+        }
+    }
+    servers
+}
+
 /// Returns the rate in the middle of each second. Seconds without a response have a rate of 0.
 fn rates(run: &Report) -> Vec<(f64, f64)> {
     let mut points = Vec::new();
@@ -105,8 +111,8 @@ fn rates(run: &Report) -> Vec<(f64, f64)> {
     points
 }
 
-/// Returns the latency at each percentile. The 100th would be infinite on the [`PERCENTILE`] axis,
-/// so it is drawn at one in the number of operations.
+/// Returns the latency at each percentile. The 100th would be infinite on the [`PERCENTILE`] axis.
+/// So the slowest of 5,000 operations, for example, is drawn at one in 5,000, which is 99.98%.
 fn latencies(run: &Report) -> Vec<(f64, f64)> {
     let points = run.percentiles.iter().map(|step| {
         let one_in = 100.0 / (100.0 - step.percentile);

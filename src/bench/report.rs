@@ -14,7 +14,8 @@ use std::time::Duration;
 
 /// The maximum length of a histogram bar.
 const BAR_CHARS: u64 = 40;
-/// Percentiles reported per halving of the distance to 100 %.
+/// The reported percentiles get denser toward 100 %. There are this many from 0 to 50 %, as many
+/// from 50 to 75 %, from 75 to 87.5 % and so on.
 const PERCENTILE_STEPS: u32 = 2;
 const NS_PER_US: f64 = 1000.0;
 
@@ -170,7 +171,8 @@ impl Report {
     /// Summarizes a run.
     pub fn new(server: &str, plan: &Plan, measured: &Measured, interrupted: bool) -> Self {
         let record = &measured.record;
-        // Count the full planned time, so that a server that hangs early does not look faster.
+        // A record ends with the last response. If a server hangs after 1 of 30 seconds, its rate
+        // over that one second would look normal, so the full planned time is counted instead.
         let planned = match plan.load.limit {
             Limit::Time(time) if !interrupted => time,
             _ => Duration::ZERO,

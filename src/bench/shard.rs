@@ -19,6 +19,8 @@ use tonic::{Code, Status};
 /// The size of the batches that fill the key space, and how many are sent at once.
 const BATCH_BYTES: usize = 256 << 10;
 const BATCHES_IN_FLIGHT: usize = 4;
+/// An estimate of what each pair adds to a batch besides its key and value.
+const PAIR_OVERHEAD_BYTES: usize = 32;
 
 /// A client that puts random values.
 pub struct ShardPutSession {
@@ -51,6 +53,8 @@ impl ShardPutSession {
 
 impl Session for ShardPutSession {
     async fn send(&mut self, index: u64) -> Result<usize, Status> {
+        // This client sends one write at a time and never retries it. So each write acknowledges
+        // the one before it: write 8 promises that write 7 will not be sent again.
         if let Some(id) = &mut self.id {
             id.acknowledged = id.number;
             id.number += 1;
@@ -100,8 +104,8 @@ impl Session for ShardGetSession {
 /// Writes every key once.
 pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<()> {
     let mut rng = SmallRng::seed_from_u64(data.seed);
-    let pairs_per_batch =
-        (BATCH_BYTES / (data.keys.key_bytes() + data.values.value_bytes() + 32)).max(1);
+    let pair_bytes = data.keys.key_bytes() + data.values.value_bytes() + PAIR_OVERHEAD_BYTES;
+    let pairs_per_batch = (BATCH_BYTES / pair_bytes).max(1);
     let count = data.keys.count();
     let batches = (0..count).step_by(pairs_per_batch).map(|from| {
         let pair = |number| Pair {
@@ -130,7 +134,7 @@ pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<(
 
 async fn write(client: &ShardClient, pairs: Vec<Pair>) -> Result<(), Status> {
     match client.upsert(pairs.clone()).await {
-        // The batch spans two partitions, so its keys are put one by one.
+        // The service rejects a batch that spans partitions, so its keys are put one by one.
         Err(status) if status.code() == Code::InvalidArgument => {
             for Pair { key, value } in pairs {
                 client.put(key, value).await?;

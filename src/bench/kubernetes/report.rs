@@ -265,7 +265,7 @@ impl StepReport {
 /// Returns the index in a record and the name of each kind, in the order of a report.
 fn reported_kinds() -> impl Iterator<Item = (usize, &'static str)> {
     // Scripts may select a kind by its position in the JSON output. Release 0.3.0 had the watch
-    // events at this position, so they stay there, even though that is in the middle of `MIX`.
+    // events at this position, so they stay there, and the later kinds come after them.
     const WATCH_POSITION: usize = 6;
     let mut kinds = Vec::from_iter(MIX.iter().map(|kind| kind.name).enumerate());
     kinds.insert(WATCH_POSITION, (WATCH, "watch"));

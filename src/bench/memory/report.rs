@@ -76,7 +76,8 @@ impl MemoryReport {
         header.extend(self.servers.iter().map(|server| server.server.clone()));
         table.set_header(header);
 
-        // After a stop, the last server has fewer rows.
+        // A stop or a failure leaves the last server with fewer costs than the others. The rows
+        // come from the server with the most, and a missing cost is shown as a dash.
         let longest = self.servers.iter().max_by_key(|server| server.costs.len());
         for (line, cost) in longest
             .iter()

@@ -63,7 +63,8 @@ pub enum Metric {
     P50,
 }
 
-/// A limit on a ratio.
+/// A limit on the ratio of the first server's result to another's. For example, `at_least(4.0)`
+/// asks for four times the throughput, and `at_most(0.5)` for half the median latency.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Goal {
     /// Whether the goal applies against the no-op server instead of a real one.
