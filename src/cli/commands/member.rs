@@ -175,6 +175,8 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
     let (common, header, member_id, members) = match args.action {
         Action::List { common } => {
             let mut client = Client::connect(&common.client).await?;
+            // A linearizable list is current, but needs a leader. An operator needs the list most
+            // when there is none, so the member is then asked for its local copy.
             let request = client.request(MemberListRequest { linearizable: true });
             let mut response = client.cluster.member_list(requiring_leader(request)).await;
             if response.as_ref().is_err_and(is_leaderless) {
@@ -244,10 +246,13 @@ fn start_instructions(report: &Report, new_name: &str) -> Option<String> {
     let is_new = |member: &&Row| Some(&member.id) == report.member_id.as_ref() && !member.started;
     let new = report.members.iter().find(is_new)?;
     let entries = report.members.iter().flat_map(|member| {
-        let name = match (member.id == new.id, member.started) {
-            (true, _) => new_name,
-            (false, true) => &member.name,
-            (false, false) => &member.id,
+        // A member has no name until it has started, so its ID stands in for one.
+        let name = if member.id == new.id {
+            new_name
+        } else if member.started {
+            member.name.as_str()
+        } else {
+            member.id.as_str()
         };
         member
             .peer_urls
@@ -303,6 +308,8 @@ fn draw(report: &Report) -> String {
     table.draw().trim_end().to_owned()
 }
 
+/// Runs `kvtool move-leader`. Only the leader accepts the request, so the endpoints are tried in
+/// turn until one reports that it is the leader.
 pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
     let MoveLeaderArgs { to, common } = args;
     let dialer = Dialer::new(&common.client)?;

@@ -116,6 +116,9 @@ impl<'a> NamespaceFilter<'a> {
 }
 
 /// Measures how unlike two names are, by the pairs of adjacent bytes that only one of them has.
+///
+/// A space is added at both ends, so that the first and the last letter count as much as the
+/// others. `shop` and `ship` differ in four pairs: `ho`, `op`, `hi` and `ip`.
 fn differing_pairs(a: &str, b: &str) -> usize {
     let [a, b] = [a, b].map(|name| format!(" {} ", name.to_lowercase()));
     let [a, b] = [&a, &b].map(|name| BTreeSet::from_iter(name.as_bytes().windows(2)));

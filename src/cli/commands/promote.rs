@@ -1,4 +1,11 @@
 //! `kvtool promote`: makes a standby writable. The standby's leader does the work.
+//!
+//! A standby copies from another cluster, its source. In a switch, the leader fences the source
+//! with a CORRUPT alarm so that it accepts no writes, copies the last changes, and promotes the
+//! standby. This command asks the leader to begin, and then polls the members for the result.
+//!
+//! The progress is stored in a `StandbyRecord`. Its `fence` is the member ID under which the alarm
+//! is raised. Each aborted switch increases that number, so it also identifies one attempt.
 
 use super::confirm::confirm;
 use super::standby_members::{Members, record_of};
@@ -146,7 +153,7 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
 
     let spinner = progress::status().with_message("checking both sides");
     let was_promoted = members.record().is_promoted();
-    let asked = members.retry(&dialer, async |members| request(&args, members).await);
+    let asked = members.retry(&dialer, async |members| ask_leader(&args, members).await);
     let response = asked.await?;
 
     let mut record = (response.status.as_ref()).map_or(members.record(), record_of);
@@ -157,7 +164,9 @@ pub(crate) async fn run(args: PromoteArgs) -> Result<()> {
         _ => {
             spinner.set_message("switching");
             let promoted = await_promotion(&mut members, &dialer, record.fence).await;
-            // A switch raises the revision only if the standby is in doubt, and then keeps its fence.
+            // A standby that was recovered from older data may have been promoted before, and have
+            // lost its record of that (ADR 62). Without `--force`, only such a standby announces a
+            // new revision. It keeps the fence even if the switch fails, and the error must say so.
             let keeps_fence = response.new_revision > 0 && !args.force && record.can_fence();
             record = if keeps_fence {
                 promoted.context("the source may stay fenced until you run this command again")?
@@ -198,7 +207,10 @@ async fn end_quorum(members: &Members) -> Result<StandbyRecord> {
 }
 
 /// Sends the request to the leader, unless the standby has been promoted.
-async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteResponse> {
+///
+/// In that case, the command is being repeated. It succeeds with an empty response, unless its
+/// flags ask for something that the promotion has not done.
+async fn ask_leader(args: &PromoteArgs, members: &Members) -> Result<PromoteResponse> {
     let record = members.record();
     if record.is_promoted() {
         let text = "the standby has been promoted and may have new writes, so the switch cannot be \
@@ -220,12 +232,15 @@ async fn request(args: &PromoteArgs, members: &Members) -> Result<PromoteRespons
     };
 
     let leader = members.leader()?;
+    // Unhealthy members only prevent a new switch. They must not keep the operator from aborting,
+    // from forcing a promotion, or from finishing a switch that has begun.
     let problems = if action == Action::Switch && !record.is_switching() {
         &members.problems[..]
     } else {
         &[]
     };
-    // The leader reports its own errors with better advice.
+    // If the leader has errors of its own, the request is sent anyway, because the leader reports
+    // them with better advice than this command could give.
     let is_strict = !args.allow_unhealthy && leader.status.errors.is_empty();
     if is_strict && let Some(problem) = problems.first() {
         let text = format!("{problem}; to go on, add --allow-unhealthy");
@@ -332,6 +347,8 @@ fn report(
             warnings.push("the source is not fenced: never let it serve clients again".to_owned());
             false
         }
+        // The standby leaves the source alone now, but a completed switch has fenced it if it
+        // could.
         FormerSource::Ignored => record.is_promoted() && record.can_fence() && !record.forced,
     };
 

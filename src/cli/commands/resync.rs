@@ -62,7 +62,8 @@ struct Report {
 pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let mut members = Members::find(&dialer).await?;
-    let check = async |members: &Members| request(members, true).await;
+    let check =
+        async |members: &Members| ask_leader(members, ResyncRequest { dry_run: true }).await;
     let mut report = members.retry(&dialer, check).await?;
 
     if !args.dry_run {
@@ -73,7 +74,7 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
         }
 
         let spinner = progress::status().with_message(format!("copying {} keys", report.keys));
-        report = request(&members, false).await?;
+        report = ask_leader(&members, ResyncRequest { dry_run: false }).await?;
         spinner.set_message("opening the new copy");
         await_new_copy(&dialer).await?;
         spinner.finish_and_clear();
@@ -81,7 +82,8 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     args.output.print(&report, draw)
 }
 
-async fn request(members: &Members, dry_run: bool) -> Result<Report> {
+async fn ask_leader(members: &Members, request: ResyncRequest) -> Result<Report> {
+    let dry_run = request.dry_run;
     let mut standby = members.leader()?.client.standby.clone();
     // The request has no timeout, because all data is copied.
     let ResyncResponse {
@@ -90,10 +92,7 @@ async fn request(members: &Members, dry_run: bool) -> Result<Report> {
         old_keys,
         revision,
         keys,
-    } = standby
-        .resync(ResyncRequest { dry_run })
-        .await?
-        .into_inner();
+    } = standby.resync(request).await?.into_inner();
     Ok(Report {
         dry_run,
         source,
@@ -118,6 +117,7 @@ async fn await_new_copy(dialer: &Dialer) -> Result<()> {
                 })
             }
             // The new copy has the source's users, who may differ from those of the old keyspace.
+            // The same login has just worked, so a refusal shows that the new copy is open.
             Err(error) if error.status().is_some_and(is_refused_login) => None,
             Err(error) => Some(error.message()),
         };

@@ -211,8 +211,10 @@ struct Saved {
     warning: Option<String>,
 }
 
-/// Returns a quota under which etcd has room for writes after it has restored `bytes`. kvtool's quota
-/// counts compressed values, so it may be far too small for etcd.
+/// Returns a quota under which etcd can still write after it has restored a snapshot of `bytes`.
+///
+/// kvtool's quota counts compressed values, so the same number may be far too small for etcd. The
+/// result is 1.5 times the size, rounded up to a multiple of 64 MiB: 100 MiB gives 192 MiB.
 fn etcd_quota(bytes: u64) -> u64 {
     (bytes + bytes / 2).next_multiple_of(64 << 20)
 }
@@ -317,7 +319,9 @@ async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
             return Ok(server_warning);
         };
 
-        // A scheduled job stays silent, unless etcd could not take the data with the same quota.
+        // This command often runs as a scheduled job, which should print no routine notes. So the
+        // quota is mentioned only if the snapshot of a kvtool server exceeds that server's quota,
+        // because an etcd with the same setting would then refuse writes after a restore.
         let bytes = file.metadata()?.len();
         let quota = server.status.db_size_quota;
         let exceeds_quota = quota > 0 && quota < bytes as i64;
@@ -470,6 +474,8 @@ fn status(args: &StatusArgs) -> Result<()> {
         version: String::new(),
     };
 
+    // The bucket `key` is the history, sorted by revision. So its last record has the snapshot's
+    // revision, and replaying its puts and deletions leaves the live keys.
     let mut live = HashSet::new();
     for name in database.buckets().map_err(Error::from)? {
         status.hash = crc32c::crc32c_append(status.hash, name.as_bytes());
@@ -700,8 +706,9 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         }
 
         hash.update(&bump.by.to_be_bytes());
-        // A bump adds one to this byte, so that the digest differs from that of 0.4.0. That release
-        // stores no record of the bump, so its members must not join these.
+        // kvtool 0.4.0 stores no record of a bump, so it restores other data from the same file and
+        // flags. Its members must not join members that this release has restored. A bump therefore
+        // adds one to this byte, which changes the digest and with it the cluster ID.
         hash.update(&[u8::from(bump.mark_compacted) + u8::from(bump.by > 0)]);
         hash.update(instance.as_bytes());
         // Releases that store values differently restore different records from the same file.

@@ -1,4 +1,11 @@
 //! Finds the members of a standby, whose leader serves `kvtool promote` and `kvtool resync`.
+//!
+//! Usually each member is reached at the client URL that it advertises. Two setups hide them:
+//!
+//! - A TCP load balancer passes each connection to one member, so the command connects repeatedly
+//!   until it has met them all.
+//! - A gRPC proxy passes each request to any member, so no member can be addressed. The command
+//!   then sends its request to the proxy, and repeats it until it reaches the leader.
 
 use crate::client::endpoint::Endpoint;
 use crate::client::errors::error_message;
@@ -17,8 +24,9 @@ use tonic::Status;
 
 /// How long a command waits for the standby to have a leader.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(15);
-/// How many connections for each member are made through a load balancer. One that picks at random
-/// then hides one of three members about once in 700,000 times.
+/// How many connections for each member are made through a load balancer. Three members get 36
+/// connections. A balancer that picks at random then misses one of them with a probability of
+/// 3 * (2/3)^36, or about once in 700,000 times.
 const BALANCER_ROUNDS: usize = 12;
 /// No further round begins after this time, because each one waits for any member that is frozen.
 const BALANCER_TIMEOUT: Duration = Duration::from_secs(3);
@@ -57,6 +65,7 @@ impl Members {
     /// Asks all members. Fails if none responds, or a given endpoint rejects the client.
     pub(super) async fn find(dialer: &Dialer) -> Result<Self> {
         let client = dialer.connect().await?;
+        // A server that is no standby is refused early. A transient error is left to the survey.
         match client.standby_status().await {
             Err(status) if may_succeed_later(&status) => {}
             status => ensure!(status?.is_some(), Error::NotStandby),
@@ -85,7 +94,8 @@ impl Members {
         let problems = Vec::from_iter(survey.members.iter().zip(&responses).filter_map(problem_of));
         let has_any = responses.iter().any(Result::is_ok);
         if is_balanced && !has_any {
-            // A follower refuses what only the leader may do, and the request is then repeated.
+            // Only a proxy can be reached, so its connection stands in for the leader. If it passes
+            // a request to a follower, that member refuses it, and `retry` sends it again.
             let status = client.standby_status().await?.ok_or(Error::NotStandby)?;
             let reached = vec![Member {
                 client,
@@ -158,7 +168,8 @@ async fn reach_through_balancers(dialer: &Dialer, list: &MemberListResponse, sur
             return;
         }
 
-        // The connections are made together, for a balancer that picks the least busy member.
+        // A balancer that picks the least busy member might give the same one to consecutive
+        // connections. So each round opens one connection per member at the same time.
         let attempts = endpoints
             .iter()
             .flat_map(|endpoint| repeat_n(endpoint, survey.members.len()));

@@ -1,4 +1,9 @@
 //! `kvtool status`: reports the status of each endpoint.
+//!
+//! Each endpoint gives one `Row`. A row without a status is unreachable, which always fails the
+//! command. A row whose status has errors is unhealthy, which fails only `--check` and `--wait`.
+//! Besides the errors that the server reports, a status gets those that only a comparison shows:
+//! two leaders in one cluster, or a listed member that no endpoint leads to.
 
 use super::tenant_load::alarm_texts;
 use crate::cli::exit::is_unavailable;
@@ -284,7 +289,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     let rows = loop {
         let may_wait = || args.wait.is_some_and(|limit| started.elapsed() < limit);
         let problem = match query_rows(&dialer, &args).await {
-            Ok(rows) => match verdict(&rows, true) {
+            Ok(rows) => match verdict(&rows, Requirement::Healthy) {
                 Err(problem) if may_wait() => problem,
                 _ => break rows,
             },
@@ -308,10 +313,17 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         ));
     }
 
-    // A closed pipe counts as success, so it must not hide the verdict.
-    verdict(&rows, args.check || args.wait.is_some()).and(printed)
+    let requirement = if args.check || args.wait.is_some() {
+        Requirement::Healthy
+    } else {
+        Requirement::Reachable
+    };
+    // In `kvtool status --check | head -1`, printing may fail with a closed pipe, which ends the
+    // command with exit code 0. So the verdict takes precedence over an error from printing.
+    verdict(&rows, requirement).and(printed)
 }
 
+/// Queries the given endpoints, or with `--cluster` those of the member list.
 async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
     let mut endpoints = Vec::new();
     let mut unusable = Vec::new();
@@ -333,8 +345,10 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
         endpoints = dialer.endpoints().to_vec();
     }
 
-    // A URL that several members advertise leads to only one of them. The others are hidden, but
-    // --endpoints may have their own addresses.
+    // Several members may advertise the same URL, such as that of a load balancer, but a query of
+    // it reaches only one of them. A member without a URL of its own is called hidden, which
+    // includes one that has never started. --endpoints may name hidden members directly, so it is
+    // queried too.
     let is_shared = |url: &str| survey::advertisers(&list, url).len() > 1;
     let lacks_own_url = |member: &&Member| member.client_ur_ls.iter().all(|url| is_shared(url));
     let mut hidden = Vec::from_iter(list.members.iter().filter(lacks_own_url));
@@ -348,17 +362,13 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
 
     let query = || join_all(endpoints.iter().map(|url| query_row(dialer, url, &list)));
     let mut rows = query().await;
-    // The responses may come from before and after a change of leader.
+    // If the leader changes during the query, the old and the new one may both respond as leaders.
+    // So a contradiction is reported only if a second query shows one too.
     if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
         rows = query().await;
     }
 
-    let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, &rows)));
-    for (row, error) in rows.iter_mut().zip(contradictions) {
-        if let Some(status) = &mut row.status {
-            status.errors.extend(error);
-        }
-    }
+    report_contradictions(&mut rows);
 
     // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while. So
     // a hidden member is no error there.
@@ -372,6 +382,16 @@ async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
 
     rows.extend(unusable);
     Ok(rows)
+}
+
+/// Adds an error to each status that another endpoint contradicts.
+fn report_contradictions(rows: &mut [Row]) {
+    let contradictions = Vec::from_iter(rows.iter().map(|row| contradiction(row, rows)));
+    for (row, error) in rows.iter_mut().zip(contradictions) {
+        if let Some(status) = &mut row.status {
+            status.errors.extend(error);
+        }
+    }
 }
 
 /// Adds an error to every status for each member that has no URL of its own and has not responded.
@@ -396,7 +416,14 @@ fn report_hidden(hidden: &[&Member], rows: &mut [Row]) {
     }
 }
 
-fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
+/// What every endpoint must be for the command to succeed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Requirement {
+    Reachable,
+    Healthy,
+}
+
+fn verdict(rows: &[Row], requirement: Requirement) -> Result<()> {
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
         let total = rows.len();
@@ -412,7 +439,7 @@ fn verdict(rows: &[Row], needs_health: bool) -> Result<()> {
             .is_some_and(|status| status.errors.is_empty())
     };
     let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
-    if needs_health && unhealthy > 0 {
+    if requirement == Requirement::Healthy && unhealthy > 0 {
         let total = rows.len();
         return Err(
             ConnectError::new(format!("{unhealthy} of {total} endpoints are unhealthy")).into(),
@@ -428,16 +455,19 @@ fn contradiction(row: &Row, rows: &[Row]) -> Option<String> {
         let other_status = other.status.as_ref()?;
         let endpoint = &other.endpoint;
         let members = status.member.as_ref().zip(other_status.member.as_ref());
+        // Servers that were set up as one site are compared even if their cluster IDs differ,
+        // because they were meant to form a single cluster.
         let is_same_site =
             members.is_some_and(|(one, other)| one.site != 0 && one.site == other.site);
         if status.cluster_id != other_status.cluster_id && !is_same_site {
             return None;
         }
 
+        let are_two_leaders =
+            status.leader && other_status.leader && status.member_id != other_status.member_id;
         let problem = if members.is_some_and(|(one, other)| one.generation != other.generation) {
             "belongs to another generation of the cluster"
-        } else if status.leader && other_status.leader && status.member_id != other_status.member_id
-        {
+        } else if are_two_leaders {
             "is a leader too"
         } else {
             return None;
@@ -506,7 +536,8 @@ async fn fetch_status(
         }
     }
 
-    // Only kvtool reports on standbys, so no other server gets a further request.
+    // Only kvtool responds to this request, so it also shows the kind of server. Other servers are
+    // spared the requests for FoundationDB and compression.
     let mut standby = client.standby_status().await.ok().flatten();
     let server_kind = ServerKind::from_standby_status(standby.as_ref());
     *foundationdb = if server_kind == Some(ServerKind::Kvtool) {

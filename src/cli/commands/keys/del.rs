@@ -21,7 +21,8 @@ use tonic::Code;
 const AT_ONCE_KEYS_MAX: i64 = 100_000;
 /// The most keys that one request deletes with `--rate`.
 const BATCH_KEYS_MAX: u32 = 500;
-/// The keys that are listed ahead. One list of all keys could outlast its revision.
+/// How many keys `--rate` lists before it deletes them. A scan reads at one revision, so a single
+/// scan that lasted for the whole delete could fail because that revision has been compacted.
 const LISTED_KEYS: i64 = 100_000;
 /// How long a batch waits for an election or a restart.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
@@ -95,7 +96,8 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
     }
 
     let counted = match count(&client, range.clone()).await {
-        // A user may be allowed to write keys but not to read them.
+        // A user may be allowed to delete keys but not to count them. The count is then taken as 0,
+        // so the limit on the size of a delete does not apply.
         Err(status) if status.code() == Code::PermissionDenied && !args.dry_run => {
             Default::default()
         }
@@ -166,6 +168,8 @@ async fn in_batches(
                 prev_kv: false,
             };
 
+            // A request with an unknown outcome is repeated. If it had succeeded, the repetition
+            // finds its keys gone, and they are missing from the count.
             let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
             let response = loop {
                 let request = client.request(delete.clone());

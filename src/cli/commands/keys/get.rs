@@ -1,4 +1,8 @@
 //! `kvtool get`: reads a key or a range.
+//!
+//! A range may be larger than memory, so it is printed while it is read. The first request returns
+//! a small page, the total count and the revision. The rest is read at that revision: by a scan, or
+//! in further pages if the read is serializable. A sorted range is read in one request.
 
 use super::print::{PrintArgs, Printer, header, without_defaults};
 use super::{RangeArgs, count, read, scan};
@@ -97,9 +101,11 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     }
 
     let mut page = read(&client, request.clone()).await?;
-    // The server's flag refers to the first page, whereas the printed one refers to --limit.
-    let more = page.more && page.count > limit;
-    let head = json!({"header": header(page.header), "count": page.count, "more": more});
+    // The server sets `more` if keys follow the first page, but the printed field says whether
+    // --limit has left keys out. For 500 keys without a limit, the former is set and the latter
+    // not.
+    let is_cut_by_limit = page.more && page.count > limit;
+    let head = json!({"header": header(page.header), "count": page.count, "more": is_cut_by_limit});
     if args.count_only || (printer.is_json && page.kvs.is_empty()) {
         return printer.response(head, &page.count.to_string(), &[]);
     }
@@ -113,11 +119,8 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         request.key = successor(&last.key);
         for kv in &page.kvs {
             if printer.is_json {
-                let before = if remaining == limit {
-                    "{\"kvs\":["
-                } else {
-                    ","
-                };
+                let is_first = remaining == limit;
+                let before = if is_first { "{\"kvs\":[" } else { "," };
                 let record = one_line(printer.json(kv));
                 write!(printer.out, "{before}{record}")?;
             } else if args.print_value_only {
@@ -137,7 +140,9 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
             page = read(&client, request.clone()).await?;
             continue;
         }
-        request.limit = if more { remaining } else { 0 };
+        // From here on, only `page.kvs` is replaced. `page.more` stays set, so the loop ends at the
+        // limit, or when the scan has no more keys.
+        request.limit = if is_cut_by_limit { remaining } else { 0 };
         let key_scan = match &mut open_scan {
             Some(key_scan) => key_scan,
             none => none.insert(scan(&dialer, &request).await?),
@@ -146,8 +151,8 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     }
 
     if printer.is_json {
-        // The document began with `{"kvs":[`. The other fields follow in the same object, so the
-        // end of that list replaces their opening brace.
+        // So far, the output is `{"kvs":[A,B`. The other fields belong to the same object, so
+        // `{"count":2}` is printed as `],"count":2}`.
         printer.line(one_line(without_defaults(head)).replacen('{', "],", 1))?;
     }
     Ok(printer.out.flush()?)

@@ -37,6 +37,7 @@ pub(super) struct Printer {
     pub(super) is_json: bool,
     is_hex: bool,
     is_terminal: bool,
+    /// How to show Kubernetes objects, or `None` without `--decode`.
     objects: Option<ObjectArgs>,
     decryption: Decryption,
 }
@@ -92,6 +93,7 @@ impl Printer {
         objects.decode(&plain)
     }
 
+    /// Writes a value. With `--decode`, a Kubernetes object is written as a YAML document.
     pub(super) fn value(&mut self, kv: &KeyValue) -> io::Result<()> {
         match self.decode(kv) {
             Some(ref decoded @ Decoded::Object { ref object, .. }) => {
@@ -108,6 +110,7 @@ impl Printer {
         self.value(kv)
     }
 
+    /// Returns the JSON form of a key and its value. Unlike the methods above, it writes nothing.
     pub(super) fn json(&mut self, kv: &KeyValue) -> Value {
         let (name, value) = match self.decode(kv) {
             Some(Decoded::Object { object, .. }) => ("object", object),

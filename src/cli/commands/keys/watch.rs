@@ -58,7 +58,8 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
         range_end: range.range_end,
         start_revision: args.rev.unwrap_or_default(),
         prev_kv: args.prev_kv,
-        // This lets the watch of a quiet key resume at a recent revision.
+        // Without progress notifications, the watch of a key that rarely changes would resume at
+        // its last event, whose revision may have been compacted long ago.
         progress_notify: true,
         ..WatchCreateRequest::default()
     };
@@ -68,7 +69,8 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
     let mut client = dialer.connect().await?;
     let mut responses = open(&mut client, &watch).await;
 
-    // A watch that has never been created fails at once.
+    // There are no retries until the first response, so a watch that cannot be created fails at
+    // once. Each response then starts a new backoff, for the next outage.
     let mut backoff = Backoff::for_command(Duration::ZERO);
     let mut is_working = false;
     loop {
@@ -103,8 +105,10 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
             return Err(reason).context("the server canceled the watch");
         }
 
-        // Remember where to resume. The response that confirms the creation has the current
-        // revision, although older events may follow. So it counts only if the watch starts now.
+        // Remember where to resume after a reconnect. A response without events normally means that
+        // everything up to its revision has been sent. The one that confirms the creation is an
+        // exception: for a watch from revision 10 on a server at 50, it has revision 50, and the
+        // events from 10 on are still to come. So it counts only if no start revision was given.
         if let Some(last) = response.events.last().and_then(|event| event.kv.as_ref()) {
             watch.start_revision = last.mod_revision + 1;
             print(&mut printer, &response)?;
@@ -122,7 +126,8 @@ async fn open(
     let request_union = Some(RequestUnion::CreateRequest(watch.clone()));
     let requests = stream::iter([WatchRequest { request_union }]).chain(stream::pending());
     let mut request = Request::new(requests);
-    // Otherwise a member that is cut off would look like one without changes.
+    // A member that is cut off from its leader sees no changes, so the watch would just be silent.
+    // This header makes the member end the stream, and the command then tries another endpoint.
     let required = MetadataValue::from_static("true");
     request.metadata_mut().insert("hasleader", required);
     Ok(client.watch.watch(request).await?.into_inner())

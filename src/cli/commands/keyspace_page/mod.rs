@@ -72,7 +72,8 @@ impl KeyspacePage {
         };
         self.tree.add(key, sums);
 
-        // An even number of bits gives a power of four: 16, 64, 256 and so on.
+        // The size is rounded up to a power of four, which is a power of two with an even exponent.
+        // For 100 bytes, the next power of two is 2^7, so the value counts towards 2^8 = 256.
         let bits = value_bytes.max(16).next_power_of_two().ilog2();
         self.sizes
             .entry(1 << bits.next_multiple_of(2))
@@ -162,7 +163,10 @@ impl Ranking {
     }
 }
 
-/// Converts a node to a treemap item. A prefix that has only one continuation is joined with it.
+/// Converts a node to a treemap item. `total` has the sums of the whole keyspace.
+///
+/// A prefix whose keys all continue with the same segment is joined with it. So `/`, `registry/`
+/// becomes one tile named `/registry/`, and the user need not click through both.
 fn item(mut name: Vec<u8>, mut node: &Node, total: Sums) -> Item {
     while let Some((segment, only)) = node
         .children
@@ -184,6 +188,7 @@ fn item(mut name: Vec<u8>, mut node: &Node, total: Sums) -> Item {
         children.push(item(segment.to_vec(), child, total));
     }
 
+    // One more tile stands for the children beyond the limit, and those that the tree has dropped.
     if !children.is_empty() && shown.total() < node.sums.total() {
         let others = Sums {
             keys: node.sums.keys - shown.keys,

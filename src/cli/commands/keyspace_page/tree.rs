@@ -1,4 +1,8 @@
 //! The sizes of all prefixes, in bounded memory.
+//!
+//! The key `a/b/c` adds its size to the nodes `a/`, `a/b/` and `a/b/c`. When there are too many
+//! nodes, the smaller half is dropped. That is called merging them into their parents, whose sums
+//! already include theirs.
 
 use std::collections::HashMap;
 
@@ -30,8 +34,9 @@ pub struct Node {
 
 /// A tree of path segments.
 ///
-/// A node's sums are exact unless it was merged into its parent and then created again. That cannot
-/// happen to the live keys, which arrive in order.
+/// A node's sums are exact unless it was merged into its parent and then created again, at zero.
+/// That cannot happen to the live keys, which arrive in order: only the prefixes of the latest key
+/// can get further keys, and those are never merged.
 #[derive(Debug)]
 pub struct Tree {
     pub root: Node,

@@ -9,8 +9,12 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command};
 use std::time::UNIX_EPOCH;
 
-/// A key that is about to be written, and the revision of the value that it will lose.
-pub(super) type Change = (Bytes, Option<i64>);
+/// A write that the user may need to undo.
+pub(super) struct Change {
+    pub(super) key: Bytes,
+    /// A revision at which the overwritten value can be read, or `None` if the key is new.
+    pub(super) old_revision: Option<i64>,
+}
 
 /// Returns a command line. The flags and the arguments must be quoted already.
 pub(super) fn command(name: &str, flags: &[String], arguments: &str) -> String {
@@ -19,13 +23,16 @@ pub(super) fn command(name: &str, flags: &[String], arguments: &str) -> String {
     Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
 }
 
-/// Joins two commands. `load` would accept the empty output of a dump that has failed, and some
-/// shells lack `pipefail`, so such a dump ends with a line that `load` rejects.
+/// Returns a command line that pipes `dump` into `load`.
+///
+/// If the dump fails, `load` would take its empty output for an empty dump and report success. Some
+/// shells lack `pipefail`, so the failure is passed on as a line that `load` cannot parse.
 pub(super) fn pipeline(dump: &str, load: &str) -> String {
     format!("({dump} || echo failed) | {load}")
 }
 
-/// Returns the commands that take a snapshot, except of kine, and then reverse the changes.
+/// Returns the commands that reverse the changes. They begin by saving a snapshot, except on kine,
+/// which has none.
 pub(super) fn undo(
     changes: &[Change],
     connection: &[String],
@@ -38,9 +45,9 @@ pub(super) fn undo(
         lines.push(command("snapshot save", connection, &file));
     }
 
-    for (key, replaced) in changes {
+    for Change { key, old_revision } in changes {
         let key = shell_bytes(key);
-        lines.push(match replaced {
+        lines.push(match old_revision {
             None => command("del", connection, &format!("-- {key}")),
             Some(revision) => pipeline(
                 &command(
@@ -69,6 +76,8 @@ pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
             matches.value_source(id),
             None | Some(ValueSource::DefaultValue)
         );
+        // The proposed command has `--rev` in place of `--at`. It reads no server, so it needs no
+        // connection flags either.
         if is_unset || id == "at" || client.get_arguments().any(is_same) {
             continue;
         }

@@ -1,4 +1,9 @@
 //! Looks up the Kubernetes objects on the server to which a load writes.
+//!
+//! kube-apiserver stores an object under `PREFIX/DIRECTORY/NAMESPACE/NAME`, such as
+//! `/registry/pods/shop/web`. The prefix is its `--etcd-prefix`. The directory names the resource,
+//! and may have several segments, as in `services/specs`. A definition is a
+//! CustomResourceDefinition, which adds a kind with a directory of its own.
 
 use super::objects::{Allocation, Object, Reference};
 use super::writer::Writer;
@@ -13,11 +18,12 @@ use bytes::Bytes;
 use std::collections::{BTreeSet, HashMap};
 use tonic::{Code, Status};
 
-/// A definition can take a megabyte.
+/// The page size of a scan. It is small because a single definition can take a megabyte.
 const OBJECTS_PER_PAGE: usize = 32;
 /// The number of slashes in the longest `--etcd-prefix` that is recognized.
 const PREFIX_DEPTH_MAX: usize = 4;
 
+/// The Kubernetes cluster whose objects are on the server, and what has been learned about it.
 pub(super) struct Cluster<'a> {
     pub(super) writer: &'a Writer,
     pub(super) decryption: Decryption,
@@ -26,10 +32,10 @@ pub(super) struct Cluster<'a> {
     built_in: Vec<Kind>,
     /// The custom resources, which are read when the first one is needed.
     custom: Option<Vec<Kind>>,
-    /// Whether a kube-apiserver has used each of the prefixes that have been checked.
+    /// The cached results of `has_run_at`.
     prefixes: HashMap<String, Option<bool>>,
-    /// Whether `locate` has settled on `prefix`, which is then trusted without a check.
-    is_located: bool,
+    /// Whether `adopt_prefix_of` has settled on `prefix`, which is then trusted without a check.
+    is_prefix_trusted: bool,
 }
 
 impl<'a> Cluster<'a> {
@@ -41,11 +47,12 @@ impl<'a> Cluster<'a> {
             built_in: Kind::built_in().collect(),
             custom: None,
             prefixes: HashMap::new(),
-            is_located: false,
+            is_prefix_trusted: false,
         }
     }
 
-    /// Returns whether a kube-apiserver has used a prefix, unless the user lacks the right to know.
+    /// Returns whether a kube-apiserver has used a prefix, or `None` if the user may not read the
+    /// key that shows this.
     pub(super) async fn has_run_at(&mut self, prefix: &str) -> Result<Option<bool>> {
         if !self.prefixes.contains_key(prefix) {
             // Every kube-apiserver creates this namespace.
@@ -59,22 +66,24 @@ impl<'a> Cluster<'a> {
     }
 
     /// Returns whether Kubernetes objects under a prefix are assumed to be for a kube-apiserver.
-    async fn runs_at(&mut self, prefix: &str) -> Result<bool> {
-        if self.is_located && prefix == self.prefix {
+    async fn assumes_apiserver_at(&mut self, prefix: &str) -> Result<bool> {
+        if self.is_prefix_trusted && prefix == self.prefix {
             return Ok(true);
         }
         let has_run = self.has_run_at(prefix).await?;
+        // If the user may not check, only the default prefix is taken to be kube-apiserver's.
         Ok(has_run.unwrap_or(prefix == DEFAULT_PREFIX))
     }
 
     /// Returns the prefix of the kube-apiserver to which a key belongs, if there is one.
     pub(super) async fn prefix_of<'k>(&mut self, key: &'k [u8]) -> Result<Option<&'k str>> {
         let key = str::from_utf8(key).unwrap_or_default();
-        // At least a resource and a name follow the prefix.
+        // At least a directory and a name follow the prefix, so it cannot end at the last slash.
+        // For `/a/pods/shop/web`, this tries `/a/pods`, then `/a`, and then the empty prefix.
         for (end, _) in key.rmatch_indices('/').skip(1) {
             let prefix = &key[..end];
             let is_plausible = prefix.matches('/').count() <= PREFIX_DEPTH_MAX;
-            if key.starts_with('/') && is_plausible && self.runs_at(prefix).await? {
+            if key.starts_with('/') && is_plausible && self.assumes_apiserver_at(prefix).await? {
                 return Ok(Some(prefix));
             }
         }
@@ -82,11 +91,11 @@ impl<'a> Cluster<'a> {
     }
 
     /// Switches to the prefix to which a key belongs. Without one, the given prefix is trusted.
-    pub(super) async fn locate(&mut self, key: &[u8]) -> Result<()> {
+    pub(super) async fn adopt_prefix_of(&mut self, key: &[u8]) -> Result<()> {
         if let Some(prefix) = self.prefix_of(key).await? {
             self.prefix = prefix.to_owned();
         }
-        self.is_located = true;
+        self.is_prefix_trusted = true;
         Ok(())
     }
 
@@ -96,6 +105,8 @@ impl<'a> Cluster<'a> {
             .built_in
             .iter()
             .filter(|kind| kind.directory == directory);
+        // Kinds such as Deployment have moved out of the group `extensions`, but have kept their
+        // directory. `false` sorts first, so any other group is preferred.
         kinds.min_by_key(|&kind| (kind.group == "extensions", &kind.group))
     }
 
@@ -179,7 +190,8 @@ impl<'a> Cluster<'a> {
         format!("{}/{directory}/{namespace}{slash}{name}", self.prefix).into()
     }
 
-    /// Returns the keys that the target of a reference has with and without a namespace.
+    /// Returns the keys that the target of a reference may have. An owner reference does not say
+    /// whether its target is cluster-scoped, so these are the keys with and without the namespace.
     pub(super) async fn keys(&mut self, target: &Reference) -> Result<BTreeSet<Bytes>> {
         let directories = self.directories(&target.kind).await?;
         let keys = |directory: &String| {
@@ -188,6 +200,8 @@ impl<'a> Cluster<'a> {
         Ok(directories.iter().flat_map(keys).collect())
     }
 
+    /// Returns the server's object under a key. A value that is no object gives one with empty
+    /// fields, so `None` always means that the key is absent.
     pub(super) async fn object(&self, key: &Bytes) -> Result<Option<Object>> {
         Ok(self.writer.read(key).await?.map(|kv| {
             let plain = self.decryption.plaintext(&kv, None);
@@ -195,8 +209,9 @@ impl<'a> Cluster<'a> {
         }))
     }
 
-    /// Returns whether a key has an object that is not being deleted. An empty UID matches any.
-    pub(super) async fn has(&self, key: &Bytes, uid: &str) -> Result<bool> {
+    /// Returns whether a key has an object with this UID that is not being deleted. An empty `uid`
+    /// matches any object, and an object that cannot be decrypted or decoded matches any `uid`.
+    pub(super) async fn has_live_object(&self, key: &Bytes, uid: &str) -> Result<bool> {
         Ok(self.object(key).await?.is_some_and(|object| {
             !object.is_terminating && (uid.is_empty() || object.is_opaque || object.uid == uid)
         }))

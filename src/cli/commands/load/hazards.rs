@@ -1,4 +1,11 @@
 //! Finds the cases in which the order of the writes cannot protect Kubernetes objects.
+//!
+//! A load writes owners before their dependents, and namespaces last. That is not enough if:
+//!
+//! - An object cannot be decrypted or decoded, so its place in the order is unknown.
+//! - A namespace is being deleted, in the dump or on the server, which deletes its objects too.
+//! - A namespace already exists on the server. A controller that sees a restored owner can then
+//!   create new dependents before the original ones arrive.
 
 use super::objects::{Object, Objects};
 use super::writer::Writer;
@@ -120,40 +127,60 @@ pub(super) fn warn_about_missing_owners(objects: &Objects) {
     }
 }
 
+/// A namespace that is in the dump, or that has objects in the dump.
+struct Namespace<'a> {
+    key: Bytes,
+    /// The keys of its objects that have owners.
+    dependents: Vec<&'a Bytes>,
+}
+
+/// Returns the namespaces that a load touches, by name.
+fn namespaces_of(objects: &Objects) -> BTreeMap<&str, Namespace<'_>> {
+    let mut namespaces: BTreeMap<&str, Namespace<'_>> = BTreeMap::new();
+    for (key, object) in objects.iter() {
+        if object.namespace.is_empty()
+            && let Some((_, name)) = namespace_object(key)
+        {
+            let namespace = Namespace {
+                key: key.clone(),
+                dependents: Vec::new(),
+            };
+            namespaces.insert(name, namespace);
+        }
+    }
+
+    for (key, object) in objects.iter() {
+        let name = object.namespace.as_str();
+        if name.is_empty() {
+            continue;
+        }
+
+        let namespace = namespaces.entry(name).or_insert_with(|| Namespace {
+            key: guess_namespace_key(key, name),
+            dependents: Vec::new(),
+        });
+        if !object.owners.is_empty() {
+            namespace.dependents.push(key);
+        }
+    }
+    namespaces
+}
+
+/// Returns the likely key of a namespace that is not in the dump. The prefix is taken to be the
+/// first segment of an object's key: `/registry/pods/shop/web` gives `/registry/namespaces/shop`.
+fn guess_namespace_key(object_key: &[u8], name: &str) -> Bytes {
+    let end = object_key.iter().skip(1).position(|byte| *byte == b'/');
+    let prefix = &object_key[..end.map_or(0, |at| at + 1)];
+    [prefix, b"/namespaces/", name.as_bytes()].concat().into()
+}
+
 /// Describes the first namespace on the server in which controllers would act during the load.
 async fn existing_namespace(
     objects: &Objects,
     writer: &Writer,
     decryption: &mut Decryption,
 ) -> Result<Option<String>> {
-    // The key of each namespace, and the keys of its objects that have owners.
-    let mut namespaces: BTreeMap<&str, (Bytes, Vec<&Bytes>)> = BTreeMap::new();
-    for (key, _) in objects
-        .iter()
-        .filter(|(_, object)| object.namespace.is_empty())
-    {
-        if let Some((_, name)) = namespace_object(key) {
-            namespaces.insert(name, (key.clone(), Vec::new()));
-        }
-    }
-    for (key, object) in objects
-        .iter()
-        .filter(|(_, object)| !object.namespace.is_empty())
-    {
-        let name = &object.namespace;
-        let (_, dependents) = namespaces.entry(name).or_insert_with(|| {
-            // Without the namespace in the dump, the prefix is taken to be the first segment.
-            let end = key.iter().skip(1).position(|byte| *byte == b'/');
-            let prefix = &key[..end.map_or(0, |at| at + 1)];
-            let namespace_key = [prefix, b"/namespaces/", name.as_bytes()].concat();
-            (namespace_key.into(), Vec::new())
-        });
-        if !object.owners.is_empty() {
-            dependents.push(key);
-        }
-    }
-
-    for (key, dependents) in namespaces.into_values() {
+    for Namespace { key, dependents } in namespaces_of(objects).into_values() {
         let Some(mut stored) = writer.read(&key).await? else {
             continue;
         };
@@ -170,6 +197,8 @@ async fn existing_namespace(
             )));
         }
 
+        // Only a dependent that the load would create is at risk. So a load that has already
+        // succeeded can be repeated, although its namespaces now exist.
         for dependent in dependents {
             if writer.read(dependent).await?.is_none() {
                 return Ok(Some(format!(

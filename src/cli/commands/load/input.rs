@@ -1,4 +1,11 @@
 //! Turns the records of a dump into batches, and holds back its Kubernetes objects.
+//!
+//! Records wait for two separate reasons:
+//!
+//! - Kubernetes objects wait until the dump has ended, because their order depends on each other.
+//! - With `--rewrite-prefix`, other records wait until one key has matched. If the prefix is
+//!   mistyped, no key matches, and the whole dump would be written under its original keys. The
+//!   load fails instead, unless `--force` is set or too much has piled up.
 
 use super::objects::Objects;
 use super::rewrite::Rewrite;
@@ -27,8 +34,8 @@ pub(super) struct Entry {
     pub(super) lease: i64,
     /// The granted TTL of the lease, if the dump has it. It is 0 if the lease had expired.
     pub(super) lease_ttl: Option<i64>,
-    /// Whether the server is known to have the key.
-    pub(super) replaces: bool,
+    /// Whether the previous attempt to write the entry has found its key on the server.
+    pub(super) is_on_server: bool,
 }
 
 impl From<Record> for Entry {
@@ -39,7 +46,7 @@ impl From<Record> for Entry {
             value: record.kv.value,
             lease: record.kv.lease,
             lease_ttl: record.lease_ttl,
-            replaces: false,
+            is_on_server: false,
         }
     }
 }
@@ -90,11 +97,11 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
             record.lease_ttl = None;
         }
 
-        let Some(record) = objects.hold(record, old_key, &rules.decryption)? else {
+        let Some(record) = objects.hold_if_object(record, old_key, &rules.decryption)? else {
             return Ok(());
         };
 
-        // A transaction names each key three times.
+        // A transaction names each key three times: in a comparison, in a put and in a read.
         let size = 3 * record.kv.key.len() + record.kv.value.len();
         let is_too_large = !batch.is_empty() && batch_bytes + size > BATCH_BYTES;
         if batch.len() == rules.batch_keys || is_too_large {
@@ -117,6 +124,8 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
     });
 
     if must_match && !is_rewritten && !is_empty {
+        // If the dump is malformed, a matching key may be in the part that was not read. So that
+        // error is reported in preference to this one.
         parsed?;
         bail!(UsageError::new(
             "no key begins with a prefix of --rewrite-prefix: correct it, or add --force to load \
@@ -124,6 +133,7 @@ pub(super) fn read(input: Input, rules: Rules, out: &mpsc::Sender<Vec<Entry>>) -
         ));
     }
 
+    // The records before a malformed line are still loaded, so its error is returned after them.
     if !batch.is_empty() {
         held.push(batch);
     }

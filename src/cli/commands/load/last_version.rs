@@ -1,4 +1,9 @@
 //! Finds the last version that an object had before its deletion began.
+//!
+//! That is not always the last version of its key. Kubernetes deletes an object with a finalizer in
+//! two steps: an update sets `deletionTimestamp`, and the key is deleted later. If the updated
+//! version were restored, Kubernetes would finish the deletion again. A version from before that
+//! update is called intact.
 
 use crate::cli::commands::refusal;
 use crate::client::scan::KeyRange;
@@ -24,7 +29,7 @@ pub(super) struct Version {
     pub(super) kv: KeyValue,
     /// The last revision that has it.
     pub(super) revision: i64,
-    /// Whether the deletion follows it within the searched revisions.
+    /// Whether the search has passed later revisions, in which the key was absent or not intact.
     pub(super) precedes_deletion: bool,
 }
 
@@ -71,8 +76,9 @@ async fn search_history(
     let query = Query::new(range, revision, Values::Whole);
     let mut records = source.history(query).await?;
 
-    // The newest intact version so far, and the last revision that has it. A later deletion, or a
-    // version that is not intact, ends it.
+    // The newest intact version so far, and the last revision that has it. The first later record
+    // that is a deletion (version 0) or is not intact ends it. If it was written at revision 10,
+    // marked for deletion at 20 and deleted at 25, its last revision is 19.
     let mut last_intact = None;
     while let Some(batch) = records.next().await? {
         for kv in batch {
@@ -110,12 +116,14 @@ async fn search_backwards(
             )));
         }
         spinner.set_message(format!("searching revision {revision}"));
-        match step(&mut client, key, revision, batch.min(revision)).await {
+        match read_newest(&mut client, key, revision, batch.min(revision)).await {
             Ok((Some(kv), at)) if is_intact(&kv) => return Ok(Some(Version::new(kv, at, newest))),
-            // Continue before the revision that wrote this version, or before those without the
-            // key.
-            Ok((found, at)) => revision = found.map_or(at, |kv| kv.mod_revision) - 1,
-            // A smaller batch may stay above the compacted revision, or within the server's limit.
+            // This version is not intact, so the search skips all revisions that have it.
+            Ok((Some(kv), _)) => revision = kv.mod_revision - 1,
+            // No revision of this batch has the key, and `at` is the oldest of them.
+            Ok((None, at)) => revision = at - 1,
+            // The whole batch fails if one of its revisions is compacted, or if it exceeds the
+            // server's `--max-txn-ops`. A smaller one may still find the key.
             Err(status) => match Error::relayed(status.code(), status.message()) {
                 Error::Compacted | Error::TooManyOps if batch > 1 => batch /= 2,
                 Error::Compacted => break,
@@ -126,10 +134,13 @@ async fn search_backwards(
     Ok(None)
 }
 
-/// Reads a key at the newest of `count` revisions that has it, or else at the oldest of them, and
-/// returns that revision too. Counting uses only etcd's index, whereas a watch would make it load the
-/// history of all keys.
-async fn step(
+/// Searches `count` revisions, from `revision` downwards. Returns the key at the newest one that
+/// has it, with that revision. If none has it, returns `None` with the oldest of them.
+///
+/// For revision 100 and a `count` of 4, one transaction counts the key at 100, 99 and 98. If the
+/// counts are 0, 1 and 1, the key is read at 99. If all are 0, it is read at 97. Counting uses only
+/// etcd's index, whereas a watch would make etcd load the history of all keys.
+async fn read_newest(
     client: &mut Client,
     key: &Bytes,
     mut revision: i64,
@@ -158,5 +169,6 @@ async fn step(
 
     let request = client.request(read(revision, false));
     let found = client.kv.range(request).await?.into_inner().kvs.pop();
+    // An old kine takes the key as an SQL pattern, and may return another key.
     Ok((found.filter(|kv| kv.key == key), revision))
 }

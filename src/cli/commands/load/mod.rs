@@ -1,5 +1,10 @@
 //! `kvtool load`: writes the records of a dump to a server.
 //!
+//! A load has two phases. While a blocking thread reads the dump, the keys that are not Kubernetes
+//! objects are written in concurrent batches, and the objects are held back. When the dump has
+//! ended, the objects are checked together, and written in stages so that controllers leave them
+//! alone.
+//!
 //! - `input`: turns the dump into batches, and `rewrite` renames their keys.
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `readability`: converts or refuses what kube-apiserver could not read.
@@ -186,7 +191,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     let loaded = load.await;
 
     bar.finish_and_clear();
-    let counts = writer.counts();
+    let counts = writer.take_counts();
     loaded.with_context(|| {
         let written = counts.created + counts.overwritten;
         if written > 0 && !args.dry_run {
@@ -196,6 +201,8 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         }
     })?;
     args.output.print(&counts, draw)?;
+    // A real load has already failed at its first conflict. A dry run goes on to count all of them,
+    // and fails only now that it has printed the counts.
     writer.first_conflict().map_or(Ok(()), Err)
 }
 
@@ -209,14 +216,19 @@ async fn load_objects(
     connection: &[String],
 ) -> Result<()> {
     let writer = cluster.writer;
-    let report = readability::check(objects, cluster, args.force).await?;
+    let report = readability::convert_and_check(objects, cluster, args.force).await?;
     hazards::check(objects, writer, decryption.clone(), args.force).await?;
 
     let prefix = objects.prefix();
     let mut cluster = Cluster::new(writer, decryption.clone(), prefix.unwrap_or_default());
-    // Every kube-apiserver creates this namespace. A user may lack the right to read it.
+    // Every kube-apiserver creates this namespace, so it shows whether Kubernetes has run here. If
+    // the read fails, as it does for a user without the right, the load goes on as if it had not.
     let system = cluster.key("namespaces", "", "kube-system");
-    let has_kubernetes = prefix.is_some() && cluster.has(&system, "").await.unwrap_or_default();
+    let has_kubernetes = prefix.is_some()
+        && cluster
+            .has_live_object(&system, "")
+            .await
+            .unwrap_or_default();
     if !has_kubernetes {
         hazards::warn_about_missing_owners(objects);
         report.print(&cluster, connection);
@@ -250,6 +262,8 @@ async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> 
 
     let mut written_before = writer.written();
     for stage in objects.stages() {
+        // The pause lets controllers see the owners before their dependents arrive. It is not
+        // needed if the previous stage has written nothing, as in a repeated load.
         if has_owners && !is_dry_run && writer.written() > written_before {
             tokio::time::sleep(STAGE_PAUSE).await;
         }
@@ -266,7 +280,8 @@ async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> 
 
 type Contents = Box<dyn Read + Send>;
 
-/// Returns the name of the input, its contents and its length.
+/// Returns the name of the input for messages, its contents, and its length if it is a regular
+/// file.
 fn open(path: Option<&Path>) -> Result<(String, Contents, Option<u64>), UsageError> {
     match path {
         Some(path) if path != Path::new(STDIN) => {
@@ -293,7 +308,9 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
     let mut waiting: Option<Vec<Entry>> = None;
     let mut outcome = Ok(());
     loop {
-        // If the input repeats a key, its records are written in order.
+        // If the dump repeats a key, the last record must win, but concurrent transactions commit
+        // in any order. So a batch waits while one of its keys is in flight, and no further batch
+        // is read in the meantime.
         let is_free = |batch: &mut Vec<Entry>| {
             batch
                 .iter()
@@ -320,6 +337,7 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
                 }
                 outcome = outcome.and(written);
             }
+            // Nothing is in flight, and the input has ended or a failure has stopped the reading.
             else => break,
         }
     }

@@ -17,7 +17,8 @@ use std::path::Path;
 
 /// The longest chain of owners that is ordered. Only a cycle is longer in practice.
 const DEPTH_MAX: usize = 16;
-/// The annotation of a token. Kubernetes deletes a token whose service account is missing.
+/// The annotations in which a token's Secret names its service account. Kubernetes deletes a token
+/// whose service account is missing, so the account is treated as an owner.
 const ACCOUNT_UID: &str = "kubernetes.io/service-account.uid";
 const ACCOUNT_NAME: &str = "kubernetes.io/service-account.name";
 /// The kinds in the references between a PersistentVolume and its claim.
@@ -93,6 +94,41 @@ fn allocations(spec: &Value) -> Vec<Allocation> {
         .collect()
 }
 
+/// An object that another one needs, although it is not its owner.
+pub(super) struct Dependency {
+    pub(super) target: Reference,
+    /// What happens to the dependent object without the target, such as "will be deleted".
+    pub(super) consequence: &'static str,
+}
+
+impl Dependency {
+    /// Returns what an object of this `kind` needs. `claim` is the `claimRef` of a volume.
+    fn of(kind: &str, spec: &Value, claim: Option<&Reference>) -> Option<Self> {
+        let dependency = match kind {
+            "Pod" => Self {
+                target: Reference::to("node", text(&spec["nodeName"])),
+                consequence: "will be deleted",
+            },
+            "PersistentVolumeClaim" => Self {
+                target: Reference::to(VOLUME, text(&spec["volumeName"])),
+                consequence: "will have no data",
+            },
+            "PersistentVolume" if spec["persistentVolumeReclaimPolicy"] != "Retain" => Self {
+                // Without a UID, the volume is only reserved for the claim, and not yet bound.
+                target: claim.filter(|claim| !claim.uid.is_empty())?.clone(),
+                consequence: "will be deleted with its data",
+            },
+            _ => return None,
+        };
+
+        // A Pod that is not scheduled yet has no node, and a pending claim has no volume.
+        if dependency.target.name.is_empty() {
+            return None;
+        }
+        Some(dependency)
+    }
+}
+
 /// What matters about an object for the order, and for whether it stays.
 #[derive(Default)]
 pub(super) struct Object {
@@ -101,8 +137,8 @@ pub(super) struct Object {
     pub(super) uid: String,
     pub(super) namespace: String,
     pub(super) owners: Vec<Reference>,
-    /// An object to which it is bound, and what happens to it without that one.
-    pub(super) needs: Option<(Reference, &'static str)>,
+    /// The node of a Pod, the volume of a claim, or the claim of a volume that is not retained.
+    pub(super) needs: Option<Dependency>,
     /// The addresses and node ports of a Service, which no other Service may have.
     pub(super) allocations: Vec<Allocation>,
     /// The claim for which a PersistentVolume is reserved.
@@ -133,6 +169,7 @@ impl Object {
 
         let references = metadata["ownerReferences"].as_array().into_iter().flatten();
         let mut owners = Vec::from_iter(references.map(|owner| {
+            // `apps/v1` has the group `apps`, and `v1` has none.
             let (group, _) = text(&owner["apiVersion"])
                 .split_once('/')
                 .unwrap_or_default();
@@ -150,18 +187,7 @@ impl Object {
         let claim = spec.get("claimRef").map(|claim| {
             reference_to(CLAIM, &claim["name"]).with(&claim["namespace"], &claim["uid"])
         });
-        let needs = match text(&object["kind"]) {
-            "Pod" => Some((reference_to("node", &spec["nodeName"]), "will be deleted")),
-            "PersistentVolumeClaim" => Some((
-                reference_to(VOLUME, &spec["volumeName"]),
-                "will have no data",
-            )),
-            "PersistentVolume" if spec["persistentVolumeReclaimPolicy"] != "Retain" => {
-                let bound = claim.clone().filter(|claim| !claim.uid.is_empty());
-                bound.map(|claim| (claim, "will be deleted with its data"))
-            }
-            _ => None,
-        };
+        let needs = Dependency::of(text(&object["kind"]), spec, claim.as_ref());
 
         let is_final =
             |condition: &Value| matches!(text(&condition["type"]), "Complete" | "Failed");
@@ -176,7 +202,7 @@ impl Object {
                 "Service" => allocations(spec),
                 _ => Vec::new(),
             },
-            needs: needs.filter(|(needed, _)| !needed.name.is_empty()),
+            needs,
             has_finished: spec["ttlSecondsAfterFinished"].is_number()
                 && conditions.is_some_and(|all| all.iter().any(is_final)),
             has_lease: false,
@@ -198,6 +224,7 @@ enum Stage {
 
 /// The objects of a dump, which are held back until all of them are known.
 pub(super) struct Objects {
+    /// The records, and an index in which the `note` of each key is its `Object`.
     pub(super) spool: Spool<Object>,
 }
 
@@ -208,7 +235,7 @@ impl Objects {
     }
 
     /// Keeps a record if it is an object, and otherwise returns it.
-    pub(super) fn hold(
+    pub(super) fn hold_if_object(
         &mut self,
         record: Record,
         old_key: Option<Bytes>,
@@ -219,7 +246,9 @@ impl Objects {
             plain.value = value;
         }
 
-        // If the dump repeats a key, its last record must win.
+        // If the dump repeats a key, its last record must win. A record that is no object would be
+        // written at once, and then be overwritten by an earlier one that is held here. So it is
+        // held too, and takes the place of that one.
         let is_held = self.spool.index.contains_key(&plain.key);
         match Object::of(&plain.value).or_else(|| is_held.then(Object::default)) {
             Some(mut object) => {
@@ -246,7 +275,8 @@ impl Objects {
         self.spool.index.iter().map(|(key, kept)| (key, &kept.note))
     }
 
-    /// Returns kube-apiserver's prefix: that of a namespace, or else the first segment of a key.
+    /// Returns kube-apiserver's prefix. A namespace in the dump shows it exactly, as in
+    /// `/a/b/namespaces/shop`. Without one, it is guessed to be the first segment of the first key.
     pub(super) fn prefix(&self) -> Option<&str> {
         let mut cluster_scoped = self
             .iter()
@@ -261,7 +291,9 @@ impl Objects {
 
     /// Returns the keys of each stage.
     pub(super) fn stages(&self) -> Vec<Vec<&Bytes>> {
-        // Each round puts every object one level below its deepest owner in the dump.
+        // Each round puts every object one level below its deepest owner in the dump. A Deployment
+        // stays at depth 0. Its ReplicaSet and that one's Pod both reach 1 in the first round, and
+        // the Pod reaches 2 in the second.
         let uids = self.iter().map(|(_, object)| object.uid.as_str());
         let mut depths: HashMap<&str, usize> = uids.map(|uid| (uid, 0)).collect();
         for _ in 0..DEPTH_MAX {

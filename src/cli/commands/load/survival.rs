@@ -1,7 +1,12 @@
 //! Predicts which restored objects Kubernetes will not keep, and checks the others afterwards.
+//!
+//! A write to etcd can succeed and still be useless. For example, the garbage collector deletes a
+//! restored Pod within seconds if its ReplicaSet has since been replaced. `predict` finds such
+//! cases from the dump and the server before the write. An operator may have rules of its own, so
+//! `verify` also reads the other objects back after the write.
 
 use super::cluster::Cluster;
-use super::objects::{Allocation, CLAIM, Object, Objects, Reference, VOLUME};
+use super::objects::{Allocation, CLAIM, Dependency, Object, Objects, Reference, VOLUME};
 use super::writer::Existing;
 use crate::cli::commands::refusal;
 use crate::kubernetes::key;
@@ -32,7 +37,8 @@ pub(super) async fn predict(
         HashMap::new()
     };
 
-    // An object exists after the load if it is in the dump or on the server.
+    // An object exists after the load if it is in the dump or on the server. Many objects have the
+    // same owner or namespace, so each result is cached.
     let mut existence = HashMap::new();
     let mut exists = async |target: &Reference| {
         if !existence.contains_key(target) {
@@ -42,7 +48,8 @@ pub(super) async fn predict(
                 // The UID of an opaque object is unknown, so it is assumed to match.
                 let is_in_dump =
                     dumped.is_some_and(|kept| target.uid.is_empty() || kept.note.is_opaque);
-                will_exist = will_exist || is_in_dump || cluster.has(&key, &target.uid).await?;
+                will_exist =
+                    will_exist || is_in_dump || cluster.has_live_object(&key, &target.uid).await?;
             }
             existence.insert(target.clone(), will_exist);
         }
@@ -51,7 +58,7 @@ pub(super) async fn predict(
 
     let mut reasons = BTreeMap::new();
     for (key, object) in objects.iter() {
-        // The key also shows the namespace of an encrypted object.
+        // The namespace is taken from the key, because the value may be encrypted.
         let namespace = key::resource(key, &prefix).and_then(|(_, namespace)| namespace);
         let conflict = object.allocations.iter().find_map(|allocation| {
             let other = quoted(taken.get(allocation).filter(|other| *other != key)?);
@@ -80,23 +87,21 @@ async fn lost_volume(
     objects: &Objects,
     cluster: &Cluster<'_>,
 ) -> Result<Option<String>> {
-    let Some((volume, _)) = object
-        .needs
-        .as_ref()
-        .filter(|(needed, _)| needed.kind == VOLUME)
-    else {
+    let needed = object.needs.as_ref().map(|dependency| &dependency.target);
+    let Some(volume) = needed.filter(|needed| needed.kind == VOLUME) else {
         return Ok(None);
     };
 
     let volume_key = cluster.key("persistentvolumes", "", &volume.name);
     let stored = cluster.object(&volume_key).await?;
     let dumped = objects.spool.index.get(&volume_key).map(|kept| &kept.note);
-    let remaining = match cluster.writer.existing {
+    let volume_after_load = match cluster.writer.existing {
         Existing::Overwrite => dumped.or(stored.as_ref()),
         _ => stored.as_ref().or(dumped),
     };
 
-    let other = remaining
+    // A claim that was deleted and created again has the same key, but another UID.
+    let other = volume_after_load
         .and_then(|volume| volume.claim.as_ref())
         .filter(|claim| {
             let claim_key = cluster.key("persistentvolumeclaims", &claim.namespace, &claim.name);
@@ -157,10 +162,17 @@ async fn reason(
         )));
     }
 
-    let namespace = namespace.map(|name| (Reference::to("namespace", name), "will not work"));
-    for (needed, consequence) in namespace.iter().chain(&object.needs) {
+    let namespace = namespace.map(|name| Dependency {
+        target: Reference::to("namespace", name),
+        consequence: "will not work",
+    });
+    for dependency in namespace.iter().chain(&object.needs) {
+        let needed = &dependency.target;
+        let consequence = dependency.consequence;
         if !exists(needed).await? {
-            // A lost claim recovers when its volume returns, but an unclaimed volume is deleted.
+            // A claim and its volume need each other, so one must be restored first. That must be
+            // the claim, which recovers when its volume returns. A volume without its claim is
+            // deleted, together with its data.
             let remedy = match needed.kind.as_str() {
                 VOLUME => {
                     "if its storage still exists, restore this claim with --force, and then \
@@ -194,13 +206,15 @@ pub(super) async fn verify(
     let _spinner = progress::status().with_message("checking that the objects stay");
     tokio::time::sleep(REACTION_TIME).await;
 
+    // With `--skip-existing`, the server may have kept its own object, which has another UID. An
+    // object with a lease is not checked, because it may simply have expired.
     let may_differ = cluster.writer.existing == Existing::Skip;
     let expected = objects
         .iter()
         .filter(|(key, object)| !object.has_lease && should_stay(key));
     let checks = expected.map(|(key, object)| async move {
         let uid = if may_differ { "" } else { &object.uid };
-        let is_lost = !cluster.has(key, uid).await?;
+        let is_lost = !cluster.has_live_object(key, uid).await?;
         anyhow::Ok(is_lost.then_some(key))
     });
 

@@ -90,7 +90,7 @@ pub(crate) async fn run(
     let mut cluster = Cluster::new(&writer, decryption.clone(), &args.etcd_prefix);
     let key = key_of(&args, &mut cluster).await?;
     refuse_existing(&key, &cluster).await?;
-    cluster.locate(&key).await?;
+    cluster.adopt_prefix_of(&key).await?;
 
     let location = location.at_revision(args.rev);
     let source = Source::open(&location, HashCheck::Verify).await?;
@@ -105,6 +105,7 @@ pub(crate) async fn run(
         revision: version.revision,
     };
 
+    // The version is treated as a dump of one record, so that the checks of `kvtool load` apply.
     let record = Record {
         line: 1,
         kv: KeyValue {
@@ -114,10 +115,11 @@ pub(crate) async fn run(
         lease_ttl: None,
     };
     let mut objects = Objects::new(Path::new(""));
-    if let Some(other) = objects.hold(record.clone(), None, &decryption)? {
+    if let Some(other) = objects.hold_if_object(record.clone(), None, &decryption)? {
         readability::check_others(&[other.into()], &mut cluster).await?;
     }
-    let readability = readability::check(&mut objects, &mut cluster, args.force).await?;
+    let readability =
+        readability::convert_and_check(&mut objects, &mut cluster, args.force).await?;
 
     let risks = find_risks(&key, &version, &objects, &reload, &mut cluster).await?;
     hazards::refuse_or_warn(risks, args.force)?;
@@ -125,6 +127,7 @@ pub(crate) async fn run(
     warn_if_definition(&key, &cluster, &reload);
     readability.print(&cluster, &connection);
 
+    // The readability check may have converted an object. Any other value is written as it was.
     let record = match objects.spool.index.get(&key) {
         Some(converted) => objects.spool.record(converted)?,
         None => record,
@@ -146,7 +149,7 @@ async fn refuse_existing(key: &Bytes, cluster: &Cluster<'_>) -> Result<()> {
     }
 
     let shown = quoted(key);
-    let message = if cluster.has(key, "").await? {
+    let message = if cluster.has_live_object(key, "").await? {
         format!("{shown} exists, and is never replaced: check the name and -n")
     } else {
         format!("{shown} is still being deleted: wait until it is gone")
@@ -207,7 +210,9 @@ async fn find_risks(
     }
 
     if objects.iter().any(|(_, object)| object.is_opaque) {
-        // A deletion that waits for a finalizer begins with an update.
+        // A deletion that waits for a finalizer begins with an update that sets
+        // `deletionTimestamp`. That field cannot be read here, so if the last change before the
+        // deletion was an update, it may have been this one.
         let was_updated = kv.mod_revision != kv.create_revision;
         if version.precedes_deletion && was_updated {
             risks.push(format!(
@@ -292,6 +297,8 @@ impl Reload<'_> {
     }
 }
 
+/// Returns the key of the object that the user has named, such as `/registry/deployments/shop/web`
+/// for `deployment/web -n shop`. An argument that begins with a slash is the key itself.
 async fn key_of(args: &UndeleteArgs, cluster: &mut Cluster<'_>) -> Result<Bytes> {
     let namespace = args.namespace.as_deref().unwrap_or_default();
     let problem = match args.object.split_once('/') {

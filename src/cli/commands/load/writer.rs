@@ -3,6 +3,11 @@
 //! The transaction puts the keys if none of them exists, and otherwise reads them. The keys that
 //! remain to be written are then tried again. An attempt with an unknown outcome is safe to repeat,
 //! because the next one finds its keys unchanged.
+//!
+//! For example, a batch has the keys `a`, `b` and `c`, and the server has `a` with the same value
+//! and `b` with another one. The first attempt writes nothing, and reads all three keys. `a` is
+//! counted as unchanged. With `--overwrite`, the second attempt puts `b` and `c`, on the condition
+//! that `c` is still absent.
 
 use super::input::Entry;
 use crate::cli::commands::refusal;
@@ -79,17 +84,34 @@ pub(super) struct Writer {
     /// Only kine is recognized, for which each batch must have one key.
     pub(super) known_kind: Option<ServerKind>,
     counts: RefCell<Counts>,
-    /// The number of listed writes that are in their final order.
+    /// How many of the first entries of `Counts::writes` are in their final order.
     sorted: Cell<usize>,
-    /// The line and the description of the earliest conflict.
-    conflict: RefCell<Option<(u64, String)>>,
-    /// Attempts share this lock. A batch that has timed out takes it alone, because on a slow link
-    /// concurrent batches all miss their deadlines.
+    /// The conflict with the lowest line number so far.
+    conflict: RefCell<Option<Conflict>>,
+    /// Stands for the network link to the server. On a slow link, concurrent batches divide the
+    /// bandwidth, and may all time out although each would succeed alone. So attempts normally hold
+    /// this lock for reading, and a batch that has timed out holds it for writing until it is done.
     link: RwLock<()>,
+}
+
+/// A key that exists with another value or lease, and may not be replaced.
+#[derive(Clone)]
+struct Conflict {
+    line: u64,
+    /// The key, quoted for a message.
+    key: String,
 }
 
 /// The server's version of each key of a batch.
 type Found = Vec<Option<KeyValue>>;
+
+/// The result of sending a batch once.
+enum Sent {
+    /// All entries were written.
+    Written,
+    /// Nothing was written, because a key was not as expected or because this is a dry run.
+    OnlyRead(Found),
+}
 
 fn unknown_lease(entry: &Entry) -> anyhow::Error {
     refusal(&format!(
@@ -126,8 +148,8 @@ fn get(key: &Bytes) -> RangeRequest {
 }
 
 /// Returns the condition that a key is absent, unless the key is known to exist.
-fn is_absent(entry: &Entry) -> Option<Compare> {
-    (!entry.replaces).then(|| Compare {
+fn absence_condition(entry: &Entry) -> Option<Compare> {
+    (!entry.is_on_server).then(|| Compare {
         result: CompareResult::Equal.into(),
         target: CompareTarget::Mod.into(),
         key: entry.key.clone(),
@@ -167,7 +189,7 @@ impl Writer {
     }
 
     /// Takes the final counts.
-    pub(super) fn counts(&self) -> Counts {
+    pub(super) fn take_counts(&self) -> Counts {
         self.counts.take()
     }
 
@@ -176,7 +198,10 @@ impl Writer {
         counts.created + counts.overwritten
     }
 
-    /// Puts the writes that were listed since the last call in the order of the dump.
+    /// Puts the writes that a dry run has listed since the last call in the order of the dump.
+    ///
+    /// Concurrent batches finish in any order. Earlier writes keep their positions, because the
+    /// stages of Kubernetes objects are deliberately not written in the order of the dump.
     pub(super) fn sort_listed(&self) {
         if let Some(listed) = &mut self.counts.borrow_mut().writes {
             let start = self.sorted.replace(listed.len());
@@ -201,7 +226,8 @@ impl Writer {
         let mut client = self.client();
         let request = client.request(get(key));
         match client.kv.range(request).await?.into_inner().kvs.pop() {
-            // An old kine takes a key as an SQL pattern, and would not create this one.
+            // An old kine takes the key as an SQL pattern, so a read of `a_c` may return `abc`. It
+            // would then also consider `a_c` to exist, and refuse to create it.
             Some(other) if other.key != key => Err(Status::failed_precondition(format!(
                 "the server confuses the key {} with {}",
                 quoted(key),
@@ -214,7 +240,7 @@ impl Writer {
     /// Returns the error for the first key that exists and may not be replaced.
     pub(super) fn first_conflict(&self) -> Option<anyhow::Error> {
         let conflict = self.conflict.borrow().clone();
-        conflict.map(|(line, key)| {
+        conflict.map(|Conflict { line, key }| {
             refusal(&format!(
                 "line {line}: key {key} exists with another value or lease: use --skip-existing, or \
                  save a snapshot and discard that value with --overwrite"
@@ -248,6 +274,8 @@ impl Writer {
             self.adapt_to_kine(&mut batch)?;
         }
 
+        // This is a stack. A part that is split leaves its first half on top, so that the entries
+        // are written in order.
         let mut parts = vec![batch];
         let fresh_limits = || (Backoff::for_command(RETRY_TIMEOUT), 0);
         let (mut backoff, mut conflicts) = fresh_limits();
@@ -293,7 +321,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Skips the key that kine uses for its own compaction, and replaces lease IDs with TTLs.
+    /// Skips the key that kine uses for its own compaction. Also replaces lease IDs with TTLs,
+    /// because kine takes the lease of a put as a number of seconds.
     fn adapt_to_kine(&self, batch: &mut Vec<Entry>) -> Result<()> {
         let internal = batch.extract_if(.., |entry| entry.key == kine::COMPACTION_KEY);
         self.counts.borrow_mut().skipped += internal.count() as u64;
@@ -327,19 +356,19 @@ impl Writer {
         };
 
         match sent {
+            // Leases are granted only when the server misses one. The entries stay, so the next
+            // attempt writes them.
             Err(status) if is_error(&status, &Error::LeaseNotFound) => {
-                return self.grant(entries).await;
+                return self.ensure_leases(entries).await;
             }
             Err(status) => return Err(status.into()),
-            // The entries were written.
-            Ok(None) => {}
-            // Nothing was written, because a key exists or because this is a dry run.
-            Ok(Some(found)) => {
-                self.keep_unwritten(entries, found);
+            Ok(Sent::Written) => {}
+            Ok(Sent::OnlyRead(found)) => {
+                self.retain_entries_to_write(entries, found);
                 if !self.is_dry_run {
                     return self.first_conflict().map_or(Ok(()), Err);
                 }
-                self.grant(entries).await?;
+                self.ensure_leases(entries).await?;
             }
         }
 
@@ -351,7 +380,7 @@ impl Writer {
     fn count_written(&self, entries: &mut Vec<Entry>) {
         let mut counts = self.counts.borrow_mut();
         for entry in entries.drain(..) {
-            let action = if entry.replaces {
+            let action = if entry.is_on_server {
                 counts.overwritten += 1;
                 "overwrite"
             } else {
@@ -370,8 +399,9 @@ impl Writer {
         }
     }
 
-    /// Returns `None` if the entries were written. A dry run only reads.
-    async fn transaction(&self, entries: &[Entry]) -> Result<Option<Found>, Status> {
+    /// Puts all entries if the keys that are expected to be absent are absent, and otherwise reads
+    /// all keys. A dry run only reads.
+    async fn transaction(&self, entries: &[Entry]) -> Result<Sent, Status> {
         let operations = |request: fn(&Entry) -> Request| -> Vec<RequestOp> {
             let requests = entries.iter().map(request).map(Some);
             requests.map(|request| RequestOp { request }).collect()
@@ -384,7 +414,7 @@ impl Writer {
             }
         } else {
             TxnRequest {
-                compare: entries.iter().filter_map(is_absent).collect(),
+                compare: entries.iter().filter_map(absence_condition).collect(),
                 success: operations(|entry| Request::RequestPut(put(entry))),
                 failure: reads,
             }
@@ -394,7 +424,7 @@ impl Writer {
         let request = client.request(transaction);
         let response = client.kv.txn(request).await?.into_inner();
         if response.succeeded && !self.is_dry_run {
-            return Ok(None);
+            return Ok(Sent::Written);
         }
 
         let found = response
@@ -404,34 +434,38 @@ impl Writer {
                 Some(Response::ResponseRange(mut range)) => range.kvs.pop(),
                 _ => None,
             });
-        Ok(Some(found.collect()))
+        Ok(Sent::OnlyRead(found.collect()))
     }
 
     /// Like [`transaction`](Self::transaction), but with a separate request for the read. That is
     /// for kine, and for a value so close to the server's limit that only a put can carry it.
-    async fn read_and_put(&self, entry: &Entry) -> Result<Option<Found>, Status> {
+    async fn read_and_put(&self, entry: &Entry) -> Result<Sent, Status> {
         let found = self.read_once(&entry.key).await?;
-        if self.is_dry_run || (found.is_some() && !entry.replaces) {
-            return Ok(Some(vec![found]));
+        if self.is_dry_run || (found.is_some() && !entry.is_on_server) {
+            return Ok(Sent::OnlyRead(vec![found]));
         }
 
         let mut client = self.client();
         if self.known_kind == Some(ServerKind::Kine) {
             let modified = found.as_ref().map_or(0, |kv| kv.mod_revision);
             let is_written = kine::put_if(&mut client, put(entry), modified).await?;
-            return Ok(if is_written { None } else { Some(vec![found]) });
+            if !is_written {
+                return Ok(Sent::OnlyRead(vec![found]));
+            }
+            return Ok(Sent::Written);
         }
         let request = client.request(put(entry));
-        client.kv.put(request).await.map(|_| None)
+        client.kv.put(request).await?;
+        Ok(Sent::Written)
     }
 
     /// Removes and counts the entries that are not to be written, given what the server has.
-    fn keep_unwritten(&self, entries: &mut Vec<Entry>, found: Found) {
+    fn retain_entries_to_write(&self, entries: &mut Vec<Entry>, found: Found) {
         let mut counts = self.counts.borrow_mut();
         let mut found = found.into_iter();
         entries.retain_mut(|entry| {
             let kv = found.next().flatten();
-            entry.replaces = kv.is_some();
+            entry.is_on_server = kv.is_some();
             let Some(kv) = kv else {
                 return true;
             };
@@ -442,8 +476,11 @@ impl Writer {
                 Existing::Refuse => {
                     counts.conflicts += 1;
                     let mut first = self.conflict.borrow_mut();
-                    if first.as_ref().is_none_or(|(line, _)| entry.line < *line) {
-                        *first = Some((entry.line, quoted(&entry.key)));
+                    if first.as_ref().is_none_or(|first| entry.line < first.line) {
+                        *first = Some(Conflict {
+                            line: entry.line,
+                            key: quoted(&entry.key),
+                        });
                     }
                 }
             }
@@ -452,15 +489,15 @@ impl Writer {
     }
 
     /// Makes sure that the leases of the entries exist, or in a dry run that they could.
-    async fn grant(&self, entries: &[Entry]) -> Result<()> {
+    async fn ensure_leases(&self, entries: &[Entry]) -> Result<()> {
         // The order is reversed so that the map keeps the first entry of each lease.
         let leased = entries.iter().rev().filter(|entry| entry.lease != 0);
         let leases: BTreeMap<i64, &Entry> = leased.map(|entry| (entry.lease, entry)).collect();
-        let grants = leases.into_values().map(|entry| self.grant_one(entry));
+        let grants = leases.into_values().map(|entry| self.ensure_lease(entry));
         try_join_all(grants).await.map(drop)
     }
 
-    async fn grant_one(&self, entry: &Entry) -> Result<()> {
+    async fn ensure_lease(&self, entry: &Entry) -> Result<()> {
         let mut client = self.client();
         let id = entry.lease;
         match entry.lease_ttl {

@@ -48,8 +48,9 @@ impl CutOver {
         }
     }
 
-    /// Waits for a signal. SIGINT and SIGTERM request the cut-over while the copy is following the
-    /// source. Otherwise the signal is an interruption.
+    /// Waits for a signal, and returns `Ok` if it requests the cut-over. SIGINT and SIGTERM do that
+    /// while the copy is following the source. At any other time, such as during the first
+    /// snapshot, they fail with `Interrupted`. SIGHUP never requests the cut-over.
     pub async fn listen(&self) -> anyhow::Result<()> {
         let mut hangup = hangup()?;
         let mut signals = Signals::listen()?;
@@ -142,6 +143,8 @@ async fn stay_caught_up(
             users_copied_at = Instant::now();
         }
 
+        // The quiet time is measured up to the request, and not up to its response. If a response
+        // takes ten seconds, the source may have had writes in those seconds that it does not show.
         let asked_at = Instant::now();
         let wanted = source.revision().await?;
         check_not_ahead(mirror.revision(), wanted)?;
@@ -156,7 +159,8 @@ async fn stay_caught_up(
         }
 
         lag.show(mirror.revision(), wanted, quiet_for);
-        // The lag at each poll is the usual measure. Only a long catch-up needs more updates.
+        // The lag is normally shown once per poll, before the changes are copied. During a long
+        // catch-up that line would seem stuck, so it is then updated as the copy advances.
         let show = |copied| {
             if asked_at.elapsed() > LONG_CATCH_UP {
                 lag.show(copied, wanted, Duration::ZERO);

@@ -1,5 +1,10 @@
 //! `kvtool migrate`: copies the keyspace of a running server to another backend.
 //!
+//! The first run restores a snapshot of the source into the target. The result is called the copy.
+//! Every run then applies the source's later changes to the copy, copies what has no revisions, and
+//! compares both sides. With `--follow`, the run keeps applying changes until the cut-over, which
+//! is the moment at which the operator has stopped the writers and wants the final comparison.
+//!
 //! - `catch_up` applies the source's changes to the copy, and `follow` does so until the cut-over.
 //! - `unversioned` copies leases, alarms, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
@@ -214,10 +219,14 @@ async fn copy(
         anew: args.anew,
     };
 
-    // A complete copy is kept even if a later step fails.
+    // Once the snapshot is restored, the copy is kept even if a later step fails, because the next
+    // run can continue from it. A signal drops `migrate`, so this flag lives outside of it.
     let is_complete = Cell::new(false);
     let migrate = async {
-        let restored = migration.begin().await.context("nothing was copied")?;
+        let restored = migration
+            .restore_unless_copied()
+            .await
+            .context("nothing was copied")?;
         is_complete.set(true);
         let report = migration.complete(restored).await?;
         if let Some(settings) = settings {
@@ -226,6 +235,7 @@ async fn copy(
         Ok(report)
     };
     let interruption = async {
+        // With `--follow`, the first signal may request the cut-over. Only the next one interrupts.
         if let Some(cut_over) = &cut_over {
             cut_over.listen().await?;
         }
@@ -245,7 +255,7 @@ async fn copy(
 impl Migration<'_> {
     /// Restores a snapshot of the source unless a copy already exists. Returns the number of
     /// changes restored.
-    async fn begin(&mut self) -> Result<Option<usize>> {
+    async fn restore_unless_copied(&mut self) -> Result<Option<usize>> {
         if has_copy(&self.target.store, &self.target.instance).await? {
             return Ok(None);
         }
@@ -320,9 +330,12 @@ impl Migration<'_> {
         loop {
             follow(&mut self.source, target, &mut mirror, cut_over).await?;
             let report = self.finish(&mut mirror, restored).await?;
-            // A fenced source is quiet only because its writes go elsewhere.
+            // If `kvtool promote` has fenced the source, it has no new writes because they go to
+            // the promoted standby. The copy would look complete and lack them, so this fails.
             self.source.check_health(report.revision).await?;
-            // Without a signal, a write during the last steps means that the source is not quiet.
+            // After a signal, the run ends in any case, and `run` reports any writes that are
+            // missing. With `--until-quiet`, a write during the last steps shows that the writers
+            // have not stopped, so following resumes.
             if cut_over.is_signalled() || report.source_revision == report.revision {
                 return Ok(report);
             }
@@ -340,12 +353,16 @@ impl Migration<'_> {
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
 
+        // etcd before 3.5 cannot report whether its users or roles have changed. They are then
+        // copied again, unless this run has just taken them from a snapshot and has not followed
+        // the source since.
         let is_fresh = restored.is_some() && self.cut_over.is_none();
-        // etcd before 3.5 cannot report whether its users or roles have changed.
         let may_be_stale = !is_fresh && source.auth_state().await?.is_none();
         let has_users = copy_users(source, target, mirror, may_be_stale).await?;
         let leases = copy_leases(source, mirror).await?;
 
+        // A lease may have expired since the first catch-up. The copy then has its keys without the
+        // lease, so their deletions must be copied too.
         catch_up(source, target, mirror).await?;
         source.reconnect().await?;
         let comparison = if self.compare {

@@ -69,6 +69,7 @@ pub async fn make(
     let request = source.client.request(StatusRequest {});
     let status = source.client.maintenance.status(request).await?;
     let source_bytes = status.into_inner().db_size.max(0) as u64;
+    // A dry run creates no directory, so the free space is that of its nearest existing ancestor.
     let existing = directory.ancestors().find(|ancestor| ancestor.exists());
     let disk = statvfs(existing.unwrap_or(&directory))?;
     if method != Method::Changes {
@@ -104,6 +105,7 @@ async fn existing_copy(
 
     let target = Target::open(backend, instance).await?;
     let revision = copied_revision(&target.store, &target.instance, source.cluster).await;
+    // The store is declared complete, so that closing it does not remove it.
     let closed = target.close(true).await;
     let revision = revision?;
     closed.map(|()| revision)

@@ -43,8 +43,9 @@ pub(super) async fn save(
     );
 
     let store_dir = store_dir.unwrap_or_else(|| data_dir.to_owned());
-    // If etcd has run here since, its files may be newer. The operator must then choose a side by
-    // naming kvtool's own directory.
+    // When kvtool takes over from etcd, its store lies beside etcd's files. If etcd has run there
+    // again since, kvtool's data may be outdated. The command does not guess which side is wanted:
+    // it saves kvtool's only if --data-dir names the store's own directory.
     let may_be_abandoned = check_beside(&store_dir).is_err();
     ensure!(
         !may_be_abandoned || store_dir == data_dir,
@@ -62,12 +63,15 @@ pub(super) async fn save(
     let (view, state) = stored.reader.view().await?;
     let standby = StandbyRecord::load(&view, layout).await?;
 
+    // On a server with tenants, the default instance may never have been written, and so be at
+    // revision 1. Saving it without being asked would give a backup that has none of the data.
     let has_others = store.instances().await.map_err(Error::from)?.len() > 1;
     ensure!(
         instance.is_some() || !has_others || state.revision > 1,
         UsageError::new("the server's own instance is empty: choose another one with --instance")
     );
 
+    // The stopped server's flags are unknown, so this is the default of --etcd-version.
     let version: EtcdVersion = Layers::of(|_| None).get("etcd-version").text.parse()?;
     // The index, the term and the member ID are placeholders, because a restore replaces them.
     let meta = SnapshotMeta {
@@ -88,6 +92,8 @@ pub(super) async fn save(
         Reservation::up_to(usize::MAX),
     )
     .await;
+    // Closing the channel ends the writer. Its error comes first, because a writer that has failed
+    // also makes the sender fail.
     drop(parts);
     write_task.await?.context("cannot write the snapshot")?;
     sent.map_err(|error| stored.explain(error.into()))?;
@@ -96,8 +102,12 @@ pub(super) async fn save(
         && !temporary_copy
             .as_ref()
             .is_some_and(|copy| is_sole_voter(&copy.path()));
+    let is_standby = standby.is_some_and(|record| !record.is_promoted());
+    // In each of these cases, another server may have acknowledged writes that this directory
+    // lacks. A CORRUPT alarm is among them because a switch to a standby fences the source with
+    // one.
     let may_be_behind = has_peers
-        || standby.is_some_and(|record| !record.is_promoted())
+        || is_standby
         || state.corrupt
         || may_be_abandoned
         || marker::is_rolled_back(&store_dir)

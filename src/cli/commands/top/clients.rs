@@ -8,9 +8,24 @@ use std::collections::{BTreeMap, HashMap};
 /// The number of clients in a sample.
 const CLIENTS_MAX: usize = 20;
 
-/// The requests, received bytes, sent bytes and nanoseconds of each user at each address.
+/// The counters of each user at each address.
 #[derive(Debug, Default)]
-pub struct Totals(HashMap<(String, String), [u64; 4]>);
+pub struct Totals(HashMap<ClientId, Counters>);
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct ClientId {
+    address: String,
+    user: String,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Counters {
+    requests: u64,
+    received_bytes: u64,
+    sent_bytes: u64,
+    /// The time that the unary requests took.
+    nanoseconds: u64,
+}
 
 /// What one user at one address asked for during an interval.
 #[derive(Debug, Serialize)]
@@ -24,76 +39,102 @@ pub struct Client {
     pub load: f64,
 }
 
+impl Counters {
+    /// Returns the growth since `before`, or `None` if a counter has shrunk.
+    fn checked_sub(self, before: Self) -> Option<Self> {
+        Some(Self {
+            requests: self.requests.checked_sub(before.requests)?,
+            received_bytes: self.received_bytes.checked_sub(before.received_bytes)?,
+            sent_bytes: self.sent_bytes.checked_sub(before.sent_bytes)?,
+            nanoseconds: self.nanoseconds.checked_sub(before.nanoseconds)?,
+        })
+    }
+
+    fn saturating_add(self, other: Self) -> Self {
+        Self {
+            requests: self.requests.saturating_add(other.requests),
+            received_bytes: self.received_bytes.saturating_add(other.received_bytes),
+            sent_bytes: self.sent_bytes.saturating_add(other.sent_bytes),
+            nanoseconds: self.nanoseconds.saturating_add(other.nanoseconds),
+        }
+    }
+
+    /// Returns the three measures by which clients are ranked: requests, bytes and time.
+    fn measures(self) -> [f64; 3] {
+        let bytes = self.received_bytes.saturating_add(self.sent_bytes);
+        [self.requests, bytes, self.nanoseconds].map(|count| count as f64)
+    }
+}
+
 impl Totals {
     /// Collects the rows of one server.
     pub fn of(clients: Vec<ClientUsage>) -> Self {
         let row = |usage: ClientUsage| {
-            let numbers = [
-                usage.requests,
-                usage.received_bytes,
-                usage.sent_bytes,
-                usage.nanoseconds,
-            ];
-            ((usage.address, usage.user), numbers)
+            let counters = Counters {
+                requests: usage.requests,
+                received_bytes: usage.received_bytes,
+                sent_bytes: usage.sent_bytes,
+                nanoseconds: usage.nanoseconds,
+            };
+            let id = ClientId {
+                address: usage.address,
+                user: usage.user,
+            };
+            (id, counters)
         };
         Self(clients.into_iter().map(row).collect())
     }
 
-    /// Returns the growth since `before`. A client whose totals have shrunk has started again.
+    /// Returns the growth since `before`. If a client is new, or its counters have shrunk because
+    /// they have started again at zero, all that they show is growth.
     pub fn since(&self, before: &Self) -> Self {
-        let growth = |(client, now): (&(String, String), &[u64; 4])| {
-            let is_earlier =
-                |earlier: &&[u64; 4]| earlier.iter().zip(now).all(|(then, now)| then <= now);
-            let then = before.0.get(client).filter(is_earlier).unwrap_or(&[0; 4]);
-            (
-                client.clone(),
-                std::array::from_fn(|index| now[index] - then[index]),
-            )
-        };
-        Self(self.0.iter().map(growth).collect())
+        let mut growth = HashMap::new();
+        for (id, now) in &self.0 {
+            let difference = before.0.get(id).and_then(|then| now.checked_sub(*then));
+            growth.insert(id.clone(), difference.unwrap_or(*now));
+        }
+        Self(growth)
     }
 
     /// Adds the totals of another server.
     pub fn add(&mut self, other: Self) {
-        for (client, added) in other.0 {
-            for (total, added) in self.0.entry(client).or_default().iter_mut().zip(added) {
-                *total = total.saturating_add(added);
-            }
+        for (id, added) in other.0 {
+            let total = self.0.entry(id).or_default();
+            *total = total.saturating_add(added);
         }
     }
 
-    /// Returns the clients that lead by requests, by bytes or by time, if these totals grew within
-    /// `seconds`. The client with the largest share of any measure comes first.
+    /// Returns the rates of the busiest clients, given that these totals grew within `seconds`.
+    ///
+    /// Clients are ranked by their largest share of any measure. So one list that causes 90% of the
+    /// bytes ranks above a client that makes 60% of the requests.
     pub fn busiest(self, seconds: f64) -> Vec<Client> {
-        let measures = |[requests, received, sent, time]: [u64; 4]| {
-            [requests, received.saturating_add(sent), time].map(|count| count as f64)
-        };
-        let all = self.0.values().map(|numbers| measures(*numbers));
         // The sums start at 1, so that a share never divides by zero.
-        let sums = all.fold([1.0; 3], |sums, measured| {
-            std::array::from_fn(|index| sums[index] + measured[index])
-        });
-
-        let share = |numbers: &[u64; 4]| {
-            let shares = measures(*numbers).into_iter().zip(sums);
-            shares.fold(0.0, |most, (measured, sum)| f64::max(most, measured / sum))
+        let mut sums = [1.0_f64; 3];
+        for counters in self.0.values() {
+            for (sum, measured) in sums.iter_mut().zip(counters.measures()) {
+                *sum += measured;
+            }
+        }
+        let largest_share = |counters: &Counters| {
+            let shares = counters.measures().into_iter().zip(sums);
+            shares.fold(0.0_f64, |most, (measured, sum)| most.max(measured / sum))
         };
 
-        let sorted = BTreeMap::from_iter(self.0).into_iter();
-        let mut clients = Vec::from_iter(sorted.filter(|(_, numbers)| *numbers != [0; 4]));
-        clients.sort_by(|(_, a), (_, b)| share(b).total_cmp(&share(a)));
+        // The sort is stable, so clients with equal shares stay ordered by address and user.
+        let mut clients = Vec::from_iter(BTreeMap::from_iter(self.0));
+        clients.retain(|(_, counters)| *counters != Counters::default());
+        clients.sort_by(|(_, a), (_, b)| largest_share(b).total_cmp(&largest_share(a)));
         clients.truncate(CLIENTS_MAX);
 
-        let rates = |((address, user), numbers): ((String, String), [u64; 4])| {
-            let [requests, received, sent, time] = numbers.map(|total| total as f64 / seconds);
-            Client {
-                address,
-                user,
-                requests_per_second: round(requests, 2),
-                received_bytes_per_second: received as u64,
-                sent_bytes_per_second: sent as u64,
-                load: round(time / 1e9, 3),
-            }
+        let per_second = |total: u64| total as f64 / seconds;
+        let rates = |(id, counters): (ClientId, Counters)| Client {
+            address: id.address,
+            user: id.user,
+            requests_per_second: round(per_second(counters.requests), 2),
+            received_bytes_per_second: per_second(counters.received_bytes) as u64,
+            sent_bytes_per_second: per_second(counters.sent_bytes) as u64,
+            load: round(per_second(counters.nanoseconds) / 1e9, 3),
         };
         clients.into_iter().map(rates).collect()
     }
@@ -104,7 +145,22 @@ mod tests {
     use super::*;
 
     fn totals(rows: &[(&str, [u64; 4])]) -> Totals {
-        let row = |(user, numbers): &(&str, _)| ((String::new(), user.to_string()), *numbers);
+        let row = |(user, numbers): &(&str, [u64; 4])| {
+            let [requests, received_bytes, sent_bytes, nanoseconds] = *numbers;
+            let id = ClientId {
+                address: String::new(),
+                user: (*user).to_owned(),
+            };
+            (
+                id,
+                Counters {
+                    requests,
+                    received_bytes,
+                    sent_bytes,
+                    nanoseconds,
+                },
+            )
+        };
         Totals(rows.iter().map(row).collect())
     }
 

@@ -1,4 +1,8 @@
 //! Polls the status and metrics of one endpoint.
+//!
+//! Servers report totals since their start, and `kvtool top` shows rates. So a `Poller` keeps the
+//! totals of its previous poll, and the first poll has no rates. A step that fails does not fail
+//! the poll: it leaves its fields empty, and may add a line to the problems.
 
 use super::TenantRow;
 use super::clients::Totals;
@@ -79,7 +83,7 @@ pub struct Poller<'a> {
     dialer: &'a Dialer,
     target: Target,
     /// The metrics of the previous poll, and when they were fetched.
-    previous: Option<(Metrics, Instant)>,
+    previous_metrics: Option<(Metrics, Instant)>,
     previous_clients: Option<Totals>,
     previous_tenants: Option<(Vec<Tenant>, Instant)>,
     /// Whether the server has said that it does not list tenants for this client.
@@ -102,7 +106,7 @@ impl<'a> Poller<'a> {
         let new = |target| Self {
             dialer,
             target,
-            previous: None,
+            previous_metrics: None,
             previous_clients: None,
             previous_tenants: None,
             lacks_tenants: false,
@@ -121,9 +125,11 @@ impl<'a> Poller<'a> {
         let mut poll = self.poll_server().await;
 
         let is_throttled = self
-            .previous
+            .previous_metrics
             .as_ref()
             .is_some_and(|(page, _)| page.sum("kvtool_fdb_throttling") == Some(1.0));
+        // FoundationDB may be the reason for a failed read or for throttling. A server that has no
+        // report on it, such as etcd, is asked only once until it is healthy again.
         if poll.member.read_ms.is_some() && !is_throttled {
             self.lacks_foundationdb = false;
         } else if !self.lacks_foundationdb
@@ -152,7 +158,9 @@ impl<'a> Poller<'a> {
         poll.member.endpoint = url.to_owned();
         poll.member.role = "unreachable";
 
-        let mut previous = self.previous.take();
+        // The totals are taken out, so that a step that fails leaves none for the next poll, whose
+        // growth would otherwise span two intervals.
+        let mut previous_metrics = self.previous_metrics.take();
         let mut previous_clients = self.previous_clients.take();
         let server = match in_time(self.target.reach(self.dialer)).await {
             Ok(server) => server,
@@ -174,7 +182,7 @@ impl<'a> Poller<'a> {
         let is_other_server = self.last.is_some_and(|last| last != id);
         self.last = Some(id);
         if is_other_server {
-            previous = None;
+            previous_metrics = None;
             previous_clients = None;
             self.previous_tenants = None;
             poll.problems
@@ -189,7 +197,8 @@ impl<'a> Poller<'a> {
             poll.time_read(&mut client, url).await;
         }
 
-        poll.tenants = self.tenants(&client).await;
+        poll.tenants = self.poll_tenants(&client).await;
+        // `poll_tenants` has just stored this poll's list in `previous_tenants`.
         let listed = self
             .previous_tenants
             .iter()
@@ -206,12 +215,12 @@ impl<'a> Poller<'a> {
             Ok(metrics) => {
                 poll.member.set_gauges(&metrics);
                 server_kind = ServerKind::from_metrics(&metrics);
-                if let Some((before, at)) = previous {
+                if let Some((before, at)) = previous_metrics {
                     let growth = metrics.since(&before);
                     poll.member.set_rates(&growth, at.elapsed());
                     poll.growth = Some(growth);
                 }
-                self.previous = Some((metrics, Instant::now()));
+                self.previous_metrics = Some((metrics, Instant::now()));
             }
             Err(error) => {
                 let url = self.target.metrics_url.url();
@@ -220,9 +229,10 @@ impl<'a> Poller<'a> {
             }
         }
 
-        // Other servers would count the request as an error. Without metrics, the kind of server is
-        // unknown.
-        if server_kind == Some(ServerKind::Kvtool) || self.previous.is_none() {
+        // Only kvtool lists its clients, and other servers would count the request as an error. The
+        // metrics show the kind of server. If they could not be fetched, the request is just tried.
+        let has_metrics = self.previous_metrics.is_some();
+        if server_kind == Some(ServerKind::Kvtool) || !has_metrics {
             let is_denied = self
                 .poll_clients(&mut client, previous_clients, &mut poll)
                 .await;
@@ -268,7 +278,7 @@ impl<'a> Poller<'a> {
     }
 
     /// Returns the load of the open instances since the previous poll.
-    async fn tenants(&mut self, client: &Client) -> Vec<TenantRow> {
+    async fn poll_tenants(&mut self, client: &Client) -> Vec<TenantRow> {
         let previous = self.previous_tenants.take();
         if self.lacks_tenants || !client.may_have_tenants() {
             return Vec::new();

@@ -48,7 +48,11 @@ pub(super) fn check(
     }
 }
 
-/// Kubernetes removes alpha and beta versions, and an older release lacks the newer versions.
+/// Checks that this release of Kubernetes knows the API version in which the object is stored.
+///
+/// An old dump may have an alpha or beta version that has since been removed, and a new dump may
+/// have a version that an older release lacks. An object of the same resource on the server
+/// confirms the version if it has the same one, or if both versions are stable.
 fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
     let version = &form.api_version;
     let is_stable = |form: &Form| kinds::is_stable(&form.api_version, &form.kind);
@@ -67,7 +71,8 @@ fn check_version(form: &Form, resource: &Resource) -> Option<Problem> {
     }
 }
 
-/// JSON among protobuf may have been edited, and a field of the wrong type makes it unreadable.
+/// Warns about a value that is not protobuf, although the server stores its resource that way.
+/// Such a value may have been edited by hand, and one field of the wrong type makes it unreadable.
 fn check_json(form: &Form, resource: &Resource) -> Option<Problem> {
     let is_protobuf = |form: &Form| form.encoding == Encoding::Protobuf;
     if is_protobuf(form) || !resource.forms.iter().any(is_protobuf) {
@@ -78,6 +83,7 @@ fn check_json(form: &Form, resource: &Resource) -> Option<Problem> {
     ))
 }
 
+/// Checks a custom resource against its CustomResourceDefinition.
 fn check_custom(form: &Form, definition: &Definition) -> Option<Problem> {
     let version = &form.api_version;
     if !definition.has_kind_and_scope_of(form) {
@@ -110,6 +116,9 @@ fn check_custom(form: &Form, definition: &Definition) -> Option<Problem> {
 }
 
 /// Checks that a definition covers the server's objects that the load leaves in place.
+///
+/// Loading a definition can make other objects unreadable. For example, the dump has one that lists
+/// only `v1`, but the server's objects have since been stored as `v2`.
 pub(super) async fn check_definition(
     definition: &Definition,
     parts: &Parts<'_>,

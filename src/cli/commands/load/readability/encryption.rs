@@ -1,7 +1,12 @@
 //! Checks that kube-apiserver can decrypt a value, and encrypts it again where that helps.
 //!
-//! `--encryption-config` may be as old as the backup. A provider in it is therefore certain only if
-//! it reads an object that is on the server now.
+//! `--encryption-config` lists providers for each resource. kube-apiserver writes with the first
+//! one, and reads with any of them. A provider is `Identity` (no encryption), `Local` (its secret
+//! is in the file, so kvtool can use it) or `Kms` (kvtool can only recognize its values). Here, a
+//! position is an index into that list, and a label names the provider that a value's header shows.
+//!
+//! The given file may be as old as the backup, and list a provider that kube-apiserver no longer
+//! has. So a provider is confirmed only if it reads an object that is on the server now.
 
 use super::Problem::{Certain, Likely, Possible};
 use super::resource::Resource;
@@ -17,8 +22,11 @@ const GIVE_FILE: &str = "give kube-apiserver's current file as --encryption-conf
 const MOVED: &str = "its encryption is valid only under its original key: load it without \
     --rewrite-prefix, or give its aesgcm key in --encryption-config";
 
-/// Makes the value carry the candidate's plaintext, if possible in a way that is known to be read.
-pub(super) fn check(candidate: &mut Candidate, resource: &Resource) -> Result<()> {
+/// Stores the candidate's plaintext in its value, if possible with a confirmed provider, and adds
+/// the doubts that remain to its problems.
+pub(super) fn convert_and_check(candidate: &mut Candidate, resource: &Resource) -> Result<()> {
+    // The caller may have converted the plaintext to another encoding. An unencrypted value takes
+    // that change here, and an encrypted one in `convert`.
     if let Some(plain) = &candidate.plain
         && !is_encrypted(&candidate.kv.value)
     {
@@ -32,14 +40,18 @@ pub(super) fn check(candidate: &mut Candidate, resource: &Resource) -> Result<()
     candidate.problems.extend(problem);
 
     if is_misplaced(candidate) {
-        // A value that returns to its original key would be valid again.
+        // This is not certain, because the dump may hold a value that had been moved before, and
+        // `--rewrite-prefix` may be moving it back to the key for which it was encrypted.
         candidate.problems.push(Likely(MOVED.to_owned()));
     }
     Ok(())
 }
 
-/// Checks a value under a prefix that no kube-apiserver has used yet. It keeps its provider.
-pub(super) fn check_alone(
+/// Checks a value under a prefix that no kube-apiserver has used yet.
+///
+/// No objects show which providers are in use, so the value keeps its provider. If it can be
+/// decrypted only under `old_key`, it is encrypted again for its new key.
+pub(super) fn check_without_cluster(
     candidate: &mut Candidate,
     old_key: Option<&[u8]>,
     keys: Option<&Keys>,
@@ -72,7 +84,7 @@ fn is_misplaced(candidate: &Candidate) -> bool {
     candidate.is_moved && candidate.plain.is_none() && is_bound_to_key(&candidate.kv.value)
 }
 
-/// Judges a value without `--encryption-config`, by how the server's objects of its kind are
+/// Checks a value without `--encryption-config`, by how the server's objects of its kind are
 /// stored.
 fn without_providers(candidate: &Candidate, resource: &Resource) -> Option<Problem> {
     let stored_with = label(&candidate.kv.value);
@@ -113,25 +125,43 @@ fn with_providers(
     };
     convert(candidate, &providers[position])?;
 
-    let stored_with = label(&candidate.kv.value);
-    let is_empty = resource.labels.is_empty();
-    Ok(Some(match &providers[position] {
-        Provider::Kms(_) if is_empty || resource.labels.contains(&stored_with) => Possible(
+    Ok(remaining_doubt(
+        &candidate.kv.value,
+        position,
+        providers,
+        resource,
+    ))
+}
+
+/// Returns why kube-apiserver may not read a `value` that is stored with the provider at
+/// `position`, or `None` if there is nothing to add.
+fn remaining_doubt(
+    value: &[u8],
+    position: usize,
+    providers: &[Provider],
+    resource: &Resource,
+) -> Option<Problem> {
+    let stored_with = label(value);
+    let has_no_objects = resource.labels.is_empty();
+    let problem = match &providers[position] {
+        Provider::Kms(_) if has_no_objects || resource.labels.contains(&stored_with) => Possible(
             format!("it is stored with {stored_with}, which kvtool cannot decrypt"),
         ),
         Provider::Kms(_) => Likely(format!(
             "no object of its kind on the server is stored with {stored_with}: make sure that the KMS \
              still has that key, and add --force"
         )),
-        _ if resource.in_use.contains(&position) || resource.unreadable.is_some() => {
-            return Ok(None);
-        }
-        Provider::Identity if is_empty && providers.len() == 1 => return Ok(None),
-        _ if position == 0 && !is_empty => Likely(format!(
+        // The provider is confirmed, or the caller has already reported that the file does not fit.
+        _ if resource.in_use.contains(&position) || resource.unreadable.is_some() => return None,
+        // The file does not encrypt this resource, and no object contradicts it.
+        Provider::Identity if has_no_objects && providers.len() == 1 => return None,
+        // kube-apiserver writes with the first provider, so some object should show it.
+        _ if position == 0 && !has_no_objects => Likely(format!(
             "--encryption-config writes with {stored_with}, but no object of its kind on the server is \
              stored that way: {GIVE_FILE}, or rewrite those objects with kubectl first"
         )),
-        _ if matches!(providers[0], Provider::Identity) && !is_empty => Likely(format!(
+        // The file writes unencrypted values, and no object needs this further provider.
+        _ if matches!(providers[0], Provider::Identity) && !has_no_objects => Likely(format!(
             "it is stored with {stored_with}, which no object of its kind on the server uses: make sure \
              that kube-apiserver has that provider, and add --force"
         )),
@@ -139,10 +169,17 @@ fn with_providers(
             "no object of its kind on the server confirms that kube-apiserver has the provider \
              {stored_with} of --encryption-config"
         )),
-    }))
+    };
+    Some(problem)
 }
 
-/// Returns the position of the provider with which the value is to be stored.
+/// Returns the position of the provider with which the value is to be stored. `current` is the one
+/// that reads the value as it is. The first of these that exists is chosen:
+///
+/// 1. `current`, if it is confirmed. A value that cannot be decrypted has no other choice either.
+/// 2. A confirmed provider with which kvtool can encrypt.
+/// 3. The first provider, if kvtool can encrypt with it and the resource has no objects.
+/// 4. `current`, although it is not confirmed.
 fn choose(
     candidate: &Candidate,
     current: Option<usize>,

@@ -1,6 +1,11 @@
 //! Keeps values that kube-apiserver cannot read out of its keys (ADR 49). One such value fails
 //! every list of its resource, and kubectl cannot delete it.
 //!
+//! kvtool cannot ask kube-apiserver what it reads. It takes the objects that are on the server as
+//! evidence: a value that is stored like the others of its resource is readable. A value that is
+//! stored differently is converted if possible. The doubts that remain are `Problem`s, whose
+//! certainty decides whether the load stops or only warns.
+//!
 //! - `resource`: collects what the server and `--encryption-config` show about a resource.
 //! - `encryption`: checks and converts the encryption of a value.
 //! - `decoding`: checks the kind, the version and the name of an object.
@@ -45,7 +50,7 @@ enum Problem {
 struct Candidate {
     /// The key, and the value that is to be written.
     kv: KeyValue,
-    /// The decrypted value, unless no key fits.
+    /// The unencrypted value, or `None` if it is encrypted and kvtool cannot decrypt it.
     plain: Option<Bytes>,
     /// Whether `--rewrite-prefix` has changed the key.
     is_moved: bool,
@@ -63,13 +68,14 @@ pub(super) struct Report {
 }
 
 /// Converts the objects that need it, and fails if kube-apiserver would not read the others.
-pub(super) async fn check(
+pub(super) async fn convert_and_check(
     objects: &mut Objects,
     cluster: &mut Cluster<'_>,
     is_forced: bool,
 ) -> Result<Report> {
     let mut report = Report::default();
-    // The keys are sorted, so only the latest resource is needed again.
+    // Reading a resource takes a scan of the server. The keys are sorted, so the objects of one
+    // resource are adjacent, and it is enough to cache the latest one.
     let mut latest_resource = None;
     for key in Vec::from_iter(objects.spool.index.keys().cloned()) {
         let kept = &objects.spool.index[&key];
@@ -98,7 +104,10 @@ pub(super) async fn check(
                 )
                 .await?
             }
-            None => encryption::check_alone(&mut candidate, old_key, cluster.decryption.keys())?,
+            None => {
+                let keys = cluster.decryption.keys();
+                encryption::check_without_cluster(&mut candidate, old_key, keys)?
+            }
         }
         apply_outcome(&key, record, candidate, objects, cluster, &mut report).await?;
     }
@@ -125,8 +134,9 @@ async fn apply_outcome(
 
     let stored = cluster.writer.read(key).await?;
     if let Some(stored) = &stored {
-        // Each encryption uses a new nonce, so a repeated load would find its own result different.
-        // If the stored value is equivalent, it is therefore kept.
+        // Each encryption uses a new nonce, so converting the same object twice gives different
+        // bytes. A repeated load would then report a conflict with what it wrote the first time.
+        // To avoid that, it adopts a stored value with the same plaintext and provider.
         if is_converted && encryption::is_equivalent(stored, &candidate, &cluster.decryption) {
             candidate.kv.value = stored.value.clone();
         }
@@ -150,11 +160,14 @@ async fn apply_outcome(
 
     // The undo must read the old value at the current revision, because the revision of its last
     // change may have been compacted long ago.
-    let revision = match stored {
+    let old_revision = match stored {
         Some(_) => Some(cluster.writer.revision(key).await?),
         None => None,
     };
-    report.doubtful.push((key.clone(), revision));
+    report.doubtful.push(Change {
+        key: key.clone(),
+        old_revision,
+    });
     for problem in candidate.problems {
         let keys = report.problems.entry(problem).or_default();
         keys.push(key.clone());
@@ -194,7 +207,7 @@ async fn examine(
         }
     }
 
-    encryption::check(candidate, resource)
+    encryption::convert_and_check(candidate, resource)
 }
 
 /// Fails if one of these values, which are not objects, would be written among Kubernetes' objects.
@@ -252,6 +265,7 @@ impl Problem {
 }
 
 impl Report {
+    /// Fails if a problem forbids the load.
     fn refuse(&self, is_forced: bool) -> Result<()> {
         let fatal = self.problems.iter().filter(|(problem, _)| match problem {
             Problem::Certain(_) => true,
@@ -259,6 +273,7 @@ impl Report {
             Problem::Possible(_) => false,
         });
         let reasons = fatal.map(|(problem, keys)| problem.describe(keys));
+        // `--force` has been applied above, and must not turn the remaining problems into warnings.
         super::hazards::refuse_or_warn(reasons.take(REFUSALS_MAX).collect(), false)
     }
 

@@ -33,11 +33,12 @@ pub(super) struct Resource {
     pub(super) schema: Schema,
     /// The forms of the objects that can be decoded.
     pub(super) forms: Vec<Form>,
-    /// The [labels](encryption::label) of all objects.
+    /// The [labels](encryption::label) of the sampled objects. It is empty only if the resource has
+    /// no objects, or the user may not read them.
     pub(super) labels: BTreeSet<String>,
     /// The providers that `--encryption-config` has for the resource, if that flag is set.
     pub(super) providers: Option<Vec<Provider>>,
-    /// The positions of the providers that read an object.
+    /// The indexes in `providers` of those that read at least one sampled object.
     pub(super) in_use: BTreeSet<usize>,
     /// The key of an object that no provider reads.
     pub(super) unreadable: Option<Bytes>,
@@ -77,6 +78,8 @@ impl Resource {
         let add = |kv| resource.add(&kv, cluster);
         unless_denied(cluster.scan(&key_prefix, SAMPLE_OBJECTS, add).await)?;
 
+        // Without objects, nothing shows whether this resource is encrypted. A cluster that
+        // encrypts anything usually encrypts Secrets, so one Secret is read as a hint.
         if resource.labels.is_empty() {
             resource.may_be_encrypted = parts.directory == "secrets";
             let secrets = format!("{}/secrets/", parts.prefix);

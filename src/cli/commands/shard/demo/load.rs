@@ -50,7 +50,10 @@ pub(super) struct Verdict {
     pub(super) appends_duplicated: usize,
 }
 
-/// Writers that append unique words to one key in each partition.
+/// Writers that append unique words to one key in each partition, which is called its log.
+///
+/// An acknowledged word must end up in its log exactly once. A word whose append has failed may be
+/// there or not, but never twice.
 #[derive(Default)]
 pub(super) struct Load {
     /// The acknowledged words, each with the index of its prefix.

@@ -105,9 +105,11 @@ async fn run_to_end(args: DemoArgs) -> Result<()> {
 
     let report = tokio::select! {
         report = Box::pin(demo.play(args.rounds, args.keys as usize)) => report?,
+        // `show` ends only with an error, so there is no value to match.
         failed = Box::pin(demo.show()) => match failed? {},
     };
     demo.view.finish_and_clear();
+    // This kills the servers and deletes their files.
     drop(demo);
 
     args.output.print(&report, Report::draw)?;
@@ -168,6 +170,7 @@ impl Demo {
         retry(async || {
             self.operator.resume().await?;
             let configuration = self.operator.configuration(None).await?;
+            // The first partition needs no split, and an earlier attempt may have made some others.
             for prefix in PREFIXES.iter().skip(configuration.partitions.len()) {
                 self.operator.split(prefix.as_bytes()).await?;
             }
@@ -217,6 +220,8 @@ impl Demo {
         self.announce(format!(
             "{title}: moving partition {id} from {from} to {to}, and killing leader {name}"
         ));
+        // The kill may interrupt the move. The next attempt then resumes it, and starts a new move
+        // only if the partition is still not in its new group.
         let moving = retry(async || {
             self.operator.resume().await?;
             let configuration = self.operator.configuration(None).await?;
