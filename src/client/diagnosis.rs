@@ -19,7 +19,8 @@ use tonic::{Request, Status};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The endpoint that this process has dialed last. Commands dial in several tasks.
+/// The endpoint that this process has dialed last, which `cause` probes. It is a global because a
+/// command may dial in any of its tasks, and the diagnosis runs outside of the command.
 pub(super) static DIALED: Mutex<Option<Endpoint>> = Mutex::new(None);
 
 /// Makes a server without a leader reject the request at once.
@@ -44,8 +45,8 @@ pub(crate) async fn cause(has_failed: bool) -> Option<String> {
     let url = endpoint.url();
 
     if let Ok(channel) = timeout(PROBE_TIMEOUT, endpoint.connect()).await.ok()? {
-        // A login would need a quorum. None is needed here, because the server checks that it has a
-        // leader before it checks the token.
+        // The probe does not log in, because a login needs the quorum that may be missing. It works
+        // without a token, because the server checks for a leader before it checks the token.
         let request = requiring_leader(Request::new(StatusRequest {}));
         let mut maintenance = MaintenanceClient::new(channel.clone());
         let response = timeout(PROBE_TIMEOUT, maintenance.status(request))
@@ -81,7 +82,9 @@ async fn rejection(endpoint: &Endpoint) -> Option<String> {
         return None;
     }
 
-    // In TLS 1.3 the rejection follows the handshake, and a client that writes first can miss it.
+    // In TLS 1.3 the server checks the client's certificate only after the client has finished its
+    // handshake. A client that writes at once may see only a closed connection, and miss the alert.
+    // This one sends nothing, and waits for the alert in a read.
     let mut stream = endpoint.stream_for(HTTP1).await.ok()?;
     let error = stream.read_u8().await.err()?;
     match error.get_ref()?.downcast_ref()? {

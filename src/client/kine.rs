@@ -25,8 +25,9 @@ use tonic::{Code, Status};
 /// The key that every kine creates. Reading it is the cheap way to learn a server's revision: an
 /// old kine takes a read of a key that ends with `/` as a list of all keys below it.
 pub(crate) const HEALTH_KEY: Bytes = Bytes::from_static(b"/registry/health");
-/// The name under which kine lists both its own compaction record and kube-apiserver's. Neither is
-/// read or written: kube-apiserver creates its record again.
+/// The name under which kine lists both its own compaction record and kube-apiserver's. Commands
+/// neither read nor write this key. A copy can do without it, because kube-apiserver creates its
+/// record again.
 pub(crate) const COMPACTION_KEY: &[u8] = b"compact_rev_key";
 /// The warning for a range that [`Kine::can_list`] rejects.
 pub(crate) const ONLY_SLASH_KEYS: &str = "this kine can list only the keys that begin with /";
@@ -56,8 +57,9 @@ impl Kine {
             _ => return Ok(None),
         };
 
-        // In etcd's notation, a request for all keys returns nothing if it has a revision. So this
-        // tries a range that spans all text.
+        // Find out whether this kine can list keys outside of `/`. etcd's notation for all keys,
+        // from `\0` to `\0`, is of no use for that: kine returns nothing for it if the request has
+        // a revision, as those of a scan do. So this tries a range that spans all text.
         let all_text = KeyRange::between(b"\x01", char::MAX.to_string().as_bytes());
         let request = client.request(RangeRequest {
             key: all_text.start.clone(),
@@ -91,7 +93,8 @@ impl Kine {
             .utf8_chunks()
             .next()
             .map_or("", |chunk| chunk.valid());
-        // A backslash is an escape character in the patterns of some databases.
+        // Stop at a zero byte, and at a backslash, which is an escape character in the patterns of
+        // some databases.
         let text = text.split(['\0', '\\']).next().unwrap_or_default();
         let directories = text.rmatch_indices('/').map(|(slash, _)| &text[..=slash]);
         let mut directories = directories.map(|directory| KeyRange::prefix(directory.as_bytes()));
@@ -99,8 +102,10 @@ impl Kine {
             return Ok(directory);
         }
 
-        let overlaps = range.contains(b"/") || self.widest.contains(&range.start);
-        if overlaps || self.can_list(range) {
+        // No directory covers the range, as for the keys from `/a` to `z`. An old kine can still
+        // list the part of it that begins with `/`, if there is such a part.
+        let overlaps_widest = range.contains(b"/") || self.widest.contains(&range.start);
+        if overlaps_widest || self.can_list(range) {
             Ok(self.widest.clone())
         } else {
             Err(refusal(ONLY_SLASH_KEYS))
@@ -121,8 +126,8 @@ pub(crate) fn no_history() -> Error {
     )
 }
 
-/// Removes the keys that were not requested, and gives the others the lowest version that they can
-/// have.
+/// Removes the keys outside of `range`, which kine returns because the request was widened by
+/// `Kine::enclosing`. kine reports no versions, so each key also gets the lowest that it can have.
 pub(crate) fn correct_keys(kvs: &mut Vec<KeyValue>, range: &KeyRange) {
     kvs.retain(|kv| is_wanted(kv, range));
     for kv in kvs {
@@ -158,7 +163,7 @@ pub(crate) fn is_internal(key: &[u8]) -> bool {
     key == HEALTH_KEY || key == COMPACTION_KEY
 }
 
-/// Returns the TTL of a lease.
+/// Returns the TTL in seconds of the lease with the ID `lease`. kine uses the TTL as the ID.
 pub(crate) fn ttl_of(lease: i64) -> i64 {
     lease.clamp(1, TTL_SECONDS_MAX)
 }

@@ -2,6 +2,11 @@
 //!
 //! A login can cost a server seconds of CPU time, and etcd completes it even if the client has given
 //! up. A client with many connections must therefore neither log in for each, nor abandon a login.
+//!
+//! `SharedLogins` keeps the last *attempt* to get a token from each endpoint. A new connection
+//! waits for that attempt if it is still running. Otherwise it starts another one, which first
+//! checks whether the last token still works, and logs in only if it does not. After a costly login
+//! has failed, new connections get the same error for a while, without another login.
 
 use super::{Token, is_auth_off};
 use crate::error::retry::{broken_connection, needs_reauthentication, timed_out};
@@ -19,7 +24,8 @@ use tonic::{Code, Request, Status};
 
 /// How long a shared login may take. Each caller waits only for its own timeout.
 const SHARED_TIMEOUT: Duration = Duration::from_secs(30);
-/// The pause after a failed login is this many times its duration, up to [`PAUSE_MAX`].
+/// The pause after a failed login is this many times its duration, up to [`PAUSE_MAX`]. For
+/// example, a login that fails after 300 ms is not repeated for 3 s.
 const PAUSE_FACTOR: u32 = 10;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The number of endpoints whose tokens are kept.
@@ -28,7 +34,7 @@ const ENDPOINTS_MAX: usize = 64;
 /// A login on one connection.
 pub(super) struct Login {
     pub(super) channel: Channel,
-    /// Selects the instance, if the server has several.
+    /// The metadata that selects the instance, if the server has several. It has no auth token.
     pub(super) selection: Token,
     pub(super) request: AuthenticateRequest,
     pub(super) timeout: Duration,
@@ -61,14 +67,17 @@ impl Login {
         kv.range(request).await.map(drop)
     }
 
-    /// Logs in, unless `last_token` is still valid.
-    async fn renew(mut self, last_token: Option<Token>) -> Outcome {
+    /// Returns `last_token` if the server still accepts it, and otherwise logs in.
+    async fn reuse_or_log_in(mut self, last_token: Option<Token>) -> Outcome {
         if let Some(token) = last_token {
             match self.try_token(token.clone()).await {
+                // The token has expired or is outdated, so a login follows.
                 Err(status) if needs_reauthentication(&status) => {}
                 // A restored etcd does not reject a token that was issued after its snapshot. It
-                // waits until it reaches the index in that token, so the request times out.
+                // waits until it reaches the index in that token, so the request times out. Failing
+                // this attempt discards the token, so that the next attempt logs in.
                 Err(status) if timed_out(&status) => return Outcome::without_pause(Err(status)),
+                // Another error, such as a denied read of the key, says nothing against the token.
                 _ => return Outcome::without_pause(Ok(token)),
             }
         }
@@ -77,12 +86,10 @@ impl Login {
         let started_at = Instant::now();
         let token = self.send().await;
 
-        // A failed login may have cost the server much CPU time, so the next one has to wait.
-        let is_cheap = |status: &Status| {
-            is_auth_off(status) || broken_connection(status) || status.code() == Code::Unavailable
-        };
         let pause = match &token {
-            Err(status) if !is_cheap(status) => PAUSE_MAX.min(PAUSE_FACTOR * started_at.elapsed()),
+            Err(status) if !is_cheap_failure(status) => {
+                PAUSE_MAX.min(PAUSE_FACTOR * started_at.elapsed())
+            }
             _ => Duration::ZERO,
         };
         Outcome {
@@ -90,6 +97,13 @@ impl Login {
             next_attempt_at: Instant::now() + pause,
         }
     }
+}
+
+/// Returns whether a failed login has probably not made the server hash the password. Such a login
+/// may be repeated at once. Repeating any other, such as one with a wrong password, could keep the
+/// server's CPUs busy.
+fn is_cheap_failure(status: &Status) -> bool {
+    is_auth_off(status) || broken_connection(status) || status.code() == Code::Unavailable
 }
 
 /// The result of an attempt to get a token.
@@ -120,7 +134,7 @@ pub(super) struct SharedLogins(Mutex<HashMap<String, Attempt>>);
 impl SharedLogins {
     /// Returns a token for the endpoint `url`, at which only one login runs at a time.
     pub(super) async fn token(&self, url: &str, login: Login) -> Result<Token, Status> {
-        match timeout(login.timeout, self.attempt(url, login)).await {
+        match timeout(login.timeout, self.join_or_start(url, login)).await {
             Ok(outcome) => outcome.token,
             Err(_) => Err(Status::deadline_exceeded("the login has not finished yet")),
         }
@@ -128,7 +142,7 @@ impl SharedLogins {
 
     /// Returns the last attempt if it is still running or its pause has not ended. Otherwise starts
     /// a new one.
-    fn attempt(&self, url: &str, login: Login) -> Attempt {
+    fn join_or_start(&self, url: &str, login: Login) -> Attempt {
         let mut attempts = self.0.lock();
         let mut last_token = None;
         if let Some(attempt) = attempts.get(url) {
@@ -144,8 +158,9 @@ impl SharedLogins {
             attempts.clear();
         }
 
-        let attempt = login.renew(last_token).boxed().shared();
-        // The attempt goes on if its caller gives up.
+        let attempt = login.reuse_or_log_in(last_token).boxed().shared();
+        // A shared future runs only while it is polled. This task keeps polling it after all
+        // callers have timed out, so that a later caller can use the token.
         crate::runtime::task::spawn(attempt.clone());
         attempts.insert(url.to_owned(), attempt.clone());
         attempt
@@ -177,16 +192,16 @@ mod tests {
             timeout: Duration::ZERO,
         };
         let logins = SharedLogins::default();
-        let first = logins.attempt("a", login());
-        assert!(logins.attempt("a", login()).ptr_eq(&first));
-        assert!(!logins.attempt("b", login()).ptr_eq(&first));
+        let first = logins.join_or_start("a", login());
+        assert!(logins.join_or_start("a", login()).ptr_eq(&first));
+        assert!(!logins.join_or_start("b", login()).ptr_eq(&first));
         // The clock now advances only on request, or while nothing runs.
         tokio::time::pause();
         while first.peek().is_none() {
             tokio::time::advance(Duration::from_micros(1)).await;
         }
-        assert!(logins.attempt("a", login()).ptr_eq(&first));
+        assert!(logins.join_or_start("a", login()).ptr_eq(&first));
         tokio::time::advance(PAUSE_MAX).await;
-        assert!(!logins.attempt("a", login()).ptr_eq(&first));
+        assert!(!logins.join_or_start("a", login()).ptr_eq(&first));
     }
 }

@@ -19,6 +19,14 @@ const ATTEMPTS: usize = 8;
 /// The labels of one series, with their values still escaped.
 type Labels = BTreeMap<String, String>;
 
+/// A bucket of a histogram.
+struct Bucket {
+    /// The value of the label `le`.
+    upper_limit: f64,
+    /// The number of observations up to the limit, including those of all lower buckets.
+    count: f64,
+}
+
 /// The value of every series, by metric name.
 #[derive(Debug, Default)]
 pub(crate) struct Metrics(HashMap<String, HashMap<Labels, f64>>);
@@ -44,6 +52,8 @@ impl Metrics {
 
         for _ in 0..ATTEMPTS {
             let page = match (Self::fetch(endpoint).await, endpoint.node_metrics()) {
+                // The node's port belongs to whichever etcd runs on this machine. Its page counts
+                // only if it names the member. Otherwise the endpoint's own error is reported.
                 (Err(error), Some(node_endpoint)) => Self::fetch(&node_endpoint)
                     .await
                     .ok()
@@ -114,51 +124,58 @@ impl Metrics {
 
     /// Estimates a quantile of the series of a histogram that `selects` accepts, by interpolating
     /// within a bucket as Prometheus does. Returns `None` without observations.
+    ///
+    /// For example, 40 of 100 observations are at most 1 s, and 60 are at most 2 s. The median has
+    /// rank 50, which is halfway through that second bucket, so the estimate is 1.5 s.
     pub(crate) fn quantile(
         &self,
         name: &str,
         quantile: f64,
         selects: impl Fn(&Labels) -> bool,
     ) -> Option<f64> {
-        let name = format!("{name}_bucket");
-        let selected = self.series(&name).filter(|(labels, _)| selects(labels));
-        let mut counts: Vec<(f64, f64)> = selected
-            .filter_map(|(labels, count)| Some((labels.get("le")?.parse().ok()?, count)))
-            .collect();
-
-        // Each pair is the upper limit of a bucket and its count. The series are added up by limit.
-        counts.sort_by(|a, b| a.0.total_cmp(&b.0));
-        let buckets = counts.chunk_by(|a, b| a.0 == b.0);
-        let buckets: Vec<(f64, f64)> = buckets
-            .map(|same_limit| {
-                (
-                    same_limit[0].0,
-                    same_limit.iter().map(|(_, count)| count).sum(),
-                )
-            })
-            .collect();
-
-        // The buckets are cumulative, so the last one counts all observations.
-        let (_, total) = buckets.last().filter(|(_, total)| *total > 0.0)?;
+        let buckets = self.buckets(name, selects);
+        let total = buckets.last().filter(|last| last.count > 0.0)?.count;
         let rank = quantile * total;
 
         let mut lower_limit = 0.0;
         let mut count_below = 0.0;
-        for (upper_limit, count_up_to_limit) in buckets
-            .into_iter()
-            .filter(|(upper_limit, _)| upper_limit.is_finite())
+        for bucket in buckets
+            .iter()
+            .filter(|bucket| bucket.upper_limit.is_finite())
         {
-            if count_up_to_limit >= rank {
-                return Some(
-                    lower_limit
-                        + (upper_limit - lower_limit) * (rank - count_below)
-                            / (count_up_to_limit - count_below),
-                );
+            if bucket.count >= rank {
+                let width = bucket.upper_limit - lower_limit;
+                let count_in_bucket = bucket.count - count_below;
+                return Some(lower_limit + width * (rank - count_below) / count_in_bucket);
             }
-            lower_limit = upper_limit;
-            count_below = count_up_to_limit;
+            lower_limit = bucket.upper_limit;
+            count_below = bucket.count;
         }
+
+        // The rank is in the `+Inf` bucket, so the highest finite limit is the best estimate.
         Some(lower_limit)
+    }
+
+    /// Adds up the series of a histogram that `selects` accepts, and returns the buckets of the sum
+    /// in ascending order.
+    fn buckets(&self, name: &str, selects: impl Fn(&Labels) -> bool) -> Vec<Bucket> {
+        let name = format!("{name}_bucket");
+        let selected = self.series(&name).filter(|(labels, _)| selects(labels));
+        let mut buckets: Vec<Bucket> = selected
+            .filter_map(|(labels, count)| {
+                let upper_limit = labels.get("le")?.parse().ok()?;
+                Some(Bucket { upper_limit, count })
+            })
+            .collect();
+
+        buckets.sort_by(|a, b| a.upper_limit.total_cmp(&b.upper_limit));
+        buckets
+            .chunk_by(|a, b| a.upper_limit == b.upper_limit)
+            .map(|same_limit| Bucket {
+                upper_limit: same_limit[0].upper_limit,
+                count: same_limit.iter().map(|bucket| bucket.count).sum(),
+            })
+            .collect()
     }
 }
 
@@ -183,6 +200,7 @@ fn parse_sample(line: &str) -> Option<(&str, Labels, f64)> {
     let mut labels = Labels::new();
     while let Some(pairs) = unparsed.strip_prefix(['{', ',']) {
         let Some((label, text)) = pairs.split_once("=\"") else {
+            // The list is empty or ends with a comma, as in `name{}` and `name{label="text",}`.
             unparsed = pairs;
             break;
         };

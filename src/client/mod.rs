@@ -226,13 +226,24 @@ impl Client {
     }
 }
 
+/// Whether a server that has responded should get the requests of a command.
+enum Readiness {
+    /// The server is used at once, and no further endpoint is tried.
+    Ready,
+    /// The server is a learner or has no leader, so it rejects many requests. It is used only if no
+    /// server is ready, and no other fallback has a higher `revision`.
+    Fallback { revision: i64 },
+}
+
 /// Opens connections according to the flags, prompting for the password at most once.
 #[derive(Debug)]
 pub struct Dialer {
     pub(crate) args: ClientArgs,
     endpoints: Vec<Endpoint>,
-    /// Further endpoints of the same cluster, which are tried after the given ones.
+    /// Further endpoints of the same cluster, which `discover` has taken from the URLs that its
+    /// members advertise. They are tried after the *given* endpoints, which the flags name.
     discovered: Mutex<Vec<Endpoint>>,
+    /// The user name and the password, or `None` without `--user`.
     credentials: Option<(String, String)>,
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
@@ -288,7 +299,8 @@ impl Dialer {
         [&self.endpoints[..], &self.discovered.lock()].concat()
     }
 
-    /// Replaces the discovered endpoints with those of `urls` that are protected well enough.
+    /// Replaces the discovered endpoints with `urls`. A URL is left out if it is a given endpoint,
+    /// or if it would weaken the connection, as a plaintext URL does for a user who chose TLS.
     pub(crate) fn discover(&self, urls: Vec<String>) {
         let mut endpoints = survey::advertised(self, &urls).unwrap_or_default();
         endpoints.retain(|endpoint| !self.is_given(endpoint.url()));
@@ -298,8 +310,11 @@ impl Dialer {
         *self.discovered.lock() = endpoints;
     }
 
-    /// Makes every request of a client fail once its connection has broken. What the caller has
-    /// checked about the server then holds for as long as it uses that client.
+    /// Makes every request of a client fail once its connection has broken.
+    ///
+    /// By default, a channel opens a new connection without telling the caller. By then, a restored
+    /// or entirely different server may listen at the same address. With this setting, what the
+    /// caller has checked about the server holds for as long as it uses that client.
     pub(crate) fn without_silent_reconnects(mut self) -> Self {
         for endpoint in &mut self.endpoints {
             endpoint.reconnects = false;
@@ -330,8 +345,8 @@ impl Dialer {
     /// Fails if no endpoint is reachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
-        // Within the given and within the discovered endpoints, those after the failed one come
-        // first. The failed endpoint itself is tried last of all.
+        // The given endpoints stay ahead of the discovered ones, so each list is rotated by itself.
+        // The failed endpoint is taken out of its list and tried last of all.
         let mut lists = [self.endpoints.clone(), self.discovered.lock().clone()];
         let mut failed_endpoint = Vec::new();
         for list in &mut lists {
@@ -352,32 +367,34 @@ impl Dialer {
     async fn connect_to_one_of(&self, endpoints: &[Endpoint]) -> Result<Client> {
         let mut failures = Vec::new();
         let mut fallback = None;
-        let mut fallback_revision = None;
+        let mut fallback_revision: Option<i64> = None;
         for (index, endpoint) in endpoints.iter().enumerate() {
             let is_last = index + 1 == endpoints.len();
             let attempt = if is_last && fallback.is_none() {
                 // This is the only candidate left, so probing it is pointless.
-                self.connect_to(endpoint).await.map(|client| (client, None))
+                let connected = self.connect_to(endpoint).await;
+                connected.map(|client| (client, Readiness::Ready))
             } else {
                 // The box keeps the futures of all callers small enough for a debug build's stack.
                 Box::pin(self.probe(endpoint)).await
             };
 
-            // A server that comes with a revision is a learner or has no leader. The one with the
-            // newest data is used if no other server can serve requests.
             match attempt {
-                Ok((client, None)) => return Ok(client),
-                Ok((client, revision)) if revision > fallback_revision => {
-                    fallback = Some(client);
-                    fallback_revision = revision;
+                Ok((client, Readiness::Ready)) => return Ok(client),
+                Ok((client, Readiness::Fallback { revision })) => {
+                    let has_newest_data = fallback_revision.is_none_or(|best| revision > best);
+                    if has_newest_data {
+                        fallback = Some(client);
+                        fallback_revision = Some(revision);
+                    }
                 }
-                // The fallback so far has data that is at least as new.
-                Ok(_) => {}
                 Err(error) if may_differ_elsewhere(&error) => failures.push(error_message(&error)),
                 Err(error) => return Err(error),
             }
         }
 
+        // If the command fails, the diagnosis probes the endpoint that was dialed last. That must
+        // be the one in use, although other endpoints may have been tried after it.
         if let Some(client) = &fallback {
             *diagnosis::DIALED.lock() = Some(client.endpoint.clone());
         }
@@ -385,23 +402,29 @@ impl Dialer {
     }
 
     /// Connects to an endpoint and requests its status, because a frozen server still accepts
-    /// connections. Also returns the server's revision if it is a learner or has no leader.
-    async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, Option<i64>)> {
+    /// connections.
+    async fn probe(&self, endpoint: &Endpoint) -> Result<(Client, Readiness)> {
         let probe = async {
             let client = self.connect_to(endpoint).await?;
-            let revision = match Reached::over(client.clone()).await {
-                Ok(server) if matches!(server.role(), Role::Leader | Role::Follower) => None,
-                Ok(server) => Some(server.revision()),
+            let readiness = match Reached::over(client.clone()).await {
+                Ok(server) => match server.role() {
+                    Role::Leader | Role::Follower => Readiness::Ready,
+                    Role::Learner | Role::Leaderless => Readiness::Fallback {
+                        revision: server.revision(),
+                    },
+                },
                 Err(status) if is_transient(&status) => {
                     return Err(status)
                         .with_context(|| format!("{} is unavailable", endpoint.url()));
                 }
                 // A permanent error still shows that the server is responsive.
-                Err(_) => None,
+                Err(_) => Readiness::Ready,
             };
-            Ok((client, revision))
+            Ok((client, readiness))
         };
 
+        // The dial timeout covers the connection, the login and the status request together. The
+        // outer result reports that timeout, and the inner one is the probe's own.
         self.in_time(endpoint, probe.map(Ok)).await?
     }
 
@@ -539,7 +562,9 @@ impl Dialer {
     }
 
     /// Returns a client on the same connection that has no rights while authentication is enabled.
-    /// It sends an invalid token, because without one the certificate would name a user.
+    ///
+    /// Sending no token would not achieve that, because the server would then take the user from
+    /// the client certificate. This client therefore sends a token that is invalid.
     pub(crate) fn anonymous(&self, client: &Client) -> Client {
         let token = Token {
             token: Some(MetadataValue::from_static("anonymous")),

@@ -1,4 +1,11 @@
 //! Scans a key range at one revision in constant memory, reconnecting as needed.
+//!
+//! A scan first *pins* a revision, at which it makes all of its reads. It then asks for the whole
+//! range in one `RangeStream` call. If the server lacks that call, it reads *pages*: `Range` calls
+//! with a limit, which adapts to the size of the values. After a failure, the scan continues behind
+//! the last key that it has received. Any member can serve that, because the revision is the same.
+//!
+//! kine cannot read every range, so a scan of kine requests a wider one and filters the responses.
 
 use super::ServerKind;
 use super::errors::status_message;
@@ -125,14 +132,15 @@ impl<'a> Scan<'a> {
         mut client: Client,
         mut request: ScanRequest,
     ) -> Result<Scan<'a>> {
-        // Without a revision, the time allows about one attempt for each endpoint. With a revision,
-        // the scan can wait for a leader as it does between two batches.
+        // A scan of the current revision makes about one attempt at each endpoint: three endpoints
+        // get the time for two pauses. A scan of a given revision waits as long as it would between
+        // two batches, which is enough for a leader election.
         let mut backoff = Backoff::for_command(match request.revision {
             0 => COMMAND_PAUSE * (dialer.endpoints().len() as u32 - 1),
             _ => RETRY_TIMEOUT,
         });
         let kine = loop {
-            match prepare(&mut client, &mut request).await {
+            match detect_kine_and_pin_revision(&mut client, &mut request).await {
                 Err(status) if is_transient(&status) && backoff.may_retry() => {
                     backoff.pause().await;
                     client = dialer.connect_behind(&client).await?;
@@ -144,7 +152,8 @@ impl<'a> Scan<'a> {
         let wanted = request.range.clone();
         if let Some(kine) = &kine {
             request.range = kine.enclosing(&wanted)?;
-            // kine lists two records under one name, so a page of one key might never pass them.
+            // kine lists two records under the name `kine::COMPACTION_KEY`. With pages of one key,
+            // the scan might never get past them.
             request.page_keys = request.page_keys.max(2);
         }
 
@@ -222,7 +231,7 @@ impl<'a> Scan<'a> {
                         self.next_key = [&last.key[..], &[0]].concat().into();
                     }
                     if self.kine.is_some() {
-                        self.correct(&mut batch);
+                        self.correct_kine_batch(&mut batch);
                     }
                     if !batch.is_empty() {
                         self.seen += batch.len() as u64;
@@ -254,8 +263,9 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Applies the range, the limit and `keys_only` to a batch of kine.
-    fn correct(&self, batch: &mut Vec<KeyValue>) {
+    /// Applies the caller's range, limit and `keys_only` to a batch from kine, which was asked for
+    /// a wider range and for neither option.
+    fn correct_kine_batch(&self, batch: &mut Vec<KeyValue>) {
         kine::correct_keys(batch, &self.wanted);
         if self.request.limit > 0 {
             batch.truncate((self.request.limit - self.seen) as usize);
@@ -279,8 +289,9 @@ impl<'a> Scan<'a> {
     fn can_resume(&self, status: &Status) -> bool {
         let page_too_large = !self.streams() && status.code() == Code::ResourceExhausted;
 
-        // An old kine compares the revision of an empty result with a current revision that lags.
-        // It can therefore reject a revision that it has already reported as one in the future.
+        // If a result is empty, an old kine checks the requested revision against a current
+        // revision that may lag. It can thus report revision 100, and then reject a read at 100 as
+        // one in the future. A revision that kine has reported does exist, so the read is repeated.
         let is_future = Error::relayed(status.code(), status.message()) == Error::FutureRevision;
         let kine = self.kine.as_ref();
         let kine_lags = is_future && kine.is_some_and(|kine| self.revision() <= kine.revision);
@@ -306,6 +317,7 @@ impl<'a> Scan<'a> {
         Ok(())
     }
 
+    /// Makes one attempt to read the next batch, which may be empty. Returns `None` at the end.
     async fn read(&mut self) -> Result<Option<Vec<KeyValue>>, Status> {
         if self.request.limit > 0 && self.seen >= self.request.limit {
             self.source = Source::Finished;
@@ -359,7 +371,8 @@ impl<'a> Scan<'a> {
             limit: self.request.limit.saturating_sub(self.seen) as i64,
             ..Default::default()
         };
-        // For kine, `correct` applies both options to the response instead.
+        // kine's range may be wider than the caller's, so a limit would also count unwanted keys.
+        // `correct_kine_batch` applies both options to the response instead.
         if self.kine.is_some() {
             request.keys_only = false;
             request.limit = 0;
@@ -369,7 +382,10 @@ impl<'a> Scan<'a> {
 }
 
 /// Finds out whether the server is kine, and pins the current revision unless the request has one.
-async fn prepare(client: &mut Client, request: &mut ScanRequest) -> Result<Option<Kine>, Status> {
+async fn detect_kine_and_pin_revision(
+    client: &mut Client,
+    request: &mut ScanRequest,
+) -> Result<Option<Kine>, Status> {
     let kine = Kine::detect(client).await?;
     if request.revision == 0 {
         request.revision = match &kine {
@@ -381,6 +397,10 @@ async fn prepare(client: &mut Client, request: &mut ScanRequest) -> Result<Optio
 }
 
 /// Returns the size of the next page, after a page of `keys` keys has had `bytes` bytes.
+///
+/// The size aims at `PAGE_TARGET_BYTES`, but grows at most eightfold, because a small page says
+/// little about the values that follow. If 16 keys had 16 KiB, then 8,192 keys would fit, and the
+/// next page has 128.
 fn next_page_keys(keys: usize, bytes: usize, max: usize) -> usize {
     const GROWTH_MAX: usize = 8;
     let fitting = keys.saturating_mul(PAGE_TARGET_BYTES) / bytes.max(1);

@@ -1,4 +1,8 @@
 //! A shard keyspace accessed over gRPC.
+//!
+//! Each call is sent once, and the sharded service decides whether to repeat it. For that, a
+//! failure is either `Unsettled`, if the request may have taken effect or may succeed later, or
+//! `Refused`, if it was rejected and had no effect.
 
 use super::endpoint::ClientArgs;
 use super::errors::{error_message, status_message};
@@ -76,7 +80,7 @@ impl Remote {
     ///   with the next endpoint. The fault is `Unsettled`, so the caller may try again.
     /// - An overloaded server is `Unsettled` too, but the connection is kept.
     /// - Any other error is `Refused`.
-    async fn classify<T>(
+    async fn classify_and_reconnect<T>(
         &self,
         client: Client,
         response: Result<Response<T>, Status>,
@@ -98,8 +102,9 @@ impl Remote {
             };
         }
 
-        // If the lock is held, its holder is already reconnecting. If the current client has
-        // another URL, a concurrent request has already switched endpoints.
+        // Many requests fail together when a server stops, and only one of them should reconnect.
+        // If the lock is held, its holder is normally doing that. If the current client has another
+        // URL than the failed one, a concurrent request has already switched endpoints.
         if let Ok(mut current) = self.0.client.try_lock()
             && current
                 .as_ref()
@@ -130,24 +135,25 @@ impl Keyspace for Remote {
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let mut client = self.connected().await?;
         let response = client.kv.txn(client.request(request)).await;
-        self.classify(client, response).await
+        self.classify_and_reconnect(client, response).await
     }
 
     async fn range(&self, request: RangeRequest) -> Result<RangeResponse, Fault> {
         let mut client = self.connected().await?;
         let response = client.kv.range(client.request(request)).await;
-        self.classify(client, response).await
+        self.classify_and_reconnect(client, response).await
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
         let mut client = self.connected().await?;
         let request = client.request(LeaseGrantRequest { ttl, id: 0 });
         let response = client.lease.lease_grant(request).await;
-        Ok(self.classify(client, response).await?.id)
+        Ok(self.classify_and_reconnect(client, response).await?.id)
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
-        // This read renews an expired token, which a watch would report only as a cancellation.
+        // A watch with an expired token is only canceled, which would not lead to a new login. This
+        // empty transaction fails with a proper status instead, which makes the client reconnect.
         self.txn(TxnRequest::default()).await?;
 
         let mut client = self.connected().await?;
@@ -155,12 +161,13 @@ impl Keyspace for Remote {
             request_union: Some(RequestUnion::CreateRequest(request)),
         };
         let mut request = Request::new(stream::iter([request]).chain(stream::pending()));
-        // A member that is cut off from its cluster would otherwise stay silent.
+        // A member that is cut off from its cluster sees no more changes, and its watches just stay
+        // silent. With this header, it ends the stream once it has no leader.
         let required = MetadataValue::from_static("true");
         request.metadata_mut().insert("hasleader", required);
 
         let response = client.watch.watch(request).await;
-        let responses = self.classify(client, response).await?;
+        let responses = self.classify_and_reconnect(client, response).await?;
         let broken = |status: Status| Fault::Unsettled(status_message(&status).into());
         Ok(responses
             .map(move |response| response.map_err(broken))
@@ -171,6 +178,8 @@ impl Keyspace for Remote {
         let mut client = self.connected().await?;
         let request = client.request(LeaseRevokeRequest { id });
         let response = client.lease.lease_revoke(request).await;
-        self.classify(client, response).await.map(drop)
+        self.classify_and_reconnect(client, response)
+            .await
+            .map(drop)
     }
 }

@@ -20,8 +20,8 @@ use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Status;
 
-/// The number of requests that must reach the same member. A proxy that picks one of two members at
-/// random passes once in 65,536 times.
+/// The number of further requests that must reach the same member as the first one. A proxy that
+/// picks one of two members at random passes this test once in 2^16 = 65,536 times.
 const SAMPLES: usize = 16;
 /// The number of members that are polled besides the given endpoints.
 const MEMBERS_MAX: usize = 64;
@@ -136,7 +136,8 @@ impl Reached {
         Ok(())
     }
 
-    /// Fails if further requests on the connection reach another server.
+    /// Fails if further requests on the connection reach another server, as they do behind a load
+    /// balancer that picks a member for each request. A request that fails proves nothing.
     pub(crate) async fn confirm(&self) -> Result<(), Problem> {
         let samples = join_all((0..SAMPLES).map(|_| Self::over(self.client.clone()))).await;
         for sample in samples.iter().flatten() {
@@ -192,7 +193,8 @@ impl Survey {
     ///
     /// 1. Every given endpoint is polled, whether it has responded or not. A load balancer is left
     ///    out if any member has been reached, because it would show one of the members twice.
-    /// 2. A member is added unless a given endpoint stands for it, or it is the only member.
+    /// 2. A member is added unless it is the only one, or a given endpoint stands for it. That is
+    ///    so if it has responded there, or advertises that endpoint and has not been reached.
     /// 3. A member that has been reached is polled at the URL where it responded.
     /// 4. Any other member is polled at an advertised URL that uses TLS if and only if a given
     ///    endpoint does. Without such a URL it is left out, because it must not seem to be down
@@ -250,8 +252,6 @@ impl Survey {
         let server = member.reached.as_ref().ok();
         let own_endpoints = advertised(dialer, &member.listed.client_ur_ls).ok()?;
 
-        // A given endpoint stands for the member that has responded there. It also stands for a
-        // member that advertises it and has not been reached anywhere.
         let has_responded_at_given = find_server(&self.given, member.id).is_some();
         let is_expected_at_given = server.is_none()
             && own_endpoints
@@ -428,7 +428,8 @@ async fn reach(
     let client = dialer.connect_to(&endpoint).await?;
     let server = Reached::over(client).await.map_err(anyhow::Error::from)?;
 
-    // A load balancer may also pass each request on one connection to a different member.
+    // A load balancer may also pass each request on one connection to a different member. The test
+    // for that is skipped if the server that has responded is the only one to advertise the URL.
     if list.members.len() > 1 && advertisers != [server.id] {
         server.confirm().await?;
     }
@@ -442,7 +443,8 @@ pub(crate) async fn list(client: &Client) -> anyhow::Result<MemberListResponse> 
     Ok(response.context("cannot list the members")?.into_inner())
 }
 
-/// Returns the member with the newest data, if `server` has no leader and older data.
+/// Returns the member with the newest data, if `server` has no leader and older data. Such a server
+/// may be cut off from its cluster, so a command can advise the user to ask that member instead.
 pub(crate) async fn newer_than(dialer: &Dialer, server: &Reached) -> Option<Reached> {
     if server.role() != Role::Leaderless {
         return None;

@@ -8,9 +8,14 @@ use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-/// The inode, size and change time (seconds and nanoseconds) of each regular file. Other files are
-/// left out, because a pipe can be read only once.
-type Versions = Vec<(u64, u64, i64, i64)>;
+/// The metadata by which a change to a file is noticed.
+#[derive(PartialEq, Eq)]
+struct FileVersion {
+    inode: u64,
+    bytes: u64,
+    ctime_seconds: i64,
+    ctime_nanoseconds: i64,
+}
 
 /// The TLS configuration of an endpoint.
 pub(super) struct TlsFiles {
@@ -19,8 +24,9 @@ pub(super) struct TlsFiles {
 }
 
 struct Loaded {
-    /// The versions of the files when they were last read, whether they were usable or not.
-    versions: Versions,
+    /// The versions of the files when they were last read. They are recorded even if the files were
+    /// unusable, so that those are not read and reported again for every connection.
+    versions: Vec<FileVersion>,
     encryption: Encryption,
 }
 
@@ -76,11 +82,18 @@ impl TlsFiles {
 }
 
 impl Paths {
-    fn versions(&self) -> Versions {
+    /// Returns the version of each regular file. Other files are left out, so that they never cause
+    /// a reload: a pipe, as in `--key <(...)`, can be read only once.
+    fn versions(&self) -> Vec<FileVersion> {
         let identity = self.identity.iter().flat_map(|(cert, key)| [cert, key]);
         let paths = identity.chain(self.authorities.iter().map(|(_, path)| path));
         let files = paths.filter_map(|path| path.metadata().ok().filter(|file| file.is_file()));
-        Vec::from_iter(files.map(|file| (file.ino(), file.len(), file.ctime(), file.ctime_nsec())))
+        Vec::from_iter(files.map(|file| FileVersion {
+            inode: file.ino(),
+            bytes: file.len(),
+            ctime_seconds: file.ctime(),
+            ctime_nanoseconds: file.ctime_nsec(),
+        }))
     }
 
     fn read(&self) -> Result<Encryption, UsageError> {

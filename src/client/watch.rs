@@ -1,4 +1,9 @@
 //! Watches a key range from a given revision.
+//!
+//! One revision can have millions of events, for example after a range delete. A server sends them
+//! in one response, unless the watch asks for *fragments*: several responses of a limited size, of
+//! which all but the last are marked. kvtool builds fragments cheaply, but etcd can need minutes,
+//! so a watch on etcd avoids them for as long as it can.
 
 use super::kine::{self, Kine};
 use super::scan::KeyRange;
@@ -19,8 +24,8 @@ use tonic::{Code, Status, Streaming};
 
 /// The capacity of the request queue: one create request and one progress request.
 const REQUESTS_MAX: usize = 2;
-/// The interval between progress requests. They are repeated because a server drops them while the
-/// watcher is unsynced.
+/// The interval between progress requests. A server drops such a request while the watcher is
+/// unsynced, that is, still catching up on the history. A single one might never get a response.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The largest response that is received in one piece: about two million deleted keys of 100 bytes.
@@ -37,6 +42,18 @@ pub enum Step {
     StartsAt(i64),
 }
 
+/// Whether a watch asks the server to split large responses into fragments.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fragments {
+    Never,
+    Always,
+    /// Only after a response has exceeded the size limit. That error ends the stream, so a new one
+    /// is opened at `next_revision`, which is the first revision that has not been received.
+    AfterOversizedResponse {
+        next_revision: i64,
+    },
+}
+
 /// A watch on a range.
 pub struct RangeWatch {
     client: WatchClient<Transport>,
@@ -44,10 +61,7 @@ pub struct RangeWatch {
     /// On kine, the caller's range. Events are filtered by it, because `range` may be wider.
     wanted: Option<KeyRange>,
     prev_kv: bool,
-    wants_fragments: bool,
-    /// The first revision not yet received. The watch resumes there, with fragments, if a response
-    /// is too large. `None` if the watch does not switch to fragments, or has already done so.
-    unfragmented_from: Option<i64>,
+    fragments: Fragments,
     /// Whether more events of the last revision may follow.
     pub(crate) is_fragment: bool,
     requests: mpsc::Sender<WatchRequest>,
@@ -61,22 +75,25 @@ impl RangeWatch {
     pub async fn open(client: &Client, range: KeyRange, start: i64, prev_kv: bool) -> Result<Self> {
         let (range, start, wanted) = match Kine::detect(&mut client.clone()).await? {
             None => (range, start, None),
-            // An old kine would send its whole history for the revision 0.
+            // An old kine takes the revision 0 for the start of its history, and would send all of
+            // that. The next revision is therefore requested by its number.
             Some(kine) if start == 0 => (kine.enclosing(&range)?, kine.revision + 1, Some(range)),
             Some(_) => bail!(kine::no_history()),
         };
 
-        let wants_fragments = !client.lacks_kvtool_services().await;
+        let fragments = if client.lacks_kvtool_services().await {
+            Fragments::Never
+        } else {
+            Fragments::Always
+        };
         let mut client = client.watch.clone();
-        let (requests, responses) =
-            create(&mut client, &range, start, prev_kv, wants_fragments).await?;
+        let (requests, responses) = create(&mut client, &range, start, prev_kv, fragments).await?;
         Ok(Self {
             client,
             range,
             wanted,
             prev_kv,
-            wants_fragments,
-            unfragmented_from: None,
+            fragments,
             is_fragment: false,
             requests,
             responses,
@@ -96,14 +113,16 @@ impl RangeWatch {
     ) -> Result<Self> {
         let client = client.watch.clone();
         let mut client = client.max_decoding_message_size(bytes_max.min(UNFRAGMENTED_BYTES_MAX));
-        let (requests, responses) = create(&mut client, &range, start, prev_kv, false).await?;
+        let fragments = Fragments::AfterOversizedResponse {
+            next_revision: start,
+        };
+        let (requests, responses) = create(&mut client, &range, start, prev_kv, fragments).await?;
         Ok(Self {
             client,
             range,
             wanted: None,
             prev_kv,
-            wants_fragments: false,
-            unfragmented_from: Some(start),
+            fragments,
             is_fragment: false,
             requests,
             responses,
@@ -117,13 +136,18 @@ impl RangeWatch {
             &self.range,
             start,
             self.prev_kv,
-            self.wants_fragments,
+            self.fragments,
         )
         .await?;
-        if self.unfragmented_from.is_some() {
-            self.unfragmented_from = Some(start);
-        }
+        self.set_next_revision(start);
         Ok(())
+    }
+
+    /// Records where to resume, if the watch may still have to switch to fragments.
+    fn set_next_revision(&mut self, revision: i64) {
+        if let Fragments::AfterOversizedResponse { next_revision } = &mut self.fragments {
+            *next_revision = revision;
+        }
     }
 
     /// Replaces the stream with one that starts at revision `start` and asks for fragments.
@@ -137,8 +161,7 @@ impl RangeWatch {
             .client
             .clone()
             .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-        self.wants_fragments = true;
-        self.unfragmented_from = None;
+        self.fragments = Fragments::Always;
         self.reopen(start).await
     }
 
@@ -154,12 +177,10 @@ impl RangeWatch {
                 }
             };
 
-            // These are the codes of a message that exceeds a size limit.
-            if let Err(status) = &response
-                && matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
-                && let Some(start) = self.unfragmented_from
+            if response.as_ref().is_err_and(exceeds_size_limit)
+                && let Fragments::AfterOversizedResponse { next_revision } = self.fragments
             {
-                self.switch_to_fragments(start).await?;
+                self.switch_to_fragments(next_revision).await?;
                 continue;
             }
 
@@ -181,7 +202,10 @@ impl RangeWatch {
             }
 
             if let Some(last) = response.events.last() {
-                if let (Some(next_revision), Some(kv)) = (&mut self.unfragmented_from, &last.kv) {
+                if let (Fragments::AfterOversizedResponse { next_revision }, Some(kv)) =
+                    (&mut self.fragments, &last.kv)
+                {
+                    // Without fragments, a response holds whole revisions, so this one is complete.
                     *next_revision = kv.mod_revision + 1;
                 }
                 if let Some(wanted) = &self.wanted {
@@ -207,7 +231,12 @@ pub(crate) async fn stream(
     start_revision: i64,
     prev_kv: bool,
 ) -> Result<(mpsc::Sender<WatchRequest>, Streaming<WatchResponse>)> {
-    create(client, range, start_revision, prev_kv, true).await
+    create(client, range, start_revision, prev_kv, Fragments::Always).await
+}
+
+/// Returns whether the status has one of the codes of a message that is too large.
+fn exceeds_size_limit(status: &Status) -> bool {
+    matches!(status.code(), Code::OutOfRange | Code::ResourceExhausted)
 }
 
 async fn create(
@@ -215,7 +244,7 @@ async fn create(
     range: &KeyRange,
     start_revision: i64,
     prev_kv: bool,
-    fragment: bool,
+    fragments: Fragments,
 ) -> Result<(mpsc::Sender<WatchRequest>, Streaming<WatchResponse>)> {
     let (requests, queue) = mpsc::channel(REQUESTS_MAX);
     // Queue the request first: some servers send response headers only after the first request.
@@ -225,7 +254,7 @@ async fn create(
             range_end: range.end.clone(),
             start_revision,
             prev_kv,
-            fragment,
+            fragment: fragments == Fragments::Always,
             ..Default::default()
         })),
     })?;

@@ -1,4 +1,12 @@
 //! Chooses the server for each call, and retries the call elsewhere.
+//!
+//! The numbered *configuration* divides the keys into partitions, and names the group of servers
+//! that owns each. A client starts without one, and sends its calls to the endpoints that it was
+//! given. A gateway serves every key, so nothing more is needed for it.
+//!
+//! A shard node that does not own the key returns `BadNode`, with the owner and the number of its
+//! own configuration. The client then repeats the call at that owner. It also loads and caches the
+//! configuration, so that later calls go to the right group at once.
 
 use super::bad_node;
 use crate::client::MESSAGE_LIMIT_BYTES;
@@ -6,7 +14,7 @@ use crate::client::endpoint::{ClientArgs, Unprotected};
 use crate::client::errors::error_message;
 use crate::error::retry::{Backoff, is_transient};
 use crate::pb::kvtool::data::v1::data_client::DataClient;
-use crate::pb::kvtool::data::v1::{LocateRequest, LocateResponse};
+use crate::pb::kvtool::data::v1::{BadNode, LocateRequest, LocateResponse};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -117,19 +125,25 @@ impl Routing {
                 backoff.pause_after_failure().await;
             }
 
-            // Reload the configuration if a node has a newer one. Also reload it after a failure,
-            // because an unresponsive group may have lost the key, or have new URLs.
-            let cached_number = self.configuration_number();
-            let is_outdated = match &redirect {
-                Some(redirect) => Some(redirect.configuration) > cached_number,
-                None => cached_number.is_some(),
-            };
-            if is_outdated {
+            if self.should_reload_configuration(redirect.as_ref()) {
+                // If this fails, the next attempt uses what is known already.
                 let _ = self.locate_once().await;
             }
             owner_urls = redirect
                 .and_then(|redirect| redirect.owner)
                 .map(|owner| owner.urls);
+        }
+    }
+
+    /// Returns whether to load the configuration after a failed attempt. `redirect` is the
+    /// attempt's `BadNode` error, or `None` if the error was a transient one.
+    fn should_reload_configuration(&self, redirect: Option<&BadNode>) -> bool {
+        let cached_number = self.configuration_number();
+        match redirect {
+            Some(redirect) => cached_number.is_none_or(|cached| redirect.configuration > cached),
+            // A group that is down cannot send `BadNode`, although its partition may have moved or
+            // its URLs may have changed. Only a client that routes by a configuration is affected.
+            None => cached_number.is_some(),
         }
     }
 
@@ -165,6 +179,7 @@ impl Routing {
     /// - Otherwise they are the given endpoints and the URLs of all groups.
     fn urls(&self, target: &Target) -> Vec<String> {
         let located = self.located.lock().clone();
+        // A gateway belongs to no group. Its clients must not bypass it.
         let from_node = located.as_ref().filter(|located| !located.group.is_empty());
         let Some(configuration) = from_node.and_then(|located| located.configuration.as_ref())
         else {
@@ -191,7 +206,9 @@ impl Routing {
             .collect()
     }
 
-    /// Sends a call once, to the most reliable of `urls`.
+    /// Sends a call once, to the first of `urls` that has never failed, or else to the one whose
+    /// last failure is the oldest. If the server is unavailable or is no shard node, this records
+    /// the failure and drops the connection, so that the next attempt prefers another URL.
     async fn attempt<T, F>(&self, urls: &[String], send: &impl Fn(Stub) -> F) -> Result<T, Status>
     where
         F: Future<Output = Result<Response<T>, Status>>,
@@ -209,7 +226,7 @@ impl Routing {
         };
         let url = url.ok_or_else(|| Status::unavailable("the group has no URLs"))?;
 
-        let stub = self.stub(url).await;
+        let stub = self.get_or_connect(url).await;
         let result = match stub {
             Ok(stub) => timeout(self.args.command_timeout, send(stub)).await,
             Err(status) => Ok(Err(status)),
@@ -234,7 +251,7 @@ impl Routing {
     }
 
     /// Returns the connection to `url`, and opens it if there is none.
-    async fn stub(&self, url: &str) -> Result<Stub, Status> {
+    async fn get_or_connect(&self, url: &str) -> Result<Stub, Status> {
         if let Some(stub) = self.stubs.lock().get(url) {
             return Ok(stub.clone());
         }
@@ -248,6 +265,7 @@ impl Routing {
 
         let stub = DataClient::with_interceptor(channel, self.bearer.clone());
         let stub = stub.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+        // If a concurrent call has connected in the meantime, its connection is kept.
         let mut stubs = self.stubs.lock();
         Ok(stubs.entry(url.to_owned()).or_insert(stub).clone())
     }

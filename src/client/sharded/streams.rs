@@ -7,8 +7,12 @@ use std::sync::Arc;
 use tokio::time::Instant;
 use tonic::{Status, Streaming};
 
-/// Sleeps before a broken stream is reopened, or returns its error if that is pointless.
-async fn pause(status: Status, backoff: &mut Option<Backoff>) -> Result<(), Status> {
+/// Sleeps before a broken stream is reopened. Returns its error instead if that is permanent, or if
+/// the time for retries is over.
+///
+/// `backoff` is `None` until the first failure. A change log may be idle for hours before it
+/// breaks, and that wait must not count as time spent on retries.
+async fn pause_or_fail(status: Status, backoff: &mut Option<Backoff>) -> Result<(), Status> {
     let backoff = backoff.get_or_insert(Backoff::for_request(Instant::now() + RETRY_TIMEOUT));
     if !is_transient(&status) || !backoff.may_retry() {
         return Err(status);
@@ -45,6 +49,7 @@ impl Scan {
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
                 None => {
+                    // The call goes to the owner of the first key that can still match.
                     let start = request.start.clone().max(request.prefix.clone());
                     let call = self.routing.call(Target::Key(start), |mut stub| {
                         let request = request.clone();
@@ -56,6 +61,8 @@ impl Scan {
 
             match responses.message().await {
                 Ok(Some(pb::ScanResponse { pairs })) => {
+                    // Reduce the request to what remains, in case the stream has to be reopened.
+                    // Appending a zero byte gives the smallest key after the last one.
                     if let Some(last) = pairs.last() {
                         request.start = [&last.key[..], b"\0"].concat().into();
                     }
@@ -68,7 +75,7 @@ impl Scan {
                     return Ok(Some(pairs));
                 }
                 Ok(None) => self.request = None,
-                Err(status) => pause(status, &mut backoff).await?,
+                Err(status) => pause_or_fail(status, &mut backoff).await?,
             }
         }
         Ok(None)
@@ -78,7 +85,8 @@ impl Scan {
 /// A reader of one partition's change log.
 pub struct Changes {
     routing: Arc<Routing>,
-    /// The position after the last response, or `None` if that response named the successors.
+    /// The position after the last response, or `None` if the log has ended. A log ends when its
+    /// partition is split or merged, for example. The last response then says where to continue.
     after: Option<pb::Position>,
     responses: Option<Streaming<pb::ChangesResponse>>,
 }
@@ -120,10 +128,11 @@ impl Changes {
                     self.responses = Some(responses);
                     return Ok(Some(response));
                 }
+                // A log ends only with a response that has `next`, so this stream was cut short.
                 Ok(None) => Status::unavailable("the server ended the stream"),
                 Err(status) => status,
             };
-            pause(status, &mut backoff).await?;
+            pause_or_fail(status, &mut backoff).await?;
         }
         Ok(None)
     }
