@@ -181,6 +181,7 @@ impl<'a> Line<'a> {
 
     /// Returns whether this is a `del` with the end of a range, but without `--range`.
     fn deletes_unconfirmed_range(&self) -> bool {
+        // `del` is recognized by its `--range` flag. Its second argument is the end of the range.
         let deletes_range = self.positionals > 1 && find_flag(self.command, "--range").is_some();
         deletes_range && self.switches.get("range") != Some(&true)
     }
@@ -221,7 +222,8 @@ fn classify(word: &str, flag: Flag<'_>, positionals_before: usize) -> WordAfterF
         return WordAfterFlag::Refused;
     }
 
-    // `--range` excuses doubtful words, so a word that may be its own value must be refused here.
+    // In `del a --range no`, the user may mean "no range", but clap would delete from `a` to `no`.
+    // Calling the word doubtful would not prevent that, because `--range` confirms doubtful words.
     let may_be_boolean_value = !flag.has_value && boolean(word.trim_start_matches('=')).is_some();
     if may_be_boolean_value && flag.arg.get_long() == Some("range") {
         return WordAfterFlag::Refused;
@@ -248,7 +250,8 @@ fn switch<'a>(flag: &'a Arg, word: &str) -> Result<Option<(&'a str, bool)>, Usag
     let value = word.split_once('=').map_or("true", |(_, value)| value);
     let problem = match (boolean(value), enabling_variable(flag)) {
         (None, _) => format!("--{name} takes true or false, not {}", shell_word(value)),
-        // A switch that is off is left out, so its variable would apply.
+        // A switch that is off is removed from the command line. clap would then read its variable,
+        // and turn the switch on against the user's wish.
         (Some(false), Some(variable)) => format!("{word} conflicts with {variable}: unset it"),
         (Some(is_on), _) => return Ok(Some((name, is_on))),
     };

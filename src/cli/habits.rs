@@ -81,8 +81,8 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
         }
     }
 
-    // A user from a variable is left out. That variable may also have the password, which a flag
-    // with only the name would override.
+    // `KVTOOL_USER` may hold `name:password`. Turning it into `--user=name` would override the
+    // variable and lose the password, so a user from a variable is left out.
     if source(matches, "user") == Some(ValueSource::CommandLine) {
         let name = value::<String>(matches, "user").and_then(|user| user.split(':').next());
         flags.extend(name.map(|name| format!("--user={}", shell_word(name))));
@@ -179,6 +179,7 @@ pub(super) fn reorder(
         }
     }
 
+    // A command such as `kvtool` itself has only subcommands, and would reject the flags.
     let needs_subcommand = command.has_subcommands() && command.get_arguments().next().is_none();
     if !needs_subcommand {
         ordered.extend(early_flags);
@@ -280,6 +281,7 @@ pub(super) fn expand_node(
     }
 
     let end_of_flags = args.iter().take_while(|arg| *arg != "--").count();
+    // The new flags go before any `--`, after which they would be positional arguments.
     for (flag, value) in node::flags(value::<String>(matches, NODE).map(String::as_str))? {
         if source(matches, flag) != Some(ValueSource::CommandLine) {
             args.insert(end_of_flags, format!("--{flag}={value}").into());
@@ -292,7 +294,9 @@ pub(super) fn expand_node(
 ///
 /// # Errors
 ///
-/// Fails instead if a command would write to the default endpoint, unless 0.5.0 allowed that.
+/// Fails instead if one of the commands listed below would write to the default endpoint, which is
+/// probably the wrong server. Other commands that write only warn: release 0.5.0 let them run in
+/// this situation, and scripts may rely on that.
 pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageError> {
     // With one of these flags, `doctor` examines something other than a server.
     const OTHER_SOURCES: [&str; 4] = ["snapshot", "data_dir", "store", "backup"];

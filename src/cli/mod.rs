@@ -224,6 +224,8 @@ fn run(matches: &ArgMatches) -> Result<()> {
     let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let runtime = runtime()?;
 
+    // A request to a cluster without a quorum just hangs, so a background task names the cause
+    // while the command waits. A server does not need that, nor does a command that reports health.
     let is_server = matches!(subcommand, CliCommand::Serve(_));
     let reports_health = matches!(
         subcommand,

@@ -66,6 +66,8 @@ fn kubeadm() -> Result<Option<Flags>, UsageError> {
     let pod: Value =
         pod.map_err(|error| UsageError::new(format!("--node: {MANIFEST}: {error}")))?;
 
+    // Each connection flag takes the value of a flag of kube-apiserver, such as `--etcd-cafile` for
+    // `--cacert`. Those may be in the container's `command` or `args`, and the last one counts.
     let word_lists = ["command", "args"].map(|list| pod["spec"]["containers"][0][list].as_array());
     let names = ["servers", "cafile", "certfile", "keyfile"];
     let mut flags = Flags::new();

@@ -11,8 +11,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Status, TimeoutExpired};
 
-/// The first pause of a request. It is short because a moving partition is usually unavailable only
-/// for a few commits.
+/// The first pause of a request. It is short because the usual cause is a partition that moves to
+/// another shard group, which makes it unavailable only for a few commits.
 const FIRST_REQUEST_PAUSE: Duration = Duration::from_millis(2);
 /// The longest pause of a request. It is short in unit tests, so that retries overtake the requests
 /// that the tests delay.
@@ -42,7 +42,7 @@ fn doubling(first: Duration, longest: Duration) -> ExponentialBackoff {
         .with_min_delay(first)
         .with_max_delay(longest)
         .without_max_times()
-        // There is no jitter, but without a seed every request would draw a random number.
+        // Jitter is off, but the builder would still draw a random seed for every request.
         .with_jitter_seed(0)
         .build()
 }
@@ -94,8 +94,9 @@ impl Backoff {
         self.pause_at_least(Duration::ZERO).await;
     }
 
-    /// Like [`pause`](Self::pause), but lengthens the first pauses of a request, which would only
-    /// add to the load of a server that has failed.
+    /// Like [`pause`](Self::pause), but sleeps for at least `REQUEST_PAUSE`. A request starts with
+    /// pauses of a few milliseconds. A server that has failed does not recover that fast, and such
+    /// quick retries would only add to its load.
     pub(crate) async fn pause_after_failure(&mut self) {
         self.pause_at_least(REQUEST_PAUSE).await;
     }

@@ -64,8 +64,8 @@ impl Error {
             | Self::InstanceNotSelectable
             | Self::TenantDenied => Code::PermissionDenied,
             Self::InvalidAuthToken => Code::Unauthenticated,
-            // The snapshot errors are in this group, because etcd clients retry a snapshot forever
-            // if it fails with Unavailable.
+            // The two snapshot errors are transient, but must not be Unavailable: etcd clients
+            // would retry the snapshot forever.
             Self::NoSpace
             | Self::TooManyAlarms
             | Self::TooManySnapshots
@@ -73,8 +73,8 @@ impl Error {
             | Self::MemoryLimit
             | Self::ReadTooLarge { .. }
             | Self::AnswerTooLarge { .. } => Code::ResourceExhausted,
-            // etcd sends the first two as Unknown, although its client library declares other codes
-            // for them. It assigns no code to the rest.
+            // etcd sends `TooManyRequests` and `NotEnoughStarted` as Unknown, although its client
+            // library declares other codes for them. It assigns no code to the rest of this group.
             Self::TooManyRequests
             | Self::NotEnoughStarted
             | Self::UnknownMethod
@@ -86,7 +86,8 @@ impl Error {
             | Self::NobodyElected
             | Self::NoLeaderKey => Code::Unknown,
             Self::Corrupt | Self::CorruptRecord { .. } | Self::NewerFormat { .. } => Code::DataLoss,
-            // etcd clients cancel their watchers on most other codes.
+            // A client should retry these. After Unavailable, an etcd client reopens its watch
+            // stream, whereas it cancels its watchers on most other codes.
             Self::TooManyInstances
             | Self::Timeout
             | Self::LeaderLost

@@ -54,7 +54,8 @@ pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns the public key of a certificate, as a `SubjectPublicKeyInfo` in DER.
 fn key_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
-    // webpki reads a certificate of version 1 only as a trust anchor, whose key lacks its header.
+    // webpki parses a certificate of X.509 version 1 only as a trust anchor. An anchor holds the
+    // contents of the key's DER sequence without its tag and length, so those are put back here.
     let anchor = webpki::anchor_from_trusted_cert(certificate).ok()?;
     let key = &anchor.subject_public_key_info[..];
     // DER writes a length below 128 as one byte. A larger one follows 0x81 or 0x82, which says

@@ -3,6 +3,10 @@
 //! A file may be UTF-8 or UTF-16, with or without a byte-order mark, and may contain empty
 //! documents. [`Node`] keeps what `serde_yaml::Value` loses: repeated keys, and the original text
 //! of scalars such as `1.10`.
+//!
+//! serde reveals either the kind of a value or its original text, but not both: asked for any
+//! value, it turns `1.10` into the number 1.1. A document is therefore read twice. `Shape` builds
+//! the tree, and leaves numbers and booleans empty. `Fill` then asks for those as strings.
 
 use serde::Deserialize;
 use serde::de::{
@@ -139,7 +143,8 @@ fn decode(bytes: &[u8]) -> String {
         String::from_utf16_lossy(&pairs.iter().copied().map(unit).collect::<Vec<_>>())
     };
 
-    // Without a byte-order mark, the first character of a YAML file is ASCII.
+    // Without a byte-order mark, the first character of a YAML file is ASCII. In UTF-16 one of its
+    // two bytes is then zero, and the position of that byte shows the byte order.
     let text = match bytes {
         [0xff, 0xfe, ..] | [_, 0, ..] => utf16(u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, _, ..] => utf16(u16::from_be_bytes),
@@ -169,7 +174,8 @@ fn explain(error: &serde_yaml::Error, text: &str) -> String {
         }
     };
 
-    // The parser may notice a mistake only in a later line.
+    // The parser may notice a mistake only some lines after it. So this names the last suspicious
+    // line up to that of the error.
     let error_line = error.location().map_or(0, |location| location.line());
     let lines = (1..=error_line).zip(text.lines());
     let causes = lines.filter_map(|(number, line)| Some((number, likely_cause(line)?)));
@@ -179,7 +185,8 @@ fn explain(error: &serde_yaml::Error, text: &str) -> String {
     }
 }
 
-/// How much of the limits a file has used so far.
+/// How much of the limits a file has used so far. Limiting the size of the file is not enough,
+/// because aliases of aliases can expand a few lines to billions of values.
 #[derive(Default)]
 struct Usage {
     values: usize,
@@ -187,8 +194,9 @@ struct Usage {
 }
 
 impl Usage {
-    /// Counts and checks the text of a key or a value.
-    fn text<E: de::Error>(&mut self, text: String) -> Result<String, E> {
+    /// Adds the text of a key or a value to the usage, and returns it. Fails if that exceeds the
+    /// limit, or if `decode` has replaced an invalid sequence in the text.
+    fn count_text<E: de::Error>(&mut self, text: String) -> Result<String, E> {
         self.bytes += text.len();
         if self.bytes > BYTES_MAX {
             return Err(E::custom(format!(
@@ -202,8 +210,7 @@ impl Usage {
     }
 }
 
-/// The first pass, which builds the tree. serde reveals either the kind of a value or the original
-/// text of a scalar, so this pass leaves numbers and booleans empty for [`Fill`].
+/// The first pass, which builds the tree. It leaves numbers and booleans empty for [`Fill`].
 struct Shape<'a> {
     used: &'a mut Usage,
     depth: usize,
@@ -259,7 +266,7 @@ impl<'de> Visitor<'de> for Shape<'_> {
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<Node, E> {
-        self.used.text(text.to_owned()).map(Node::Text)
+        self.used.count_text(text.to_owned()).map(Node::Text)
     }
 
     fn visit_unit<E: de::Error>(self) -> Result<Node, E> {
@@ -281,7 +288,7 @@ impl<'de> Visitor<'de> for Shape<'_> {
     fn visit_map<A: MapAccess<'de>>(mut self, mut entries: A) -> Result<Node, A::Error> {
         let mut map = Vec::new();
         while let Some(key) = entries.next_key()? {
-            let key = self.used.text::<A::Error>(key)?;
+            let key = self.used.count_text::<A::Error>(key)?;
             map.push((key, entries.next_value_seed(self.child())?));
         }
         Ok(Node::Map(map))
@@ -307,7 +314,7 @@ impl<'de> DeserializeSeed<'de> for Fill<'_> {
         match &mut *self.node {
             Node::Text(text) if text.is_empty() => {
                 let original = String::deserialize(deserializer)?;
-                *text = self.used.text::<D::Error>(original)?;
+                *text = self.used.count_text::<D::Error>(original)?;
                 Ok(())
             }
             Node::List(_) | Node::Map(_) => deserializer.deserialize_any(self),

@@ -1,4 +1,9 @@
 //! Reads kube-apiserver's encryption configuration, and decrypts and encrypts with its local keys.
+//!
+//! The configuration lists *providers* for each resource. kube-apiserver writes with the first one,
+//! and tries them in order when it reads. An encrypted value begins with a prefix that names its
+//! provider and key, such as `k8s:enc:aescbc:v1:key1:`. A *local* key is in the file itself. The
+//! keys of a KMS are not, so its values can be recognized but not decrypted.
 
 use super::{Decoded, ENCRYPTED, is_encrypted, protobuf};
 use crate::files::yaml::{self, Document, Node};
@@ -119,8 +124,11 @@ impl Keys {
     }
 }
 
-/// Several keys may have the same name. CBC does not always detect a wrong one, so a plaintext must
-/// also look like an object.
+/// Returns whether a decrypted value looks like a Kubernetes object.
+///
+/// Several keys may have the same name, so the prefix of a value does not prove that a key fits.
+/// CBC has no authentication, and a wrong key sometimes yields valid padding. Without this check,
+/// the resulting random bytes would pass for the plaintext.
 fn is_object(plain: &[u8]) -> bool {
     matches!(
         super::decode(plain),
@@ -136,6 +144,8 @@ pub(crate) fn reader(providers: &[Provider], key: &[u8], value: &[u8]) -> Option
             return Some(position);
         }
         if let Some(plain) = provider.decrypt(key, value) {
+            // If a wrong CBC key happens to report no error, kube-apiserver gets random bytes and
+            // never tries the right key further down the list. No provider reads the value then.
             let is_readable = !is_encrypted(value) || is_object(&plain);
             return is_readable.then_some(position);
         }

@@ -48,6 +48,8 @@ impl Kind {
             None => format!("{}s", kind.trim_end_matches('s')),
         };
 
+        // The directory is usually the plural, as in `pods`. A few kinds are stored under another
+        // name, and those that are stored like custom resources have their group in front of it.
         let has_group_in_key = EXTENSIONS
             .iter()
             .any(|(version, _)| *version == api_version);
@@ -101,7 +103,8 @@ pub(crate) fn is_stable(api_version: &str, kind: &str) -> bool {
     is_known && !api_version.contains("alpha") && !api_version.contains("beta")
 }
 
-/// What a CustomResourceDefinition requires of stored objects. Versions include the group.
+/// What a CustomResourceDefinition requires of stored objects. Each version is written with its
+/// group, as in `example.com/v1`.
 pub(crate) struct Definition {
     pub(crate) directory: String,
     kind: String,

@@ -1,4 +1,7 @@
-//! etcd's `--discovery-*` flags.
+//! etcd's `--discovery-*` flags, with which the members of a new cluster find each other.
+//!
+//! They either look up DNS SRV records (`--discovery-srv`), or meet in a *registry*: another etcd
+//! cluster (`--discovery-endpoints`), in which each member registers under a shared token.
 
 use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_SRV, DISCOVERY_TOKEN};
 use crate::client::endpoint::ClientArgs;

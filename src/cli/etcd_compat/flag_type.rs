@@ -7,6 +7,8 @@ use std::ops::RangeInclusive;
 
 const UNSIGNED: RangeInclusive<i128> = 0..=u64::MAX as i128;
 const SIGNED: RangeInclusive<i128> = i64::MIN as i128..=i64::MAX as i128;
+
+// The messages of Go's `flag` package.
 const PARSE: &str = "parse error";
 const RANGE: &str = "value out of range";
 
@@ -61,7 +63,8 @@ impl Kind {
         }
     }
 
-    /// Rewrites a number or a boolean from a config file in the syntax of a flag.
+    /// Rewrites a number or a boolean from a config file in the syntax of a flag. A duration that
+    /// is a plain number counts nanoseconds, so `5000` becomes `5000ns`.
     pub(super) fn respell(self, text: String) -> String {
         let respelled = match self {
             Self::Switch => spelling::boolean(&text).map(|value| value.to_string()),
@@ -97,24 +100,25 @@ pub(super) fn parse_bool(text: &str) -> Option<bool> {
 /// Validates an integer in Go syntax, which includes `0x10`, `0b11`, `0o17`, `017` and single
 /// underscores between digits.
 fn check_integer(text: &str, range: RangeInclusive<i128>) -> Result<(), &'static str> {
+    // Go accepts a sign, even `+`, only for a signed type.
     let has_sign = range.contains(&-1) && text.starts_with(['+', '-']);
     let digits = if has_sign { &text[1..] } else { text };
-    let lower = digits.to_lowercase();
-    let (radix, digits) = match lower.strip_prefix('0') {
+    let lowercase = digits.to_lowercase();
+    let (radix, digits) = match lowercase.strip_prefix('0') {
         Some(rest) if !rest.is_empty() => match rest.split_at_checked(1) {
             Some(("x", digits)) => (16, digits),
             Some(("b", digits)) => (2, digits),
             Some(("o", digits)) => (8, digits),
             _ => (8, rest),
         },
-        _ => (10, lower.as_str()),
+        _ => (10, lowercase.as_str()),
     };
 
     // Reject the forms that Rust would accept and Go does not.
-    let has_sign_again = digits.starts_with(['+', '-']);
+    let has_misplaced_sign = digits.starts_with(['+', '-']);
     let has_valid_underscores =
-        !digits.ends_with('_') && !digits.contains("__") && !lower.starts_with('_');
-    if has_sign_again || !has_valid_underscores {
+        !digits.ends_with('_') && !digits.contains("__") && !lowercase.starts_with('_');
+    if has_misplaced_sign || !has_valid_underscores {
         return Err(PARSE);
     }
 

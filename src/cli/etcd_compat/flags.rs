@@ -39,7 +39,7 @@ pub(super) enum Meaning {
     Startup(&'static str, &'static str),
     /// The flag configures member discovery, through DNS or another cluster. Holds its name and
     /// default.
-    Registry(&'static str, &'static str),
+    Discovery(&'static str, &'static str),
     /// The flag is ignored for this reason.
     Ignored(&'static str),
     /// The flag is rejected for this reason, because ignoring it would be harmful.
@@ -60,7 +60,7 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
         return Some(Meaning::Startup(name, description));
     }
     if let Some((name, _, default)) = DISCOVERY.iter().find(|(flag, ..)| *flag == name) {
-        return Some(Meaning::Registry(name, default));
+        return Some(Meaning::Discovery(name, default));
     }
     if OBSOLETE_FLAGS.contains(&name) {
         return Some(Meaning::Ignored("etcd ignores it too"));
@@ -357,7 +357,7 @@ const REFUSED: &[(&str, &str)] = &[
 ];
 
 /// Returns whether a value is equivalent to omitting the flag.
-pub(super) fn is_harmless(value: &str) -> bool {
+pub(super) fn means_unset(value: &str) -> bool {
     value.is_empty() || spelling::boolean(value) == Some(false)
 }
 
@@ -477,7 +477,7 @@ pub(crate) fn parse(
             });
         }
 
-        let value = as_flag(&name, value);
+        let value = normalize_switch(&name, value);
         parsed.push((name, value));
     }
     Ok(parsed)
@@ -490,7 +490,7 @@ pub(super) fn variable(name: &str) -> String {
 }
 
 /// Normalizes an already validated value, so that booleans are `true` or `false`.
-pub(super) fn as_flag(name: &str, text: String) -> String {
+pub(super) fn normalize_switch(name: &str, text: String) -> String {
     match parse_bool(&text) {
         Some(value) if kind(name) == Kind::Switch => value.to_string(),
         _ => text,

@@ -3,6 +3,15 @@
 //!
 //! Settings come from flags and `ETCD_` variables, unless a config file is given, which replaces
 //! both. Settings that etcd lacks, such as the store, come from `KVTOOL_` variables.
+//!
+//! A start has four steps:
+//!
+//! 1. `flags::parse` checks the command line as etcd's parser would.
+//! 2. `EtcdConfig::collect` sorts each flag, variable or key by its `Meaning`. The log is not set
+//!    up yet, so warnings are only collected.
+//! 3. `EtcdConfig::layers` applies the rules that involve several settings, and adds etcd's
+//!    defaults. The result has the form that `kvtool serve` uses.
+//! 4. `EtcdConfig::run` logs the warnings, prepares the data directory and runs the server.
 
 mod discovery;
 mod flag_type;
@@ -25,6 +34,7 @@ use crate::store::raft::directory::force_new_cluster::{Force, force_with};
 use crate::units::duration;
 use anyhow::{Result, anyhow};
 use discovery::DiscoveryFlags;
+use flag_type::Kind;
 use flags::{Invalid, Meaning};
 use std::collections::BTreeMap;
 use std::env;
@@ -32,6 +42,7 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
+use tokio::runtime::Runtime;
 
 /// The program name that selects this mode.
 pub(crate) const NAME: &str = "etcd";
@@ -170,7 +181,7 @@ fn help() -> String {
     for name in flags::all() {
         let description = match flags::meaning(name) {
             Some(Meaning::Setting(key)) => format!("'{}'", EtcdConfig::default().default_of(key)),
-            Some(Meaning::Registry(_, default)) => format!("'{default}'"),
+            Some(Meaning::Discovery(_, default)) => format!("'{default}'"),
             Some(Meaning::Ignored(reason)) => format!("ignored: {reason}"),
             Some(Meaning::Refused(reason)) => format!("rejected: {reason}"),
             Some(Meaning::Startup(_, description)) => description.to_owned(),
@@ -183,9 +194,29 @@ fn help() -> String {
          serve --help`.\n"
 }
 
+/// A setting that etcd accepts, but that has no effect here. It is logged as a warning.
+#[derive(Debug, PartialEq)]
+struct IgnoredSetting {
+    /// The name of the flag, variable or key.
+    origin: String,
+    value: String,
+    reason: &'static str,
+}
+
+impl IgnoredSetting {
+    fn new(origin: impl Into<String>, value: impl Into<String>, reason: &'static str) -> Self {
+        Self {
+            origin: origin.into(),
+            value: value.into(),
+            reason,
+        }
+    }
+}
+
 /// The settings collected from flags, the environment or a config file.
 #[derive(Debug, Default, PartialEq)]
 struct EtcdConfig {
+    /// The text and the source of each setting that was given, by its key in `kvtool serve`.
     settings: BTreeMap<&'static str, (String, Source)>,
     forces_new_cluster: bool,
     rotates_log: bool,
@@ -194,8 +225,7 @@ struct EtcdConfig {
     /// The `--wal-dir` of an etcd whose data directory is taken over.
     wal_dir: Option<PathBuf>,
     discovery: DiscoveryFlags,
-    /// The name, value and reason of each ignored setting.
-    ignored: Vec<(String, String, &'static str)>,
+    ignored: Vec<IgnoredSetting>,
     /// Variables and config keys that no etcd version recognizes.
     unknown: Vec<String>,
     /// Likely mistakes that etcd accepts.
@@ -259,22 +289,14 @@ impl EtcdConfig {
         let is_in_file = matches!(source, Source::File(_));
         let text = if is_in_file { kind.respell(text) } else { text };
 
-        let is_used = matches!(meaning, Some(Meaning::Setting(_) | Meaning::Registry(..)));
-        let checked = match source {
-            // Variables such as the ETCD_VERSION of container images are not settings, so any value
-            // is valid.
-            _ if meaning.is_none() => Ok(()),
-            // Flags were already checked when the command line was parsed.
-            Source::Flag | Source::Default => Ok(()),
-            Source::Environment(_) => kind.check(&text),
-            Source::File(_) if text == file::UNSUPPORTED && is_used => {
-                Err("expected a plain value or a list of plain values".to_owned())
-            }
-            Source::File(_) => kind.check_in_file(&text),
-        };
-        checked.map_err(|problem| anyhow!("invalid value \"{text}\" for {origin}: {problem}"))?;
+        // A variable such as the ETCD_VERSION of container images is no setting, so it may have any
+        // value.
+        if let Some(meaning) = meaning {
+            check_value(&text, kind, meaning, &source)
+                .map_err(|problem| anyhow!("invalid value \"{text}\" for {origin}: {problem}"))?;
+        }
 
-        let text = flags::as_flag(name, text);
+        let text = flags::normalize_switch(name, text);
         match meaning {
             // An empty value leaves the default in effect.
             Some(Meaning::Setting(key))
@@ -283,38 +305,55 @@ impl EtcdConfig {
                 let text = self.normalize(key, spelling::standard(key, text), origin);
                 self.settings.insert(key, (text, source));
             }
-            Some(Meaning::Startup(flags::FORCE_NEW_CLUSTER, _)) => {
-                self.forces_new_cluster = text == "true";
+            Some(Meaning::Startup(flag, _)) => {
+                self.apply_startup_flag(flag, text, &source, origin)?;
             }
-            Some(Meaning::Startup(flags::LOG_ROTATION, _)) => self.rotates_log = text == "true",
-            Some(Meaning::Startup(flags::ROTATION_CONFIG, _)) => self.rotation = text,
-            Some(Meaning::Startup(flags::FEATURE_GATES, _)) => {
-                for gate in text.split(',').filter(|gate| !gate.is_empty()) {
-                    self.apply_feature_gate(gate, source.clone(), origin)?;
-                }
-            }
-            // zap is the only logger that etcd accepts.
-            Some(Meaning::Startup(..)) if text == "zap" || (is_in_file && text.is_empty()) => {}
-            Some(Meaning::Startup(..)) => {
-                return Err(anyhow!(
-                    "{origin}: unknown logger option \"{text}\": the logger is zap"
-                ));
-            }
-            Some(Meaning::Registry(..)) if text.is_empty() => {}
-            Some(Meaning::Registry(name, _)) => {
+            Some(Meaning::Discovery(..)) if text.is_empty() => {}
+            Some(Meaning::Discovery(name, _)) => {
                 self.discovery.0.insert(name, text);
             }
             Some(Meaning::Ignored(reason)) => {
+                // kvtool keeps no log there, but a takeover has to read the WAL that etcd has left.
                 if name == flags::WAL_DIR && !text.is_empty() {
                     self.wal_dir = Some(PathBuf::from(&text));
                 }
-                self.ignored.push((origin.to_owned(), text, reason));
+                self.ignored.push(IgnoredSetting::new(origin, text, reason));
             }
-            Some(Meaning::Refused(_)) if flags::is_harmless(&text) => {}
+            Some(Meaning::Refused(_)) if flags::means_unset(&text) => {}
             Some(Meaning::Refused(reason)) => {
                 return Err(anyhow!("{origin} cannot be used: {reason}"));
             }
             None => self.unknown.push(origin.to_owned()),
+        }
+        Ok(())
+    }
+
+    /// Applies a flag that affects the start, but is not a setting of the server.
+    fn apply_startup_flag(
+        &mut self,
+        flag: &str,
+        text: String,
+        source: &Source,
+        origin: &str,
+    ) -> Result<()> {
+        match flag {
+            flags::FORCE_NEW_CLUSTER => self.forces_new_cluster = text == "true",
+            flags::LOG_ROTATION => self.rotates_log = text == "true",
+            flags::ROTATION_CONFIG => self.rotation = text,
+            flags::FEATURE_GATES => {
+                for gate in text.split(',').filter(|gate| !gate.is_empty()) {
+                    self.apply_feature_gate(gate, source.clone(), origin)?;
+                }
+            }
+            // The remaining flag is `--logger`, for which etcd accepts only zap.
+            _ => {
+                let is_unset = matches!(source, Source::File(_)) && text.is_empty();
+                if text != "zap" && !is_unset {
+                    return Err(anyhow!(
+                        "{origin}: unknown logger option \"{text}\": the logger is zap"
+                    ));
+                }
+            }
         }
         Ok(())
     }
@@ -340,7 +379,7 @@ impl EtcdConfig {
                     && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost)) =>
             {
                 let reason = "the cost is out of range, so the default is used";
-                self.ignored.push((origin.to_owned(), text, reason));
+                self.ignored.push(IgnoredSetting::new(origin, text, reason));
                 self.default_of(key)
             }
             _ if key.ends_with("-urls") => dedup_urls(&text),
@@ -353,15 +392,15 @@ impl EtcdConfig {
         let is_go_only = |name: &&str| flags::GO_ONLY_CIPHERS.contains(name);
         let (unsupported, supported): (Vec<_>, Vec<_>) = names.split(',').partition(is_go_only);
         let supported = supported.join(",");
-        // An empty list would allow all cipher suites.
+        // An empty list would allow all cipher suites, which is the opposite of what the operator
+        // wants. The list is therefore passed on as it is.
         if supported.is_empty() {
             return names.to_owned();
         }
 
         let reason = "the TLS library does not support this cipher suite";
         for name in unsupported {
-            self.ignored
-                .push((origin.to_owned(), name.to_owned(), reason));
+            self.ignored.push(IgnoredSetting::new(origin, name, reason));
         }
         supported
     }
@@ -383,14 +422,18 @@ impl EtcdConfig {
             }
             None => {
                 let reason = "this feature gate does not apply to kvtool";
+                let origin = format!("{origin} {name}");
                 self.ignored
-                    .push((format!("{origin} {name}"), value, reason));
+                    .push(IgnoredSetting::new(origin, value, reason));
             }
         }
         Ok(())
     }
 
     /// Returns all settings. Those that etcd lacks are read from `environment`.
+    ///
+    /// This first changes the collected settings by the rules that involve several of them, which
+    /// may add warnings. It must therefore precede `log_warnings`.
     fn layers(&mut self, environment: impl Fn(&str) -> Option<String>) -> Layers {
         let kvtool_setting = |key: &str| from_environment(&environment, variable(key));
         let store = kvtool_setting("store").map(|(store, _)| store);
@@ -402,6 +445,7 @@ impl EtcdConfig {
         let is_etcd_flag = |key: &str| flags::supported().any(|(flag, _)| *flag == key);
         Layers::of(|key| {
             if !is_etcd_flag(key) {
+                // A feature gate can set such a key too, and takes precedence over the variable.
                 return self
                     .settings
                     .get(key)
@@ -437,12 +481,12 @@ impl EtcdConfig {
         if let Some(reason) = why_discovery_is_unused {
             let names = std::mem::take(&mut discovery.0).into_keys();
             // Do not log the values, because one is a password.
-            ignored.extend(names.map(|name| (name.to_owned(), "...".to_owned(), reason)));
+            ignored.extend(names.map(|name| IgnoredSetting::new(name, "...", reason)));
         }
 
         settings.retain(|key, (text, _)| {
             if is_ignored(key) {
-                ignored.push(((*key).to_owned(), text.clone(), NOT_FOR_THIS_STORE));
+                ignored.push(IgnoredSetting::new(*key, text.clone(), NOT_FOR_THIS_STORE));
             }
             !is_ignored(key)
         });
@@ -458,13 +502,14 @@ impl EtcdConfig {
             if text(key) == "true" && !text(certificate_key).is_empty() {
                 self.settings.remove(key);
                 let reason = "a certificate file is set";
-                self.ignored
-                    .push((key.to_owned(), "true".to_owned(), reason));
+                self.ignored.push(IgnoredSetting::new(key, "true", reason));
             }
         }
     }
 
-    /// Reads a duration in revision mode as etcd does: as one revision per nanosecond.
+    /// Reads a duration in revision mode as etcd does: as one revision per nanosecond. A retention
+    /// of `1h` thus keeps 3.6 trillion revisions, and nothing is ever compacted. That is rarely
+    /// intended, so it causes a warning.
     fn count_retention_in_revisions(&mut self) {
         let mode = self.settings.get("auto-compaction-mode");
         if mode.is_some_and(|(mode, _)| mode == "revision")
@@ -519,18 +564,23 @@ impl EtcdConfig {
         }
     }
 
-    /// Returns the data directory that etcd would use, even if this store has none.
+    /// Returns the data directory that etcd would use, for a store that has none of its own.
     fn data_dir(&self) -> PathBuf {
         const KEY: &str = "data-dir";
         // On such a store, `ignore_inapplicable` has moved the setting to `ignored`.
-        let ignored_setting = self.ignored.iter().find(|(origin, ..)| origin == KEY);
-        let path = ignored_setting.map(|(_, path, _)| path.clone());
+        let ignored_setting = self.ignored.iter().find(|setting| setting.origin == KEY);
+        let path = ignored_setting.map(|setting| setting.value.clone());
         path.unwrap_or_else(|| self.default_of(KEY)).into()
     }
 
     /// Logs the settings that are ignored, unknown or probably mistaken.
     fn log_warnings(&self, layers: &Layers) {
-        for (origin, value, reason) in &self.ignored {
+        for IgnoredSetting {
+            origin,
+            value,
+            reason,
+        } in &self.ignored
+        {
             tracing::warn!(
                 flag = origin,
                 value,
@@ -574,10 +624,14 @@ impl EtcdConfig {
         let single_member = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
         extras.is_named_etcd = true;
         if let Backend::Raft(path) | Backend::Local(path) = &mut settings.home {
+            // If this member was removed from its cluster and added again, its old data is moved
+            // aside, so that it can join as a new member.
             if let Some(cluster) = cluster {
                 runtime.block_on(takeover::make_way_to_rejoin(path, name, cluster))?;
             }
             extras.etcd_dir = Some(path.clone());
+            // This takes over the data of an etcd, if there is any. kvtool's store may be in a
+            // subdirectory, so the path changes.
             *path = runtime.block_on(takeover::resolve_data_dir(
                 path,
                 self.wal_dir.as_deref(),
@@ -588,6 +642,8 @@ impl EtcdConfig {
             ))?;
         }
 
+        // Local data is never taken over into FoundationDB. Unless it has been migrated, the server
+        // would start with an empty keyspace.
         if let Backend::Fdb(_) = settings.home {
             let etcd_data_dir = self.data_dir();
             let migration_check =
@@ -595,12 +651,21 @@ impl EtcdConfig {
             runtime.block_on(migration_check)?;
         }
 
+        self.apply_force_new_cluster(&runtime, &settings)?;
+        runtime.block_on(server::serve(&settings, discovery.as_ref(), None, extras))
+    }
+
+    /// Makes this Raft member a single-member cluster, if `--force-new-cluster` is set.
+    fn apply_force_new_cluster(&self, runtime: &Runtime, settings: &Settings) -> Result<()> {
+        let name = &settings.options.name;
         let force = Force {
             raise_revision: Some(raise_revision),
             term: recovery_term(),
             ..Force::default()
         };
-        // Opening a directory with mixed files would choose one of its states.
+        // A backup that was copied over a data directory leaves files of two states in it. Forcing
+        // a new cluster opens the directory, which would pick one of them unchecked. So the
+        // directory is first reduced to one state, or the start fails.
         if let (Backend::Raft(path), Some(cluster)) = (&settings.home, &settings.group)
             && self.forces_new_cluster
         {
@@ -618,8 +683,21 @@ impl EtcdConfig {
                  removed members"
             );
         }
+        Ok(())
+    }
+}
 
-        runtime.block_on(server::serve(&settings, discovery.as_ref(), None, extras))
+/// Checks that `text` is a valid value for a known flag, variable or key.
+fn check_value(text: &str, kind: Kind, meaning: Meaning, source: &Source) -> Result<(), String> {
+    let is_used = matches!(meaning, Meaning::Setting(_) | Meaning::Discovery(..));
+    match source {
+        // Flags were already checked when the command line was parsed.
+        Source::Flag | Source::Default => Ok(()),
+        Source::Environment(_) => kind.check(text),
+        Source::File(_) if text == file::UNSUPPORTED && is_used => {
+            Err("expected a plain value or a list of plain values".to_owned())
+        }
+        Source::File(_) => kind.check_in_file(text),
     }
 }
 

@@ -79,7 +79,11 @@ fn go_only_ciphers_are_dropped_if_others_remain() {
         let args = [format!("--cipher-suites={names}")];
         let given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
         assert_eq!(given.settings["cipher-suites"].0, left);
-        let found: Vec<_> = given.ignored.iter().map(|(_, name, _)| &**name).collect();
+        let found: Vec<_> = given
+            .ignored
+            .iter()
+            .map(|setting| &*setting.value)
+            .collect();
         assert_eq!(found, ignored);
     }
 }
@@ -174,7 +178,11 @@ fn auto_tls_applies_when_it_does_in_etcd() {
         let flags = flags::parse(args.map(|arg| (*arg).to_owned())).unwrap();
         let mut given = EtcdConfig::collect(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
-        let found: Vec<_> = given.ignored.iter().map(|(place, ..)| &**place).collect();
+        let found: Vec<_> = given
+            .ignored
+            .iter()
+            .map(|setting| &*setting.origin)
+            .collect();
         assert_eq!(found, ignored);
         let made = settings.tls.map(|options| options.self_signed.is_some());
         assert_eq!(made, is_own);

@@ -106,7 +106,8 @@ pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
 pub(crate) fn is_text(head: &[u8]) -> bool {
     let is_printable = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
     match text::encoding(head) {
-        // Without a mark, the text must begin with eight ASCII characters, of two bytes each.
+        // This looks like UTF-16 without a byte-order mark, as much binary data does too. It counts
+        // as text if 8 of the first 16 bytes are printable, as they are for eight ASCII characters.
         (0, Some(_)) => {
             head.iter()
                 .take(16)
@@ -115,7 +116,8 @@ pub(crate) fn is_text(head: &[u8]) -> bool {
                 == 8
         }
         (_, Some(_)) => true,
-        // The last character may be cut off.
+        // `head` may end in the middle of a character. The UTF-8 error then has no length, and does
+        // not count.
         (_, None) => {
             let error = std::str::from_utf8(head).err();
             head.iter().all(is_printable) && error.is_none_or(|error| error.error_len().is_none())

@@ -7,7 +7,8 @@ use std::path::{self, Path, PathBuf};
 use std::sync::Once;
 use std::{cmp, env};
 
-/// The disk space that stays free, unless that is over half of the free space.
+/// The disk space that a temporary file leaves free for other programs. On a disk with less than
+/// twice as much free space, it leaves half: of 600 MiB, it may use 300 MiB.
 const RESERVED_BYTES: u64 = 1 << 30;
 
 /// Returns the directory for the temporary files of any command: `TMPDIR`, or else whichever of `/tmp`
@@ -45,7 +46,7 @@ fn temp_dir_or(last_resort: &Path) -> PathBuf {
     );
     WARNING.call_once(|| {
         tracing::warn!("{warning}");
-        // Only servers have a log.
+        // Only servers set up a log. In any other command, the warning above has gone nowhere.
         if !tracing::enabled!(tracing::Level::ERROR) {
             let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
         }
@@ -72,7 +73,8 @@ pub(crate) struct TemporaryFile {
 }
 
 impl TemporaryFile {
-    /// Creates a file in [`temp_dir`], whose last resort is here the directory of `neighbor`.
+    /// Creates a file in [`temp_dir`]. The last resort is not the working directory, but the
+    /// directory that contains the file `neighbor`.
     pub(crate) fn new(neighbor: &Path) -> io::Result<Self> {
         let directory = temp_dir_or(&neighbor.with_file_name("."));
         let file = tempfile::tempfile_in(directory).map_err(|error| {

@@ -172,7 +172,7 @@ impl Sampler<'_> {
         let now = Instant::now();
         let seconds = (now - self.sampled_at).as_secs_f64();
         self.sampled_at = now;
-        let (prefixes, watch_problem) = self.writes.take(seconds);
+        let (prefixes, watch_problem) = self.writes.end_interval(seconds);
         let mut sample = Sample {
             seconds: round(seconds, 3),
             prefixes,
@@ -180,7 +180,7 @@ impl Sampler<'_> {
         };
 
         let mut rates = Metrics::default();
-        let mut own = requests::Own::default();
+        let mut own_calls = requests::Own::default();
         let mut clients = clients::Totals::default();
         for poll in join_all(self.pollers.iter_mut().map(Poller::poll)).await {
             sample.members.push(poll.member);
@@ -189,9 +189,11 @@ impl Sampler<'_> {
             sample.tenants.extend(poll.tenants);
             if let Some(growth) = poll.growth {
                 rates.add(growth);
-                own.statuses += 1.0;
+                // The server's metrics include the requests of this poll. They are counted here and
+                // subtracted later, so that an idle cluster shows no load.
+                own_calls.statuses += 1.0;
                 if poll.has_read {
-                    own.ranges += 1.0;
+                    own_calls.ranges += 1.0;
                 }
             }
         }
@@ -200,7 +202,7 @@ impl Sampler<'_> {
         sample.problems.extend(watch_problem);
         sample.tenants = busiest_tenants(sample.tenants);
         sample.clients = clients.busiest(seconds);
-        sample.requests = requests::summarize(&rates, &own, seconds);
+        sample.requests = requests::summarize(&rates, &own_calls, seconds);
         let total = sample
             .requests
             .iter()
@@ -256,6 +258,7 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
         writes: &writes,
         sampled_at: Instant::now(),
     };
+    // Rates are differences between two samples, so the first one only sets the baseline.
     let first = sampler.sample().await;
     if !args.once && args.output.format == Format::Table && std::io::stdout().is_terminal() {
         return screen::show(sampler, first, args.interval).await;
@@ -265,6 +268,8 @@ pub(crate) async fn run(args: TopArgs) -> Result<()> {
     let sample = sampler.sample().await;
     let printed = args.output.print(&sample, tables::text);
 
+    // An unreachable endpoint decides the exit code even if printing has failed. Members that were
+    // only discovered do not count.
     let total = dialer.endpoints().len();
     let is_down = |row: &&Member| row.revision.is_none() && dialer.is_given(&row.endpoint);
     let down = sample.members.iter().filter(is_down).count();

@@ -25,6 +25,8 @@ const PROBLEMS_MAX: usize = 4;
 /// The width from which requests and prefixes are side by side.
 const WIDE: u16 = 110;
 const COLUMN_SPACING: u16 = 2;
+/// The lines that a table needs besides its rows: two borders and the header.
+const TABLE_FRAME_LINES: u16 = 3;
 
 /// Leaves raw mode and the alternate screen when dropped, also after an error or a signal.
 struct RestoreTerminal;
@@ -39,7 +41,8 @@ impl Drop for RestoreTerminal {
 /// Shows samples until the user quits.
 pub async fn show(sampler: Sampler<'_>, mut sample: Sample, interval: Duration) -> Result<()> {
     let writes = sampler.writes;
-    // As a stream, a sample in progress survives a key press.
+    // A key press makes `select!` drop the future that waits for the next sample. The stream keeps
+    // the sample in progress, so that the key neither loses it nor restarts the interval.
     let mut samples = pin!(stream::unfold(sampler, |mut sampler| async move {
         sleep(interval.saturating_sub(sampler.sampled_at.elapsed())).await;
         Some((sampler.sample().await, sampler))
@@ -91,7 +94,8 @@ fn read_input() -> mpsc::Receiver<Event> {
 fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: usize) {
     let problems = tables::problems(sample).take(PROBLEMS_MAX);
     let problems: Vec<_> = problems.map(|problem| Line::from(problem).red()).collect();
-    // Lines break between words, so a row is not always filled.
+    // Estimate the rows that the wrapped problems need. Lines break between words, so this counts
+    // on filling only four fifths of each row. The added 1 prevents a division by zero.
     let row_width = usize::from(frame.area().width) * 4 / 5 + 1;
     let problem_rows: usize = problems
         .iter()
@@ -100,10 +104,10 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
 
     let clients_height = match sample.clients.len() as u16 {
         0 => 0,
-        rows => (rows + 3).min(frame.area().height / 4),
+        rows => (rows + TABLE_FRAME_LINES).min(frame.area().height / 4),
     };
     let [members, size, problems_area, graph, details, clients, help] = Layout::vertical([
-        Length(sample.members.len() as u16 + 3),
+        Length(sample.members.len() as u16 + TABLE_FRAME_LINES),
         Length(1),
         Length(problem_rows.min(usize::from(frame.area().height / 2)) as u16),
         Length((frame.area().height / 5).min(8)),
@@ -127,7 +131,8 @@ fn draw(frame: &mut Frame<'_>, sample: &Sample, history: &VecDeque<u64>, depth: 
         Layout::vertical([Fill(1), Fill(1)]).areas(details)
     };
     draw_grid(frame, requests, " Requests ", tables::requests(sample));
-    // The prefixes are those of one instance, so an operator needs them only if it has writes.
+    // Prefixes and tenants share one area. The prefixes cover only the instance of this connection,
+    // so the tenants of the server are shown while that instance has no writes.
     let (title, grid) = if sample.prefixes.is_empty() && !sample.tenants.is_empty() {
         (" Busiest tenants ", tables::tenants(sample))
     } else {
@@ -168,6 +173,7 @@ fn draw_size(frame: &mut Frame<'_>, area: Rect, sample: &Sample) {
 }
 
 fn draw_graph(frame: &mut Frame<'_>, area: Rect, sample: &Sample, history: &VecDeque<u64>) {
+    // The graph has one rate in each column between its two borders.
     let visible = || {
         history
             .iter()
@@ -189,7 +195,9 @@ fn draw_graph(frame: &mut Frame<'_>, area: Rect, sample: &Sample, history: &VecD
     frame.render_widget(block, area);
 }
 
-/// Draws as many columns as fit. The first column takes the remaining width, but needs at most half.
+/// Draws a table, without the columns on the right that do not fit. The first column gets the width
+/// that the others leave. Long names in it must not crowd those out, so at most half of the width
+/// is reserved for it.
 fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
     let block = Block::bordered().title(title.bold());
     let width_of = |column: usize| {
@@ -211,7 +219,7 @@ fn draw_grid(frame: &mut Frame<'_>, area: Rect, title: &str, grid: Grid) {
     let row = |cells: Vec<String>| {
         let cells = cells.into_iter().take(widths.len()).enumerate();
         Row::new(cells.map(|(column, cell)| {
-            if column < grid.names {
+            if column < grid.text_columns {
                 Line::from(cell)
             } else {
                 Line::from(cell).right_aligned()

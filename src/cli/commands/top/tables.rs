@@ -6,13 +6,15 @@ use crate::output::encoding::printable;
 use crate::output::{bytes, or_dash, table, time};
 
 const NAME_CHARS_MAX: usize = 60;
-/// A server's advice must fit, because it ends with commands and what they discard.
+/// The limit is high because a problem may be a server's advice. That ends with commands and with
+/// what data they discard, which must not be cut off.
 const PROBLEM_CHARS_MAX: usize = 8192;
 
-/// A table whose first `names` columns hold text, and whose other columns hold numbers.
+/// The contents of a table.
 pub struct Grid {
     pub columns: &'static [&'static str],
-    pub names: usize,
+    /// How many of the first columns hold text. The others hold numbers, and are right-aligned.
+    pub text_columns: usize,
     pub rows: Vec<Vec<String>>,
 }
 
@@ -75,7 +77,7 @@ pub fn members(sample: &Sample) -> Grid {
             "ENDPOINT", "ROLE", "LAG", "READ", "FSYNC", "DB SIZE", "QUOTA", "WATCHERS", "SLOW",
             "REVISION", "CPU", "MEMORY", "IN USE", "VERSION",
         ],
-        names: 2,
+        text_columns: 2,
         rows: rows.collect(),
     }
 }
@@ -93,7 +95,7 @@ pub fn requests(sample: &Sample) -> Grid {
     });
     Grid {
         columns: &["METHOD", "CALLS/S", "P50", "P99", "ERRORS/S"],
-        names: 1,
+        text_columns: 1,
         rows: rows.collect(),
     }
 }
@@ -112,7 +114,7 @@ pub fn clients(sample: &Sample) -> Grid {
     });
     Grid {
         columns: &["CLIENT", "USER", "CALLS/S", "SENT/S", "LOAD", "RECEIVED/S"],
-        names: 2,
+        text_columns: 2,
         rows: rows.collect(),
     }
 }
@@ -130,7 +132,7 @@ pub fn tenants(sample: &Sample) -> Grid {
     });
     Grid {
         columns: &["TENANT", "CALLS/S", "WRITTEN/S", "REFUSED/S", "SIZE"],
-        names: 1,
+        text_columns: 1,
         rows: rows.collect(),
     }
 }
@@ -150,7 +152,7 @@ pub fn prefixes(sample: &Sample) -> Grid {
     });
     Grid {
         columns: &["PREFIX", "PUTS/S", "DELETES/S", "WRITTEN/S"],
-        names: 1,
+        text_columns: 1,
         rows: rows.collect(),
     }
 }
@@ -168,7 +170,7 @@ pub fn text(sample: &Sample) -> String {
         .into_iter()
         .filter(|grid| !grid.rows.is_empty())
         .map(|grid| {
-            let mut drawn = table(grid.columns, &grid.columns[grid.names..]);
+            let mut drawn = table(grid.columns, &grid.columns[grid.text_columns..]);
             for row in grid.rows {
                 drawn.add_row(row);
             }

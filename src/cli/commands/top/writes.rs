@@ -74,8 +74,9 @@ impl Writes {
         naming.depth = naming.depth.saturating_add_signed(by).max(1);
     }
 
-    /// Ends an interval of `seconds`. Returns its busiest prefixes, and any problem with the watch.
-    pub fn take(&self, seconds: f64) -> (Vec<Prefix>, Option<String>) {
+    /// Ends an interval of `seconds` and resets the counts. Returns the busiest prefixes of that
+    /// interval, and any problem with the watch.
+    pub fn end_interval(&self, seconds: f64) -> (Vec<Prefix>, Option<String>) {
         let (counts, problem) = {
             let mut tally = self.0.lock();
             (std::mem::take(&mut tally.counts), tally.problem.clone())
@@ -97,7 +98,7 @@ impl Writes {
     pub async fn watch(self, dialer: Arc<Dialer>, mut client: Client, range: KeyRange) {
         let mut backoff = Backoff::endless();
         loop {
-            let Err(error) = self.count(&client, &range).await;
+            let Err(error) = self.count_until_failure(&client, &range).await;
             let problem = format!("cannot watch for writes: {}", error_message(&error));
             self.0.lock().problem = Some(problem);
             backoff.pause().await;
@@ -105,7 +106,7 @@ impl Writes {
         }
     }
 
-    async fn count(&self, client: &Client, range: &KeyRange) -> Result<Infallible> {
+    async fn count_until_failure(&self, client: &Client, range: &KeyRange) -> Result<Infallible> {
         let mut watch = RangeWatch::open(client, range.clone(), 0, false).await?;
         loop {
             let events = match watch.next().await? {
