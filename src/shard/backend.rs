@@ -216,6 +216,9 @@ pub(super) fn when(compare: Vec<Compare>, success: Vec<RequestOp>) -> TxnRequest
 }
 
 /// Returns an operation that sets a key unless its value is already greater.
+///
+/// A value compare fails if the key is missing. The put is therefore in the `failure` branch, where
+/// it also creates the key.
 pub(super) fn raise(key: &Bytes, value: Bytes) -> RequestOp {
     let bound = TargetUnion::Value(value.clone());
     let is_greater = compare(key, CompareResult::Greater, CompareTarget::Value, bound);
@@ -229,7 +232,8 @@ pub(super) fn raise(key: &Bytes, value: Bytes) -> RequestOp {
 /// Packs any number of operations into nested transactions.
 ///
 /// etcd allows 128 operations, but it counts only the widest list on each level of nesting. A tree
-/// with a small fan-out therefore holds far more.
+/// with a small fan-out therefore holds far more. For example, 1,000 operations become 42 lists of
+/// up to 24, those become 2 lists of up to 24, and etcd counts 2 + 24 + 24 = 50.
 pub(super) fn nest(mut operations: Vec<RequestOp>) -> Vec<RequestOp> {
     const FLAT_MAX: usize = 100;
     const FAN_OUT: usize = 24;

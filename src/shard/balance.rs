@@ -3,6 +3,9 @@
 //! Each step moves data from the largest group to the smallest, until one of the two has the mean
 //! size. A partition is cut at the key that yields this amount, which for two groups is the median
 //! by size. A step thus settles one group, unless it has to move several small partitions.
+//!
+//! For example, groups of 90, 20 and 10 GB have a mean of 40. The first step moves 30 GB from the
+//! first group to the third, which settles the third. The next moves 20 GB to the second.
 
 use super::backend::Keyspace;
 use super::config::Configuration;
@@ -11,7 +14,8 @@ use super::{Error, Result};
 use bytes::Bytes;
 use std::collections::HashMap;
 
-/// A group's size may differ from the mean by the mean divided by this number.
+/// The slack in a group's size is the mean divided by this number. The groups count as even when
+/// the largest and the smallest differ by at most twice the slack.
 const TOLERANCE: u64 = 10;
 
 /// One move of a plan.
@@ -34,7 +38,8 @@ struct Cut {
     head_bytes: u64,
 }
 
-/// Returns the next move, or `None` if the groups are even.
+/// Returns the next move, or `None` if the groups are even. `sizes` has the bytes of each
+/// partition, by ID.
 fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
     let group_bytes = |group: &String| {
@@ -53,10 +58,12 @@ fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
         return None;
     }
 
+    // This amount brings one of the two groups to the mean, without taking the other past it.
+    let surplus = group_bytes(largest) - mean;
+    let deficit = mean - group_bytes(smallest);
+    let wanted_bytes = surplus.min(deficit).max(1);
+
     // Choose the smallest partition that has about the wanted amount or more, or else the largest.
-    let wanted_bytes = (group_bytes(largest) - mean)
-        .min(mean - group_bytes(smallest))
-        .max(1);
     let mut owned: Vec<_> = known
         .owned_by(largest)
         .map(|partition| partition.id)
@@ -66,6 +73,7 @@ fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
     let partition = sufficient.find(|id| size(**id) > 0).or(owned.last());
     let partition = *partition?;
 
+    // A partition that would overshoot is split, and only its tail moves.
     let is_too_large = size(partition) > wanted_bytes + slack || size(partition) >= gap;
     Some(Step {
         partition,
@@ -107,10 +115,12 @@ impl<K: Keyspace> Operator<K> {
                     break;
                 };
                 let tail_bytes = size.saturating_sub(cut.head_bytes);
+                // Single keys can be so large that even the best cut would not reduce the gap.
                 if !(1..step.gap).contains(&tail_bytes) {
                     break;
                 }
 
+                // A split is of no use if the move cannot follow.
                 self.probe(&known, &step.to).await?;
                 self.split(&cut.at).await?;
                 let after_split = self.configuration(None).await?;

@@ -1,7 +1,13 @@
 //! The change log of a partition.
 //!
-//! The log is the owning group's own history between two changes of the partition's fence. Each
-//! assignment (`since`) thus has its own part of the log, which ends by naming its successors.
+//! No separate log is stored: a reader watches the history of the group that owns the partition.
+//! Revisions have a meaning only within that group, so the log has one part for each *assignment*.
+//! An assignment is the time during which the partition's fence keeps one value, and it is named by
+//! `since`, the number of the configuration that started the change which wrote that fence.
+//!
+//! A move, split or merge changes the fence and so ends the assignment. The reader's last response
+//! then names the *successors*: the assignments that hold the same keys from then on. The client
+//! opens a new reader for each of them.
 
 use super::backend::{Keyspace, WRITE_BYTES};
 use super::config::Configuration;
@@ -32,7 +38,9 @@ pub(crate) struct ChangeReader<K> {
     position: Position,
     /// The storage range of the partition.
     keys: Range,
+    /// The value of the partition's fence during this assignment.
     fence_value: String,
+    /// Events of the whole group that have not been examined yet.
     received: VecDeque<Event>,
     /// When the last response was returned.
     last_response_at: Option<Instant>,
@@ -41,12 +49,15 @@ pub(crate) struct ChangeReader<K> {
 
 #[derive(PartialEq)]
 enum State {
+    /// The fence is in place as of `position`.
     Reading,
     /// The fence has changed, so only the successors remain to be reported.
     Ended,
+    /// The successors have been reported.
     Done,
 }
 
+/// Returns the error for a position after which the group cannot supply the changes.
 fn unavailable(position: Position) -> Error {
     let problem = format!(
         "its changes after revision {} are not available, usually because its group has \
@@ -73,7 +84,8 @@ impl<K: Keyspace> Router<K> {
                 since if since >= newest.number => {
                     return Err(Error::NoSuchConfiguration(since).into());
                 }
-                // The configuration after a change is the first with its assignments.
+                // Configuration `since` starts the change and still has the old assignment. The
+                // next one records the result.
                 since => self.configuration(Some(since + 1)).await?,
             };
             let (partition, end) = known.find(after.partition)?;
@@ -83,7 +95,8 @@ impl<K: Keyspace> Router<K> {
                 return Err(Error::rejected("the position", Code::InvalidArgument, problem).into());
             }
 
-            // The group may have new URLs, or may have left.
+            // The group may have new URLs since that assignment, so the newest ones are used. If it
+            // has left, only the old configuration still lists it.
             let has_group = newest.groups.contains_key(&partition.group);
             let addresses = if has_group { newest } else { &known };
             let group = self.group(addresses, &partition.group)?;
@@ -121,7 +134,8 @@ impl<K: Keyspace> Router<K> {
     }
 }
 
-/// Returns the revision that `after` stands for, if the group had the fence at that revision.
+/// Returns the group's revision after which to read for the position `after`. Returns `None` if the
+/// fence did not have `fence_value` at that revision, or if that can no longer be determined.
 async fn first_revision<K: Keyspace>(
     group: &Group<K>,
     after: Position,
@@ -131,7 +145,8 @@ async fn first_revision<K: Keyspace>(
         (0, _) => group.revision().await?,
         (since, 0) => match group.read_key(&origin_key(after.partition, since)).await? {
             Some(origin) => origin.create_revision,
-            // Release 6bc1a0a does not record where an assignment starts.
+            // Release 0.1.0 (6bc1a0a) wrote no origin key, so the start of an assignment that it
+            // made is unknown.
             None => return Ok(None),
         },
         (_, revision) => revision,
@@ -197,20 +212,28 @@ impl<K: Keyspace> ChangeReader<K> {
         }
     }
 
-    /// Takes whole revisions from the received events, until they fill a response.
+    /// Takes events from `received` until they fill a response, and returns those that change the
+    /// partition's keys. Advances the position past them, and notices the end of the assignment.
     fn take_revisions(&mut self) -> Vec<Change> {
         let fence = fence_key(self.position.partition);
         let mut changes = Vec::new();
         let mut bytes = 0;
         while let Some(next) = self.received.front() {
             let revision = next.kv.mod_revision;
-            if next.kv.key == fence && (next.is_deletion || next.kv.value != self.fence_value) {
-                // The last valid position is one at which the fence was still in place.
+            let ends_assignment =
+                next.kv.key == fence && (next.is_deletion || next.kv.value != self.fence_value);
+            if ends_assignment {
+                // A client may resume from this position, which is accepted only if the fence was
+                // still in place at its revision.
                 self.position.revision = revision - 1;
                 self.state = State::Ended;
                 return changes;
             }
-            if revision > self.position.revision && bytes >= WRITE_BYTES {
+
+            // A position cannot point into the middle of a revision. So a response that is full
+            // still takes the remaining events of its last revision.
+            let starts_new_revision = revision > self.position.revision;
+            if starts_new_revision && bytes >= WRITE_BYTES {
                 return changes;
             }
 
@@ -228,6 +251,7 @@ impl<K: Keyspace> ChangeReader<K> {
             }
         }
 
+        // All events are taken, and a progress notification may have advanced the watch further.
         self.position.revision = self.history.revision;
         changes
     }
@@ -249,6 +273,7 @@ impl<K: Keyspace> ChangeReader<K> {
             match self.router.configuration(Some(number)).await {
                 Ok(known) if has_assignment(&known) => number += 1,
                 Ok(known) => return Ok(overlapping(&known, &self.keys)),
+                // The fence changes before the master stores the configuration with the result.
                 Err(Error::NoSuchConfiguration(_)) => tokio::time::sleep(REQUEST_PAUSE).await,
                 Err(error) => return Err(error),
             }

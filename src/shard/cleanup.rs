@@ -3,12 +3,15 @@
 //! A move leaves the partition's keys in its old group, a canceled move leaves a partial copy, and a
 //! group that was down during a cancellation lacks its fences. Nothing records this work: it follows
 //! from comparing a group with the configuration.
+//!
+//! A *stray fence* is one that the configuration does not assign to the group that holds it. A
+//! *leftover* is a range in which a group has keys, although other groups own it.
 
 use super::backend::{Keyspace, delete, keys_only, mod_revision_equals, nest, when, with_values};
 use super::config::{Configuration, Task};
 use super::group::Group;
 use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse_number};
-use super::lock::{ChangeLock, Record};
+use super::lock::{ChangeLock, Record, StoredRecord};
 use super::operator::Operator;
 use super::session::expired_range;
 use super::{Error, Result};
@@ -45,7 +48,8 @@ impl<K: Keyspace> Operator<K> {
         result
     }
 
-    /// Cleans the groups that are due. A shard node cleans only its own.
+    /// Cleans each group that has not been cleaned recently under the cached configuration. A shard
+    /// node cleans only its own.
     pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
         let stored = self.0.cached();
         let known = &stored.configuration;
@@ -55,7 +59,8 @@ impl<K: Keyspace> Operator<K> {
         });
 
         for name in known.groups.keys() {
-            if cleaned.0.contains_key(name) || self.0.home().is_some_and(|home| home != name) {
+            let is_left_to_others = self.0.home().is_some_and(|own_group| own_group != name);
+            if cleaned.0.contains_key(name) || is_left_to_others {
                 continue;
             }
             match self.clean_group(known, name).await {
@@ -71,6 +76,7 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
+    /// Deletes what a group no longer needs, or starts a change that gives it the fences it lacks.
     async fn clean_group(&self, known: &Configuration, name: &str) -> Result<()> {
         if known.change.is_some() {
             return Ok(());
@@ -79,9 +85,11 @@ impl<K: Keyspace> Operator<K> {
         let group = self.0.group(known, name)?;
         group.probe().await?;
         let (start, end) = fence_range();
-        // These are all fences at first. The current ones are removed from the list below.
-        let mut strays = group.read(with_values(&start, &end, 0)).await?.kvs;
-        let (record, recorded_at) = Record::load(known, &group).await?;
+        let fences = group.read(with_values(&start, &end, 0)).await?.kvs;
+        let StoredRecord {
+            record,
+            mod_revision: recorded_at,
+        } = Record::load(known, &group).await?;
         if record.number > known.number {
             // The group has seen a later change, so `known` is outdated.
             return Ok(());
@@ -89,12 +97,14 @@ impl<K: Keyspace> Operator<K> {
 
         group.clear(&expired_range(), &[]).await?;
 
-        let fence_count = strays.len();
-        strays.retain(|fence| !is_current(known, name, fence));
-        let current_count = fence_count - strays.len();
-        // The group lacks a current fence for one of its partitions.
-        if current_count < known.load(name) {
-            return self.repair(known, name, record.number).await;
+        let (current, strays): (Vec<KeyValue>, Vec<KeyValue>) = fences
+            .into_iter()
+            .partition(|fence| is_current(known, name, fence));
+        let lacks_a_fence = current.len() < known.load(name);
+        if lacks_a_fence {
+            return self
+                .complete_missed_cancellation(known, name, record.number)
+                .await;
         }
 
         // A stray fence is expected only from a canceled move. Any other means that the
@@ -121,9 +131,19 @@ impl<K: Keyspace> Operator<K> {
 
     /// Gives a group new fences if the last change that it saw, number `last_seen`, was canceled.
     ///
-    /// A cancellation starts a [`Task::Keep`] for the group. That task is in the configuration
-    /// `last_seen` if the group had begun it, and otherwise in the next one.
-    async fn repair(&self, known: &Configuration, name: &str, last_seen: u64) -> Result<()> {
+    /// Suppose that move 7 deletes the source's fence, and then the source goes down. Canceling the
+    /// move stores configuration 8, with a [`Task::Keep`] that should give the fence back. That task
+    /// is canceled too, so that it does not block other changes. When the group returns, the last
+    /// change that it saw is 7, or 8 if the task had already taken its lock. So the task is searched
+    /// for in configuration `last_seen` and in the next one.
+    ///
+    /// If neither has it, the fence is missing for an unknown reason, and nothing is done.
+    async fn complete_missed_cancellation(
+        &self,
+        known: &Configuration,
+        name: &str,
+        last_seen: u64,
+    ) -> Result<()> {
         for number in last_seen..=known.number.min(last_seen + 1) {
             let change = self.configuration(Some(number)).await?.change;
             let task = change.map(|change| change.task);
@@ -131,6 +151,7 @@ impl<K: Keyspace> Operator<K> {
                 continue;
             }
 
+            // Joining again with the same URLs starts a new `Task::Keep`.
             let urls = known.endpoints(name)?.to_vec();
             let rejoined = |newest: &Configuration| {
                 if newest != known {
@@ -181,7 +202,8 @@ async fn delete_leftovers<K: Keyspace>(
     let fences = strays.iter().map(|fence| delete(&fence.key, &Bytes::new()));
     let fences: Vec<_> = fences.collect();
     let deleting = async {
-        // Any later change takes the lock, before it copies keys into the group.
+        // A move may start at any time and copy keys into a range that is being deleted here. But
+        // it takes the group's lock first, which makes the remaining deletes fail.
         let mut lock = ChangeLock::take(known, group.clone(), known.number).await?;
         lock.write_all(fences.clone()).await?;
         for range in leftovers {
@@ -192,8 +214,9 @@ async fn delete_leftovers<K: Keyspace>(
 
     match deleting.await {
         Err(Error::Overtaken | Error::Ahead(_)) => Ok(()),
-        // A full group cannot store the lock, but it must get rid of the copy that filled it.
-        // These deletes stop as soon as a change takes the lock.
+        // A full group rejects puts, and so cannot store the lock. But it must get rid of the copy
+        // that may have filled it. These deletes only compare the change record, which also stops
+        // them as soon as a change takes the lock.
         Err(error) if error.is_full() => {
             let guard = vec![mod_revision_equals(&change_key(), recorded_at)];
             group.txn(when(guard.clone(), nest(fences))).await?;
@@ -214,7 +237,8 @@ fn is_current(known: &Configuration, name: &str, fence: &KeyValue) -> bool {
     })
 }
 
-/// Returns the storage ranges of the partitions that a group does not own.
+/// Returns the storage ranges of the partitions that a group does not own, with adjacent ones
+/// joined.
 fn foreign_ranges(known: &Configuration, name: &str) -> Vec<Range> {
     let mut ranges: Vec<Range> = Vec::new();
     for (partition, end) in known.ranges() {

@@ -1,4 +1,9 @@
 //! The assignment of partitions to groups, and its valid transitions.
+//!
+//! A configuration is never modified. Methods such as `split` and `moved` validate a request and
+//! return the *next* configuration, without storing it or contacting a group. That configuration
+//! only names the task, and its partitions are still the old ones. When the groups have carried the
+//! task out, `completed` returns the configuration with the new partitions.
 
 use super::layout::number_text;
 use super::{Error, Result};
@@ -41,7 +46,8 @@ pub struct Partition {
     pub start: Bytes,
     /// The owning group.
     pub group: String,
-    /// The number of the configuration that assigned the current owner and bounds.
+    /// The number of the configuration that assigned the current owner and bounds. It is part of
+    /// the partition's fence, so requests that were routed by an earlier assignment fail.
     pub since: u64,
 }
 
@@ -100,8 +106,8 @@ pub enum Task {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         left: Option<(u64, String)>,
     },
-    /// Deletes a partition's keys from a group that does not own it. Only release 6bc1a0a starts
-    /// this task; later releases delete such keys in the background.
+    /// Deletes a partition's keys from a group that does not own it. Only release 0.1.0 (6bc1a0a)
+    /// starts this task; later releases delete such keys in the background.
     Clear {
         /// The partition to delete.
         partition: u64,

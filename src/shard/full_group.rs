@@ -2,6 +2,10 @@
 //!
 //! A write normally stores a marker, by which a retry recognizes that it was already applied. A
 //! full group cannot store one, so these deletes compare the key's mod revision instead.
+//!
+//! Suppose that a delete succeeds, its response is lost, and another client writes the key again.
+//! A plain retry would delete that new value too. A retry that expects the old mod revision fails
+//! its compare and leaves the value alone.
 
 use super::backend::{Fault, Keyspace, delete, get, get_results, mod_revision_equals};
 use super::layout::data_key;
@@ -36,6 +40,8 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
+    /// Makes the attempts. It keeps what they learn in `retry` and `target`, from which the caller
+    /// determines whether the outcome of a failed delete is unknown.
     async fn delete_version(
         &self,
         key: &[u8],
@@ -45,9 +51,11 @@ impl<K: Keyspace> Router<K> {
         let storage_key = data_key(key);
         loop {
             let route = self.route(retry, (key, key)).await?;
+            // The fence value differs on the first attempt, and after the partition was reassigned.
             if target.fence_value != route.fence_value {
                 if target.may_be_gone {
-                    // The partition has moved, and revisions are not comparable between groups.
+                    // The partition may now be in another group, where the key has an unrelated
+                    // revision. A value found there could be the old one or a later write.
                     return Err(Error::Overtaken);
                 }
                 target.fence_value = route.fence_value.clone();
@@ -68,8 +76,9 @@ impl<K: Keyspace> Router<K> {
                 Ok(response) if response.succeeded => return Ok(()),
                 Ok(response) => response,
                 Err(fault) => {
-                    let is_unsettled = matches!(fault, Fault::Unsettled(_));
-                    if is_unsettled && target.revision > 0 {
+                    // An attempt that expects revision 0 cannot have deleted anything.
+                    let is_outcome_unknown = matches!(fault, Fault::Unsettled(_));
+                    if is_outcome_unknown && target.revision > 0 {
                         target.may_be_gone = true;
                     }
                     retry.failed(&route.group.name, fault).await?;
@@ -83,7 +92,8 @@ impl<K: Keyspace> Router<K> {
             if fence.is_none_or(|fence| fence.value != route.fence_value) {
                 retry.fenced(route.revision).await?;
             } else if target.may_be_gone {
-                // The key was deleted, or has been overwritten since.
+                // The version to delete is gone. Either the earlier attempt deleted it, or another
+                // write replaced it, which looks the same as if it had followed this delete.
                 return Ok(());
             } else {
                 target.revision = data.map_or(0, |data| data.mod_revision);

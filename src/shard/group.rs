@@ -54,6 +54,10 @@ impl<K: Keyspace> Group<K> {
     /// Reads a range and then a fence, once. Returns `None` unless the fence provably had the value
     /// `expected` when the range was read.
     ///
+    /// Suppose that the range is read at revision 50. If a read at 50 or later finds the expected
+    /// fence with a mod revision of at most 50, the fence was in place at 50. With a mod revision of
+    /// 52, the partition may have arrived only after the range was read.
+    ///
     /// On a shard node, and for a page of a long range, this is much cheaper than one transaction.
     pub async fn attempt_fenced(
         &self,
@@ -66,7 +70,8 @@ impl<K: Keyspace> Group<K> {
         let read_at = response.header.map_or(0, |header| header.revision);
 
         // The fence must be read at that revision or a later one. A cheap serializable read nearly
-        // always achieves that, so it is tried first.
+        // always achieves that, so it is tried first. If it reaches a member that lags behind, the
+        // second read is as consistent as the caller's own.
         for serializable in [true, allows_stale] {
             let check = RangeRequest {
                 key: fence.clone(),

@@ -54,6 +54,7 @@ impl<K: Keyspace> History<K> {
         }
     }
 
+    /// Receives one response, and first opens the watch if it is not open.
     async fn receive(&mut self) -> Result<Vec<Event>, Fault> {
         let responses = match &mut self.responses {
             Some(responses) => responses,
@@ -87,8 +88,10 @@ impl<K: Keyspace> History<K> {
         let events: Vec<_> = events.collect();
         let reached_revision = match events.last() {
             Some(last) => last.kv.mod_revision,
-            // The response that confirms the watch comes before any events that it has to replay.
+            // The response that confirms the watch has the group's current revision, but the events
+            // up to that revision are still to come. It must not advance the position.
             None if response.created => 0,
+            // This is a progress notification: there are no further events up to its revision.
             None => response.header.unwrap_or_default().revision,
         };
         self.revision = self.revision.max(reached_revision);
@@ -96,7 +99,8 @@ impl<K: Keyspace> History<K> {
     }
 }
 
-/// Returns whether `error` means that the group cannot supply the requested history.
+/// Returns whether `error` means that the group cannot supply the requested history, because it
+/// does not have those revisions (`OutOfRange`) or does not support watches (`Unimplemented`).
 pub(super) fn is_missing(error: &Error) -> bool {
     let is_missing = |code| matches!(code, Code::OutOfRange | Code::Unimplemented);
     matches!(error, Error::Keyspace { error, .. } if is_missing(error.code()))

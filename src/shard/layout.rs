@@ -95,8 +95,10 @@ pub(super) fn idempotency_key(digest: u128) -> Bytes {
     format!("{PREFIX}s/k/{digest:032x}").into()
 }
 
-/// Returns the range of all markers and floors. Release 6bc1a0a keeps its markers in the same
-/// range, and copies all of it when it moves a partition.
+/// Returns the range of all markers and floors.
+///
+/// Release 0.1.0 (6bc1a0a) copies this whole range when it moves a partition. Every kind of marker
+/// must be stored within it, so that it also survives a move by that release.
 pub(super) fn done_range() -> Range {
     (format!("{PREFIX}s/").into(), format!("{PREFIX}s0").into())
 }

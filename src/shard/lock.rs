@@ -1,4 +1,10 @@
 //! The exclusive right to change the partitions of one group.
+//!
+//! Any process may resume a change whose process seems to have died. But the first process may
+//! only have been suspended, and it must not write when it wakes up. So each group stores one
+//! *change record*, and every write of a change compares and replaces that record in the same
+//! transaction. A process takes the lock by overwriting the record, without waiting. The next write
+//! of the previous holder then fails its compare.
 
 use super::backend::{
     Keyspace, PAGE_KEYS, WRITE_KEYS, batches, delete, get, get_results, keys_only,
@@ -28,10 +34,20 @@ pub(super) const WRONG_KEYSPACE: Error = Error::Refused(
 pub(super) struct Record {
     /// The number of the change.
     pub(super) number: u64,
-    /// A random ID of the process that runs the change. The process replaces it with every write.
+    /// A random ID, by which the process that runs the change recognizes its own record. The
+    /// process chooses a new one for every write.
     pub(super) process: u64,
-    /// The source group's revision when the copy began, or 0 before that. Both groups store it.
+    /// For a move, the source group's revision when the copy began, which both groups store. It is
+    /// 0 before that, and for other changes.
     pub(super) revision: i64,
+}
+
+/// A change record as it was read from a group.
+#[derive(Default)]
+pub(super) struct StoredRecord {
+    pub(super) record: Record,
+    /// The mod revision of the record's key, or 0 if the group has no record yet.
+    pub(super) mod_revision: i64,
 }
 
 impl Record {
@@ -44,38 +60,44 @@ impl Record {
         serde_json::from_slice(text).map_err(|_| UNREADABLE)
     }
 
-    /// Returns a group's record and its mod revision, after checking that the keyspace matches the
-    /// configuration.
+    /// Reads a group's record. Fails if the keyspace has lost the group's data or is not the
+    /// group's.
     pub(super) async fn load<K: Keyspace>(
         known: &Configuration,
         group: &Group<K>,
-    ) -> Result<(Self, i64)> {
+    ) -> Result<StoredRecord> {
         Self::find(known, group).await?.ok_or(WRONG_KEYSPACE)
     }
 
-    /// Like [`load`](Self::load), but returns `None` if the keyspace does not match.
+    /// Like [`load`](Self::load), but returns `None` for such a keyspace.
     pub(super) async fn find<K: Keyspace>(
         known: &Configuration,
         group: &Group<K>,
-    ) -> Result<Option<(Self, i64)>> {
+    ) -> Result<Option<StoredRecord>> {
         let request = when(Vec::new(), vec![get(&change_key()), get(&name_key())]);
         let mut results = get_results(group.txn(request).await?);
-        let stored_record = results.next().flatten();
-        let stored_name = results.next().flatten();
-        let (record, mod_revision) = match stored_record {
-            Some(stored) => (Self::read(&stored.value)?, stored.mod_revision),
-            None => (Self::default(), 0),
+        let record_kv = results.next().flatten();
+        let name_kv = results.next().flatten();
+        let stored = match record_kv {
+            Some(kv) => StoredRecord {
+                record: Self::read(&kv.value)?,
+                mod_revision: kv.mod_revision,
+            },
+            None => StoredRecord::default(),
         };
 
         let expected_name = name_text(&known.plane, &group.name);
-        let has_name = stored_name.is_some_and(|name| name.value == expected_name);
-        // A keyspace that has not seen the change that gave it a partition has lost data.
+        let has_name = name_kv.is_some_and(|name| name.value == expected_name);
+
+        // A change that gives the group a partition also writes the record. So if change 9 gave it
+        // one and the record says 7, the keyspace has gone back in time, as after a restore from an
+        // older backup.
         let mut owned = known.owned_by(&group.name);
-        let has_missed_change = owned.any(|partition| partition.since > record.number);
+        let has_missed_change = owned.any(|partition| partition.since > stored.record.number);
         if !has_name || has_missed_change {
             return Ok(None);
         }
-        Ok(Some((record, mod_revision)))
+        Ok(Some(stored))
     }
 }
 
@@ -87,10 +109,14 @@ pub(super) struct ChangeLock<K> {
 }
 
 impl<K: Keyspace> ChangeLock<K> {
-    /// Takes over the change with this number in a group.
+    /// Takes the group's lock for the change with this number, from any process that holds it.
+    /// Fails if a later change has touched the group.
     pub(super) async fn take(known: &Configuration, group: Group<K>, number: u64) -> Result<Self> {
         loop {
-            let (previous, mod_revision) = Record::load(known, &group).await?;
+            let StoredRecord {
+                record: previous,
+                mod_revision,
+            } = Record::load(known, &group).await?;
             if previous.number > number {
                 return Err(Error::Ahead(group.name));
             }
@@ -116,17 +142,26 @@ impl<K: Keyspace> ChangeLock<K> {
         }
     }
 
-    /// Applies `operations` if the lock is still held, and returns the revision. An empty write
-    /// serves as a heartbeat.
+    /// Applies `operations` if the lock is still held, and returns the revision of the write.
     pub(super) async fn write(&mut self, operations: Vec<RequestOp>) -> Result<i64> {
-        self.write_with(self.record.revision, operations).await
+        self.write_with_copy_start(self.record.revision, operations)
+            .await
     }
 
-    /// Like [`write`](Self::write), but also stores the revision at which the copy began.
+    /// Writes only the change record. This checks that the lock is still held, and shows other
+    /// processes that the change is making progress. Returns the revision of the write, which
+    /// follows all earlier writes to the group.
+    pub(super) async fn heartbeat(&mut self) -> Result<i64> {
+        self.write_with_copy_start(self.record.revision, Vec::new())
+            .await
+    }
+
+    /// Like [`write`](Self::write), but also stores the `revision` at which a move's copy began.
     ///
-    /// The new process ID fences off attempts that are still in flight, so they cannot apply after
-    /// later writes.
-    pub(super) async fn write_with(
+    /// An attempt that timed out may still reach the group after its retry and further writes, and
+    /// would then overwrite newer data. Each write therefore stores a new process ID, so that the
+    /// delayed attempt fails its compare.
+    pub(super) async fn write_with_copy_start(
         &mut self,
         revision: i64,
         operations: Vec<RequestOp>,
@@ -148,7 +183,8 @@ impl<K: Keyspace> ChangeLock<K> {
         let written_at = if response.succeeded {
             response.header.unwrap_or_default().revision
         } else {
-            // An earlier attempt may have succeeded and lost its response.
+            // The record has changed. If it is the one that this write stores, an earlier attempt
+            // succeeded and its response was lost. Otherwise another process has taken the lock.
             match get_results(response).next().flatten() {
                 Some(stored) if Record::read(&stored.value)? == next => stored.mod_revision,
                 _ => return Err(Error::Overtaken),

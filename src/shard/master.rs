@@ -1,4 +1,8 @@
 //! Stores configurations in the master keyspace.
+//!
+//! One transaction writes each configuration twice: under a fixed key, which always holds the
+//! latest, and under a key with its number, which is kept. The transaction compares the mod
+//! revision of the fixed key, so only one process can store the successor of a configuration.
 
 use super::backend::{Keyspace, get, get_results, mod_revision_equals, put, when, with_values};
 use super::config::Configuration;

@@ -23,6 +23,22 @@ use tonic::Code;
 /// The timeout for reading the change record of each other group.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// How a configuration lists a group, which determines what its keyspace must prove to join.
+#[derive(PartialEq)]
+struct Membership {
+    is_listed: bool,
+    owns_partitions: bool,
+}
+
+impl Membership {
+    fn of(known: &Configuration, name: &str) -> Self {
+        Self {
+            is_listed: known.groups.contains_key(name),
+            owns_partitions: known.load(name) > 0,
+        }
+    }
+}
+
 /// Rejects a group name that would be awkward in messages and records.
 pub(crate) fn check_group_name(name: &str) -> Result<(), &'static str> {
     if !(1..=255).contains(&name.len()) || name.contains(char::is_control) {
@@ -51,22 +67,22 @@ impl<K: Keyspace> Operator<K> {
         force: bool,
         operations: Vec<RequestOp>,
     ) -> Result<()> {
+        // The first join gives the plane its random ID, which the keyspace is about to store.
         if self.configuration(None).await?.plane.is_empty() {
             let plane = number_text(rand::random());
             self.run_change(|known| known.named(&plane)).await?;
         }
 
-        self.check_newest(name).await?;
+        self.fail_if_master_is_behind(name).await?;
         let group = self.0.group_at(name, &endpoints)?;
         group.probe().await?;
 
-        // Whether the group is listed and owns partitions must not change after the keyspace has
-        // been checked.
-        let membership =
-            |known: &Configuration| (known.groups.contains_key(name), known.load(name) > 0);
-        let before = membership(&self.verify_or_claim(&group, force).await?);
+        // A keyspace may be claimed without `force` if its group owns no partitions. If the group
+        // received one before the new URLs are stored, they would lead to a keyspace without its
+        // keys. So the join fails if the membership has changed since the check.
+        let checked = Membership::of(&self.verify_or_claim(&group, force).await?, name);
         let joined = |known: &Configuration| {
-            if membership(known) != before {
+            if Membership::of(known, name) != checked {
                 return Err(Error::Refused(
                     "the group was changed concurrently: try again",
                 ));
@@ -79,8 +95,12 @@ impl<K: Keyspace> Operator<K> {
     /// Adds this shard node's group, or updates its URLs if `own_urls` are new. Returns whether
     /// there was nothing to change.
     ///
-    /// The decisions of an operator stand: URLs that were replaced stay out, and for a group that
-    /// has left, this fails with [`Error::NoSuchGroup`].
+    /// `own_urls` are those of this node. If none of them is known yet, the group joins with them
+    /// and `urls`.
+    ///
+    /// A node does this whenever it starts, and must not undo what an operator has done since. So
+    /// URLs that were replaced stay out, and for a group that has left, this fails with
+    /// [`Error::NoSuchGroup`].
     pub(crate) async fn register(
         &self,
         own_urls: &[String],
@@ -95,9 +115,15 @@ impl<K: Keyspace> Operator<K> {
             self.0.require_data(known, name).await?;
             let includes_this_node =
                 |urls: &[String]| own_urls.iter().any(|url| urls.contains(url));
+
+            // This node has registered before. If the configuration lacks its URLs now, an operator
+            // has replaced them.
             if includes_this_node(&master.registered(name).await?) {
                 return Ok(true);
             }
+
+            // The node is listed without having registered, as when an operator joined the group.
+            // The URLs are recorded, so that the check above notices if they are replaced later.
             if includes_this_node(listed) {
                 let record = record_registered(name, listed);
                 master.apply_if_newest(&stored, record).await?;
@@ -117,7 +143,7 @@ impl<K: Keyspace> Operator<K> {
 
     /// Fails if another reachable group has seen a later configuration. The master keyspace was
     /// then restored from a backup, and following its old configuration would delete newer writes.
-    async fn check_newest(&self, joining: &str) -> Result<()> {
+    async fn fail_if_master_is_behind(&self, joining: &str) -> Result<()> {
         let known = self.configuration(None).await?;
         for name in known.groups.keys() {
             if name == joining {
@@ -126,7 +152,8 @@ impl<K: Keyspace> Operator<K> {
 
             let group = self.0.group(&known, name)?;
             let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
-            // A group that does not respond in time, or has no record, is skipped.
+            // A group that does not respond in time, or has no record, is skipped. The master is
+            // read again, because a change that has started in the meantime also has a later number.
             if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known
@@ -148,6 +175,7 @@ impl<K: Keyspace> Operator<K> {
             let record_revision = record.as_ref().map_or(0, |record| record.mod_revision);
             let stored_name = group.read_key(&name_key()).await?;
             let known = self.configuration(None).await?;
+            // This fails if a change is in progress.
             known.next()?;
 
             let expected_name = name_text(&known.plane, &group.name);
@@ -165,6 +193,9 @@ impl<K: Keyspace> Operator<K> {
                 Some(record) if stored_name.is_some() => record.number,
                 _ => 0,
             };
+
+            // A keyspace that has seen the change behind the group's latest assignment holds the
+            // group's data. One that has not is empty, or was restored from an older backup.
             let owned = known.owned_by(&group.name);
             let last_assignment = owned.map(|partition| partition.since).max();
             match last_assignment {
@@ -174,7 +205,8 @@ impl<K: Keyspace> Operator<K> {
                 _ => {}
             }
 
-            // The new record fences off all earlier changes.
+            // Claim the keyspace. The new record makes the writes of all earlier changes fail, in
+            // case a process is still running one.
             let newest = Record {
                 number: last_seen_change.max(known.number),
                 process: rand::random(),
@@ -208,25 +240,34 @@ impl<K: Keyspace> Operator<K> {
     pub async fn leave(&self, name: &str) -> Result<()> {
         loop {
             let known = self.configuration(None).await?;
+            // This fails if the group does not exist.
             known.endpoints(name)?;
             if known.load(name) == 0 {
-                let group = self.0.group(&known, name)?;
-                let stored_name = group.read_key(&name_key()).await;
-                self.run_change(|known| known.left(name)).await?;
-                return match stored_name {
-                    Ok(Some(stored_name)) => release(&group, stored_name.mod_revision).await,
-                    Ok(None) => Ok(()),
-                    // The keyspace may be lost, and it is no longer a group anyway.
-                    Err(error) => {
-                        tracing::debug!(%error, name, "removed an unreachable group without cleaning up its keyspace");
-                        Ok(())
-                    }
-                };
+                return self.remove_and_release(&known, name).await;
             }
 
             let refusal = "no other group can take its partitions: the last group cannot leave";
             let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(refusal))?;
             self.relocate(id, &to).await?;
+        }
+    }
+
+    /// Removes a group that owns no partitions, and frees its keyspace for other uses.
+    async fn remove_and_release(&self, known: &Configuration, name: &str) -> Result<()> {
+        // The name is read before the group leaves. If the keyspace joins again right afterwards,
+        // the name gets a later mod revision, which stops the release.
+        let group = self.0.group(known, name)?;
+        let stored_name = group.read_key(&name_key()).await;
+        self.run_change(|known| known.left(name)).await?;
+
+        match stored_name {
+            Ok(Some(stored_name)) => release(&group, stored_name.mod_revision).await,
+            Ok(None) => Ok(()),
+            // The keyspace may be lost, and it is no longer a group anyway.
+            Err(error) => {
+                tracing::debug!(%error, name, "removed an unreachable group without cleaning up its keyspace");
+                Ok(())
+            }
         }
     }
 }

@@ -2,6 +2,13 @@
 //!
 //! One configuration starts a change, idempotent steps carry it out, and the next configuration
 //! records the result. Any process can therefore resume a change whose process has died.
+//!
+//! For example, configuration 7 names the task of moving a partition, which still belongs to its
+//! old group. A process copies the keys and writes the new group's fence, marked with the number 7.
+//! It then stores configuration 8, which has no task and names the new owner.
+//!
+//! If the move is canceled instead, the old group may already have lost its fence. Configuration 8
+//! then starts a [`Task::Keep`], which gives that group new fences, and 9 records the result.
 
 use super::backend::{Keyspace, delete, keys_only, raise};
 use super::cleanup::Cleaned;
@@ -23,6 +30,25 @@ use tonic::Code;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long another process's change may go without a heartbeat before this process takes it over.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Revisions that show whether a process is working on the current change. If they stay the same
+/// for [`TAKEOVER_TIMEOUT`], that process is taken to have died.
+#[derive(PartialEq)]
+struct Progress {
+    /// The master's revision of the configuration that names the change.
+    configuration_revision: i64,
+    /// The mod revision of the change record that the process keeps rewriting. It is `None` for
+    /// tasks that take only a few writes, and if the group has no record.
+    record_revision: Option<i64>,
+}
+
+/// What a split or merge does within its group: one partition passes keys to another.
+struct Regrouping {
+    from: u64,
+    to: u64,
+    /// The operations that renew the fence of `from`, or delete it if `from` ceases to exist.
+    fences: Vec<RequestOp>,
+}
 
 /// Changes the partition assignment. Several operators may run at once; their changes are
 /// serialized.
@@ -128,7 +154,7 @@ impl<K: Keyspace> Operator<K> {
     /// Cancels the change of `stored`, and no later one.
     async fn cancel_change(&self, mut stored: Stored) -> Result<()> {
         if !matches!(stored.configuration.task(), Some(Task::Keep { .. })) {
-            stored = self.abandon(&stored).await?;
+            stored = self.store_cancellation(&stored).await?;
         }
 
         // Canceling a split, merge or move starts a task that gives the owner its fences back. If
@@ -148,13 +174,13 @@ impl<K: Keyspace> Operator<K> {
                 | Error::Keyspace { .. }
                 | Error::Refused(_)
                 | Error::Ahead(_),
-            ) => self.abandon(&stored).await.map(drop),
+            ) => self.store_cancellation(&stored).await.map(drop),
             result => result,
         }
     }
 
     /// Stores the configuration that cancels the change of `stored`.
-    async fn abandon(&self, stored: &Stored) -> Result<Stored> {
+    async fn store_cancellation(&self, stored: &Stored) -> Result<Stored> {
         let next = stored.configuration.cancelled()?;
         let next = self.0.master().store(stored, next).await?;
         next.ok_or(Error::Overtaken)
@@ -190,23 +216,24 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
+    /// Polls the current change, and takes it over when it has stopped making progress.
     async fn resume_forever(&self) {
-        let mut last_heartbeat = None;
+        let mut last_progress = None;
         let mut waiting_since = Instant::now();
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let heartbeat = match self.heartbeat().await {
-                Ok(heartbeat) => heartbeat,
+            let progress = match self.reload_and_read_progress().await {
+                Ok(progress) => progress,
                 Err(error) => {
                     tracing::warn!(%error, "cannot check for abandoned partition changes");
                     continue;
                 }
             };
 
-            if heartbeat != last_heartbeat {
-                last_heartbeat = heartbeat;
+            if progress != last_progress {
+                last_progress = progress;
                 waiting_since = Instant::now();
-            } else if heartbeat.is_some() && waiting_since.elapsed() > TAKEOVER_TIMEOUT {
+            } else if progress.is_some() && waiting_since.elapsed() > TAKEOVER_TIMEOUT {
                 match self.resume().await {
                     Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
                     Err(error) => {
@@ -218,33 +245,38 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Returns revisions that keep advancing while a process works on the current change, or `None`
-    /// if there is no change.
-    async fn heartbeat(&self) -> Result<Option<Vec<i64>>> {
-        // This also refreshes the router's configuration, because a replaced group may have come
-        // back.
+    /// Reloads the router's configuration, and returns the progress of the current change, or
+    /// `None` if there is no change.
+    async fn reload_and_read_progress(&self) -> Result<Option<Progress>> {
+        // The load goes through the router, to keep its cache current. If a group was replaced and
+        // its old cluster comes back, that cluster still has its old fences. No request would fail
+        // there, so no request would cause a reload.
         let stored = match self.0.load().await {
             Err(Error::NoGroups) => return Ok(None),
             stored => stored?,
         };
 
-        // The first attempt to save this configuration may have failed.
+        // A shard node saves each new configuration in its group when it loads it. That attempt may
+        // have failed, so every poll repeats it.
         self.0.save().await;
+
         let Some(change) = &stored.configuration.change else {
             return Ok(None);
         };
-
-        let mut revisions = vec![stored.revision];
-        let group = match &change.task {
-            Task::Move { to: group, .. } | Task::Clear { group, .. } => group,
+        let record_revision = match &change.task {
+            Task::Move { to: group, .. } | Task::Clear { group, .. } => {
+                let group = self.0.group(&stored.configuration, group)?;
+                let record = group.read_key(&change_key()).await?;
+                record.map(|record| record.mod_revision)
+            }
             Task::Found { .. } | Task::Split { .. } | Task::Merge { .. } | Task::Keep { .. } => {
-                return Ok(Some(revisions));
+                None
             }
         };
-        let group = self.0.group(&stored.configuration, group)?;
-        let record = group.read_key(&change_key()).await?;
-        revisions.extend(record.map(|record| record.mod_revision));
-        Ok(Some(revisions))
+        Ok(Some(Progress {
+            configuration_revision: stored.revision,
+            record_revision,
+        }))
     }
 
     /// Stores the configuration that `derive_next` makes of the latest one, and runs its change.
@@ -285,8 +317,21 @@ impl<K: Keyspace> Operator<K> {
             return Err(error);
         };
 
+        let Some(rolled_back) = self.rollback_error(task, &error) else {
+            return Err(error);
+        };
+
+        match self.cancel_change(stored).await {
+            Ok(()) => Err(rolled_back),
+            Err(_) => Err(error),
+        }
+    }
+
+    /// Returns the error to report after `task` has failed with `error` and has been rolled back.
+    /// Returns `None` if the change must stay in place, because the error is not a group's failure:
+    /// for example, the master is down or another process has taken over.
+    fn rollback_error(&self, task: &Task, error: &Error) -> Option<Error> {
         let note = format!("{task} failed and was rolled back");
-        // Failures of the master, and errors that are not listed here, leave the change in place.
         let master = &self.0.master().0.name;
         let rolled_back = match error.clone() {
             Error::Keyspace { group, error } if group != *master => Error::Keyspace {
@@ -298,13 +343,9 @@ impl<K: Keyspace> Operator<K> {
                 reason: format!("{reason}; {note}").into(),
             },
             Error::Refused(problem) => Error::rejected(note, Code::FailedPrecondition, problem),
-            _ => return Err(error),
+            _ => return None,
         };
-
-        match self.cancel_change(stored).await {
-            Ok(()) => Err(rolled_back),
-            Err(_) => Err(error),
-        }
+        Some(rolled_back)
     }
 
     /// Runs a configuration's change and any follow-up task.
@@ -324,9 +365,13 @@ impl<K: Keyspace> Operator<K> {
             let newest = self.0.master().load(None).await?;
             let newest_change = newest.configuration.change.as_ref();
             if newest_change.is_none_or(|newest_change| newest_change.task != change.task) {
-                return self.check_done(&stored.configuration, &change.task).await;
+                return self
+                    .fail_if_canceled(&stored.configuration, &change.task)
+                    .await;
             }
-            // Nothing has happened in the meantime, so an error is final.
+
+            // The task is still pending. If no configuration has been stored in the meantime, this
+            // process's error is final. Otherwise the task is tried again under the newest one.
             if newest == stored {
                 result?;
             }
@@ -335,8 +380,11 @@ impl<K: Keyspace> Operator<K> {
         Ok(())
     }
 
-    /// Fails if another process ended the task by canceling it.
-    async fn check_done(&self, started: &Configuration, task: &Task) -> Result<()> {
+    /// Fails if another process has ended `task` by canceling it instead of completing it.
+    ///
+    /// No record says which of the two happened. So this finds the first configuration after
+    /// `started` that no longer has the task, and checks whether its partitions have changed.
+    async fn fail_if_canceled(&self, started: &Configuration, task: &Task) -> Result<()> {
         let mut number = started.number;
         loop {
             number += 1;
@@ -360,8 +408,7 @@ impl<K: Keyspace> Operator<K> {
         let start_serving = |partition| assign(known, partition, number);
         let stop_serving = |partition| delete(&fence_key(partition), &Bytes::new());
 
-        // The fences to write, and the partitions between which keys pass.
-        let (mut fences, from, to) = match &change.task {
+        let regrouping = match &change.task {
             Task::Move { partition, to } => {
                 return move_partition(&self.0, known, number, (*partition, to.as_str())).await;
             }
@@ -376,19 +423,48 @@ impl<K: Keyspace> Operator<K> {
             }
             // A split at the first key replaces the partition with the new one.
             Task::Split { partition, at, new } if known.find(*partition)?.0.start == at => {
-                (vec![stop_serving(*partition)], *partition, *new)
+                Regrouping {
+                    from: *partition,
+                    to: *new,
+                    fences: vec![stop_serving(*partition)],
+                }
             }
-            Task::Split { partition, new, .. } => (start_serving(*partition), *partition, *new),
-            Task::Merge { partition, next } => (vec![stop_serving(*next)], *next, *partition),
+            Task::Split { partition, new, .. } => Regrouping {
+                from: *partition,
+                to: *new,
+                fences: start_serving(*partition),
+            },
+            Task::Merge { partition, next } => Regrouping {
+                from: *next,
+                to: *partition,
+                fences: vec![stop_serving(*next)],
+            },
         };
+        self.regroup(known, number, regrouping).await
+    }
 
-        fences.extend(start_serving(to));
+    /// Carries out the split or merge with this `number`. The keys stay where they are, so only the
+    /// fences and a clock change.
+    async fn regroup(
+        &self,
+        known: &Configuration,
+        number: u64,
+        regrouping: Regrouping,
+    ) -> Result<()> {
+        let Regrouping {
+            from,
+            to,
+            mut fences,
+        } = regrouping;
+        fences.extend(assign(known, to, number));
         let mut lock = self.lock(known, &known.find(from)?.0.group, number).await?;
         lock.write(fences).await?;
 
-        // The partition that receives the keys must not issue lower timestamps than they have had.
-        // No write is possible until the next configuration names the new fences, so the clock is
-        // final.
+        // Each partition has a clock, from which its writes get increasing timestamps. If `from` has
+        // reached 900 and `to` only 500, the next write to a key that changes partitions could get
+        // a lower timestamp than its last one. So the clock of `to` is raised to 900. The clock of
+        // `from` cannot advance meanwhile: no write passes the new fences until the next
+        // configuration names them.
         if let Some(clock) = lock.group.read_key(&clock_key(from)).await? {
             lock.write(vec![raise(&clock_key(to), clock.value)]).await?;
         }

@@ -22,15 +22,21 @@ impl<K: Keyspace> Operator<K> {
         end: Option<&[u8]>,
     ) -> Result<u64> {
         let known = self.configuration(None).await?;
-        let (group, needs_split_at_end) = check_new_range(&known, id, start, end)?;
+        let NewRange {
+            group,
+            needs_split_at_end,
+        } = check_new_range(&known, id, start, end)?;
         self.probe(&known, group).await?;
 
         if needs_split_at_end && let Some(end) = end {
+            // The keys after `end` get an ID of their own, which must not be the requested one.
             let reserved = id.unwrap_or(0);
             self.run_change(|known| known.split_as(end, known.unused_id(reserved)))
                 .await?;
         }
 
+        // If a partition already starts at `start`, it now has the requested range. A split at that
+        // key then only changes its ID, which is needed only if the caller has chosen one.
         let is_boundary = known
             .partition_of(start)
             .is_some_and(|partition| partition.start == start);
@@ -77,20 +83,29 @@ impl<K: Keyspace> Operator<K> {
             return self.merge(receiver.id).await;
         }
 
-        // A merge keeps the ID of the first partition, so the result is renamed.
+        // The receiver follows the removed partition, but a merge keeps the ID of the first of the
+        // two. A split at the first key then gives the result the receiver's ID.
         self.merge(id).await?;
         self.run_change(|known| known.split_as(&removed.start, receiver.id))
             .await
     }
 }
 
-/// Validates a new partition. Returns its group, and whether a split at `end` is needed.
+/// Where a new partition lies within the existing one that encloses it.
+struct NewRange<'a> {
+    /// The group that owns the enclosing partition.
+    group: &'a str,
+    /// Whether the enclosing partition extends beyond the new one.
+    needs_split_at_end: bool,
+}
+
+/// Validates the ID and range of a new partition.
 fn check_new_range<'a>(
     known: &'a Configuration,
     id: Option<u64>,
     start: &[u8],
     end: Option<&[u8]>,
-) -> Result<(&'a str, bool)> {
+) -> Result<NewRange<'a>> {
     let invalid = |code, problem: String| Err(Error::rejected("the new partition", code, problem));
     let enclosing = known.partition_of(start).ok_or(Error::NoGroups)?;
     let (_, next_start) = known.find(enclosing.id)?;
@@ -120,5 +135,9 @@ fn check_new_range<'a>(
         let problem = format!("partition {} already has this range", enclosing.id);
         return invalid(Code::FailedPrecondition, problem);
     }
-    Ok((&enclosing.group, end != enclosing_end))
+
+    Ok(NewRange {
+        group: &enclosing.group,
+        needs_split_at_end: end != enclosing_end,
+    })
 }

@@ -18,7 +18,8 @@ const PAGE_BYTES: usize = 4 << 20;
 pub(super) const FIRST_PAGE_KEYS: usize = 16;
 
 /// Returns the number of keys to request after `page`. It is as many as would fill [`PAGE_BYTES`]
-/// at this page's mean size. Pages grow only gradually, because later values may be much larger.
+/// at this page's mean size. Pages grow only gradually, because later values may be much larger:
+/// with small values, they have 16, 64, 256 and then 1,000 keys.
 pub(super) fn next_page_keys(page: &[KeyValue]) -> usize {
     if page.is_empty() {
         return FIRST_PAGE_KEYS;
@@ -106,7 +107,8 @@ impl<K: Keyspace> Scanner<K> {
     }
 }
 
-/// Reads a range if the route is still valid. Returns `None` if the caller must try again.
+/// Reads a range if the route is still valid. Otherwise, or if the group does not respond, records
+/// that in `retry`, which may sleep, and returns `None`. The caller must then route and try again.
 async fn read_fenced<K: Keyspace>(
     route: &Route<K>,
     request: RangeRequest,
@@ -115,7 +117,8 @@ async fn read_fenced<K: Keyspace>(
     let Route { group, fence, .. } = route;
     let is_remote_get = group.local.is_none() && request.range_end.is_empty();
     let read = if is_remote_get {
-        // A transaction saves a round trip.
+        // One transaction compares the fence and reads the key, which saves a round trip. If the
+        // compare fails, the response has no results.
         let request = when(vec![route.fence_compare()], vec![range(request)]);
         let response = group.attempt(request).boxed().await;
         response.map(|response| range_responses(response).next())

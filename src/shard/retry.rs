@@ -1,4 +1,8 @@
 //! The retry state of one read or write.
+//!
+//! An attempt is retried if its fence did not match or its group did not respond. The request
+//! records either here, and the router uses that to decide whether to reload the configuration
+//! before the next attempt.
 
 use super::backend::{Fault, RETRY_TIMEOUT};
 use super::{Error, Result};
@@ -11,6 +15,7 @@ use tokio::time::Instant;
 pub(super) struct Stale {
     /// The master's revision of the configuration.
     pub(super) revision: i64,
+    /// When the doubt arose. Only a reload that began after this can confirm the configuration.
     pub(super) detected_at: Instant,
 }
 
@@ -49,8 +54,9 @@ impl Retry {
         }
     }
 
-    /// Records that the configuration at `revision` did not match a fence. The first retry is
-    /// immediate, because reloading the configuration may be enough.
+    /// Records that the configuration at `revision` did not match a fence, and fails if the deadline
+    /// has passed. The first retry is immediate, because reloading the configuration may be enough.
+    /// Before later ones this sleeps, because a change is probably under way.
     pub(super) async fn fenced(&mut self, revision: i64) -> Result<()> {
         let is_repeated = self.stale.is_some();
         self.stale = Some(Stale::detected_now(revision));

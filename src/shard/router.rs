@@ -1,4 +1,14 @@
 //! Finds the group that owns a key, from a cached configuration.
+//!
+//! Nothing notifies a router when a partition moves. It sends each request by its cached
+//! configuration, together with the fence value that it expects. If the fence does not match, the
+//! request records that configuration as [`Stale`] and asks for a route again, and the router then
+//! reloads from the master. A group that does not respond also causes a reload, because it may have
+//! new URLs. The master is thus not involved in requests that succeed.
+//!
+//! A router runs in a client, in a gateway or in a *shard node*, which is a server of one group. A
+//! shard node calls its own keyspace directly, and saves a copy of the configuration there, so that
+//! it can start while the master is down.
 
 use super::backend::{Keyspace, value_equals};
 use super::config::{Configuration, Partition};
@@ -38,26 +48,28 @@ struct Inner<K> {
     master: Master<K>,
     /// The name and keyspace of the group that this process serves, on a shard node.
     home: Option<(String, Instance)>,
-    known: RwLock<Known<K>>,
+    known: RwLock<Cache<K>>,
     /// Held during a reload, so that concurrent requests share one.
     loading: tokio::sync::Mutex<()>,
     /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
+    /// Numbers the writes whose callers supply no request ID. The first such write creates it.
     session: Mutex<Option<Arc<Session>>>,
     /// The latest timestamp that this process has issued or seen.
     clock: AtomicU64,
 }
 
 /// The cached configuration.
-struct Known<K> {
+struct Cache<K> {
     table: Arc<Table<K>>,
     /// When it was last confirmed to be the newest, or `None` before the first load.
-    read_at: Option<Instant>,
+    confirmed_at: Option<Instant>,
 }
 
 /// A configuration with the routes to its partitions, which are built on first use.
 struct Table<K> {
     stored: Arc<Stored>,
+    /// One entry for each partition, in the configuration's order.
     routes: Vec<OnceLock<Arc<Route<K>>>>,
 }
 
@@ -68,6 +80,7 @@ impl<K> Table<K> {
         Arc::new(Self { stored, routes })
     }
 
+    /// Returns the index of the partition that contains `key`, or `None` if there are none.
     fn index_of(&self, key: &[u8]) -> Option<usize> {
         let partitions = &self.stored.configuration.partitions;
         let next_index = partitions.partition_point(|partition| partition.start <= key);
@@ -81,6 +94,7 @@ pub(super) struct Route<K> {
     pub(super) partition: u64,
     /// The first key after the partition, unless it is the last one.
     pub(super) end: Option<Bytes>,
+    /// The key of the partition's fence, and the value that it has if this route is current.
     pub(super) fence: Bytes,
     pub(super) fence_value: Bytes,
     /// The master's revision of the configuration.
@@ -101,9 +115,10 @@ impl<K> Route<K> {
 }
 
 /// Returns whether `loaded` is older than a configuration that this process has had from the
-/// master.
+/// master. A shard node's saved copy, which has revision 0, does not count as one.
 fn is_outdated(loaded: &Stored, cached: &Stored) -> bool {
-    cached.revision > 0 && loaded.configuration.is_behind(&cached.configuration)
+    let is_from_master = cached.revision > 0;
+    is_from_master && loaded.configuration.is_behind(&cached.configuration)
 }
 
 /// Returns the name and URLs of a group.
@@ -139,9 +154,9 @@ impl<K: Keyspace> Router<K> {
         Self(Arc::new(Inner {
             master: Master(master),
             home,
-            known: RwLock::new(Known {
+            known: RwLock::new(Cache {
                 table: Table::new(Arc::default()),
-                read_at: None,
+                confirmed_at: None,
             }),
             loading: tokio::sync::Mutex::default(),
             keyspaces: Mutex::default(),
@@ -184,6 +199,8 @@ impl<K: Keyspace> Router<K> {
         Some(Group {
             name,
             local: Some(instance),
+            // A group needs a remote handle, but does not use it when `local` is set. The master's
+            // stands in, because the group's own URLs are unknown without a configuration.
             ..self.0.master.0.clone()
         })
     }
@@ -207,7 +224,8 @@ impl<K: Keyspace> Router<K> {
         })
     }
 
-    /// Returns a number for a write whose caller has none.
+    /// Returns a number for a write whose caller has none. Starts a new session if there is none, or
+    /// if the current one is too close to its expiry.
     pub(super) fn ticket(&self) -> Ticket {
         let mut current = self.0.session.lock();
         let session = current.take().filter(|session| session.is_fresh());
@@ -283,6 +301,7 @@ impl<K: Keyspace> Router<K> {
         table.routes[table.index_of(key)?].get().cloned()
     }
 
+    /// Finds a route on the slow path, which may reload the configuration from the master.
     async fn find_route(
         &self,
         retry: &Retry,
@@ -293,13 +312,16 @@ impl<K: Keyspace> Router<K> {
             self.refresh().await;
         }
 
-        let mut table = self.table(retry.stale).await?;
+        let mut table = self.cached_or_reloaded_table(retry.stale).await?;
         let is_foreign = |route: &Route<K>| retry.is_local_only && route.group.local.is_none();
         let mut route = self.route_in(&table, first)?;
         if is_foreign(&route) || !route.reaches(last) {
-            // The partition may just have moved here, or have been merged.
+            // The request is about to be rejected, but the cache may be at fault: the partition may
+            // just have moved here, or have been merged with the next. So the master is asked
+            // first. If it does not respond, the cached configuration decides.
             let suspect = Some(Stale::detected_now(table.stored.revision));
-            if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
+            let reloading = self.cached_or_reloaded_table(suspect);
+            if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, reloading).await {
                 table = newest;
                 route = self.route_in(&table, first)?;
             }
@@ -313,7 +335,9 @@ impl<K: Keyspace> Router<K> {
             return Err(bad_node(known, route.partition, &route.group.name));
         }
 
-        // If a reload has found no newer configuration, the group may have lost its data.
+        // A fence did not match, yet the reload has found no newer configuration. Usually a change
+        // is under way, and the request should wait. But a group that has lost its data has no
+        // fences either, and then the request should fail at once and say so.
         if let Some(stale) = retry.stale
             && stale.revision == table.stored.revision
         {
@@ -348,7 +372,7 @@ impl<K: Keyspace> Router<K> {
 
     /// Returns the cached configuration, reloading it if it is missing or no newer than the `stale`
     /// one.
-    async fn table(&self, stale: Option<Stale>) -> Result<Arc<Table<K>>> {
+    async fn cached_or_reloaded_table(&self, stale: Option<Stale>) -> Result<Arc<Table<K>>> {
         if let Some(table) = self.usable_table(stale) {
             return Ok(table);
         }
@@ -359,8 +383,9 @@ impl<K: Keyspace> Router<K> {
             return Ok(table);
         }
 
-        if self.0.home.is_some() && self.0.known.read().read_at.is_none() {
-            self.load_first().await;
+        let is_starting_node = self.0.home.is_some() && self.0.known.read().confirmed_at.is_none();
+        if is_starting_node {
+            self.load_from_master_or_saved_copy().await;
             if let Some(table) = self.usable_table(stale) {
                 return Ok(table);
             }
@@ -372,17 +397,20 @@ impl<K: Keyspace> Router<K> {
 
     /// Returns the cached configuration if it is newer than the `stale` one, or has been confirmed
     /// since that one came under suspicion.
+    ///
+    /// During the pause of a move, many requests fail at the same fence, and there is no newer
+    /// configuration yet. One reload that began after their failures then serves all of them.
     fn usable_table(&self, stale: Option<Stale>) -> Option<Arc<Table<K>>> {
         let known = self.0.known.read();
-        let read_at = known.read_at?;
+        let confirmed_at = known.confirmed_at?;
         let is_usable = stale.is_none_or(|stale| {
-            known.table.stored.revision > stale.revision || read_at > stale.detected_at
+            known.table.stored.revision > stale.revision || confirmed_at > stale.detected_at
         });
         is_usable.then(|| known.table.clone())
     }
 
     /// Caches a shard node's first configuration: the master's, or else the group's copy.
-    async fn load_first(&self) {
+    async fn load_from_master_or_saved_copy(&self) {
         if let Ok(Ok(_)) = timeout(REFRESH_TIMEOUT, self.load()).await {
             return;
         }
@@ -396,11 +424,13 @@ impl<K: Keyspace> Router<K> {
                 configuration,
                 revision: 0,
             });
+
+            // A concurrent load may have reached the master in the meantime.
             let mut known = self.0.known.write();
-            if known.read_at.is_none() {
-                *known = Known {
+            if known.confirmed_at.is_none() {
+                *known = Cache {
                     table: Table::new(stored),
-                    read_at: Some(Instant::now()),
+                    confirmed_at: Some(Instant::now()),
                 };
             }
         }
@@ -433,9 +463,9 @@ impl<K: Keyspace> Router<K> {
 
     /// Returns the newest configuration, or the cached one if the master does not respond.
     pub(crate) async fn newest_known(&self) -> Result<Configuration> {
-        let cached = self.table(None).await?;
+        let cached = self.cached_or_reloaded_table(None).await?;
         let suspect = Some(Stale::detected_now(cached.stored.revision));
-        let table = match timeout(REFRESH_TIMEOUT, self.table(suspect)).await {
+        let table = match timeout(REFRESH_TIMEOUT, self.cached_or_reloaded_table(suspect)).await {
             Ok(Ok(newest)) => newest,
             _ => cached,
         };
@@ -451,10 +481,12 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// Loads and caches the latest configuration.
+    /// Loads and caches the latest configuration. A shard node also saves a new one in its group.
     pub(super) async fn load(&self) -> Result<Arc<Stored>> {
+        // The cache is read before the request is sent. An older response then proves that the
+        // master has gone back in time, and not merely that a concurrent load was faster.
         let cached = self.cached();
-        let requested_at = Some(Instant::now());
+        let requested_at = Instant::now();
         let stored = Arc::new(self.0.master.load(None).await?);
 
         if stored.configuration.partitions.is_empty() {
@@ -463,21 +495,26 @@ impl<K: Keyspace> Router<K> {
         if is_outdated(&stored, &cached) {
             return Err(Error::PutBack);
         }
-        if self.cache(&stored, requested_at) {
+
+        let is_new = self.update_cache(&stored, requested_at);
+        if is_new {
             self.save().boxed().await;
         }
         Ok(stored)
     }
 
     /// Caches a configuration that was the newest at `requested_at`. Returns whether it is new.
-    fn cache(&self, stored: &Arc<Stored>, requested_at: Option<Instant>) -> bool {
-        let Known { table, read_at } = &mut *self.0.known.write();
+    fn update_cache(&self, stored: &Arc<Stored>, requested_at: Instant) -> bool {
+        let Cache {
+            table,
+            confirmed_at,
+        } = &mut *self.0.known.write();
         // A concurrent load may have cached a newer one.
         if is_outdated(stored, &table.stored) {
             return false;
         }
 
-        *read_at = requested_at;
+        *confirmed_at = Some(requested_at);
         let is_new = table.stored != *stored;
         if is_new {
             *table = Table::new(stored.clone());
@@ -486,7 +523,8 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Reloads the configuration, in case an unresponsive group has new URLs or has lost its
-    /// partitions. Keeps the cached one if the master does not respond either.
+    /// partitions. Keeps the cached one if the master does not respond either, and does not wait if
+    /// another task is already reloading.
     async fn refresh(&self) {
         if let Ok(_loading) = self.0.loading.try_lock() {
             let _ = timeout(REFRESH_TIMEOUT, self.load()).await;

@@ -1,8 +1,15 @@
 //! Client IDs and request numbers, by which a write is applied once however often it is sent.
 //!
-//! A group stores a marker for each completed write, and the client's floor: the lowest number that
-//! may still arrive. Markers below the floor are deleted. A client ID begins with its expiry time,
-//! so any server can validate it, and the records of expired clients form one range.
+//! A client numbers its writes from 1. A group stores a *marker* for each write that it applies, so
+//! a retry finds the marker and is not applied again.
+//!
+//! Markers cannot be kept forever, so the client *acknowledges* the number up to which it will send
+//! no write again. If it acknowledges 40, the group may delete the markers up to 40, and then sets
+//! the client's *floor* to 41. A delayed copy of write 38 finds no marker any more, but it is
+//! rejected because its number is below the floor.
+//!
+//! A client ID begins with its expiry time, so any server can validate it, and the records of
+//! expired clients form one range.
 
 use super::backend::{Keyspace, delete, put, value_less_than, when};
 use super::group::Group;
@@ -30,8 +37,10 @@ const UNACKNOWLEDGED_MAX: u64 = 100_000;
 const RANDOM_BITS: u32 = 88;
 /// The TTL of the leases of idempotency keys.
 const LEASE_SECONDS: i64 = 3600;
-/// The age and the number of keys at which such a lease gets no further keys.
+/// The age at which such a lease gets no further keys. Each key thus lasts for at least the rest of
+/// the TTL, which is 50 minutes.
 const LEASE_AGE_MAX: Duration = Duration::from_secs(600);
+/// The number of keys at which such a lease gets no further ones.
 const LEASE_KEYS_MAX: usize = 1000;
 
 /// Returns the wall-clock time since the Unix epoch.
@@ -59,7 +68,9 @@ impl ClientId {
     pub(super) fn check(self) -> Result<()> {
         let expiry = Duration::from_secs((self.0 >> RANDOM_BITS) as u64);
         let now = wall_clock();
-        if (now..now + CLIENT_TTL + CLOCK_SKEW_MAX).contains(&expiry) {
+        // The server that issued the ID may have a clock that is ahead of this one.
+        let latest_expiry = now + CLIENT_TTL + CLOCK_SKEW_MAX;
+        if (now..latest_expiry).contains(&expiry) {
             return Ok(());
         }
         let problem = "the ID has expired or was never issued: call Register for a new one";
@@ -108,6 +119,9 @@ impl FromStr for ClientId {
 }
 
 /// Returns the range of the floors and markers that no server needs any more.
+///
+/// These keys sort by client ID, and thus by expiry time. A server whose clock is behind still
+/// accepts an ID that has expired here, so the range ends [`CLOCK_SKEW_MAX`] in the past.
 pub(super) fn expired_range() -> Range {
     let cutoff_seconds = wall_clock().saturating_sub(CLOCK_SKEW_MAX).as_secs();
     (
@@ -154,8 +168,11 @@ impl RequestId {
         Ok(())
     }
 
-    /// Returns whether this write also prunes its client's markers, as one in 64 does. The number
-    /// is hashed, so that no regular pattern of writes sends all of those to other groups.
+    /// Returns whether this write also prunes its client's markers, as one in 64 does.
+    ///
+    /// A write prunes only in the group that it goes to. If simply every 64th number did, a client
+    /// that alternates between two groups would never prune in one of them. So the number is
+    /// hashed.
     pub(super) fn is_due_to_prune(&self) -> bool {
         // The factor is that of Fibonacci hashing. The shift keeps the top six bits of the product.
         self.acknowledged > 0 && self.number.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 58 == 0
@@ -173,7 +190,9 @@ pub(crate) struct Session {
 
 #[derive(Default)]
 struct Numbers {
+    /// The highest number that has been issued.
     last: u64,
+    /// The numbers whose tickets still exist.
     unfinished: BTreeSet<u64>,
 }
 
@@ -217,7 +236,8 @@ impl Session {
         }
     }
 
-    /// Returns the number up to which all writes have finished.
+    /// Returns the number up to which all writes have finished. If writes 1 to 9 have started and
+    /// only 5 and 8 are unfinished, that is 4.
     pub(crate) fn acknowledged(&self) -> u64 {
         let numbers = self.numbers.lock();
         let first_unfinished = numbers.unfinished.first();
@@ -226,6 +246,9 @@ impl Session {
 }
 
 /// A lease that many markers in one group share.
+///
+/// The marker of a write with an idempotency key has no client to acknowledge it, so it expires
+/// with a lease. Sharing the lease saves a request to the group for nearly every such write.
 #[derive(Default)]
 pub(super) struct SharedLease(tokio::sync::Mutex<Option<Lease>>);
 

@@ -1,12 +1,21 @@
 //! Copies a partition to another group and hands over its fence.
 //!
-//! The source serves the partition while its keys are copied. The writes since the start of the
-//! copy are then replayed from the source's history, in rounds that get shorter. Only for the last
-//! round does the source stop serving, so that pause does not depend on the partition's size.
+//! The *source* is the group that owns the partition, and the *destination* is the one that
+//! receives it. A move takes the change lock of both, and has four steps:
 //!
-//! Several steps here write an empty list of operations. Such a write still changes the group's
-//! change record. It thus checks that this process still has the lock, serves as a heartbeat, and
-//! returns a revision that follows all earlier writes to the group.
+//! 1. Note the source's revision, and copy the keys while the source keeps serving. Each page is
+//!    read at a different revision, so the copy is not consistent yet.
+//! 2. Replay the source's writes since the noted revision, from its history. This takes several
+//!    *rounds*, each of which replays what was written during the one before.
+//! 3. Delete the source's fence, which stops its writes, and replay the last round.
+//! 4. Write the destination's fence.
+//!
+//! Requests pause only from the third step on, so the pause does not depend on the partition's
+//! size. If the source has compacted the history for the second step, the two groups are compared
+//! key by key instead.
+//!
+//! Other processes take over a move when the destination's change record stops changing. So loops
+//! that may only read for a long time send heartbeats to the destination.
 
 use super::backend::{
     Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WRITE_BYTES, WRITE_KEYS, batches, delete, get, get_results,
@@ -65,33 +74,18 @@ pub(super) async fn move_partition<K: Keyspace>(
         clock: clock_key(id),
         lease: SharedLease::default(),
     };
-    let Transfer {
-        source,
-        destination,
-        keys,
-        fence,
-        ..
-    } = &mut transfer;
 
     // If the destination already has its fence, an earlier run has finished the move.
-    let stored_fence = destination.group.read_key(fence).await?;
+    let stored_fence = transfer.destination.group.read_key(&transfer.fence).await?;
     if stored_fence.is_some_and(|stored_fence| stored_fence.value == known.fence_value(number)) {
         return Ok(());
     }
 
-    let mut revision = destination.record.revision;
-    if revision == 0 || source.record.revision != revision {
-        // Either the copy is starting, or the source was restored from a backup since it started.
-        // An earlier move may have left keys behind.
-        destination.clear(keys).await?;
-        revision = source.group.revision().await?;
-        // An interrupted run may already have removed the source's fence.
-        let restore_fence = put(fence, known.fence_value(partition.since), 0);
-        source.write_with(revision, vec![restore_fence]).await?;
-        destination.write_with(revision, Vec::new()).await?;
-    }
-
-    transfer.run(revision).await?;
+    let copy_start = match transfer.resumable_copy_start() {
+        Some(revision) => revision,
+        None => transfer.start_new_copy(known, partition.since).await?,
+    };
+    transfer.copy_and_stop_source(copy_start).await?;
     let start_serving = assign(known, id, number);
     transfer.destination.write(start_serving).await.map(drop)
 }
@@ -104,45 +98,78 @@ fn contains((start, end): &Range, key: &Bytes) -> bool {
 struct Transfer<K> {
     source: ChangeLock<K>,
     destination: ChangeLock<K>,
-    /// The partition's keys, fence and clock.
+    /// The storage range of the partition's data.
     keys: Range,
+    /// The key of the partition's fence.
     fence: Bytes,
+    /// The key of the latest timestamp that the partition has issued.
     clock: Bytes,
     /// The destination's lease for markers that expire.
     lease: SharedLease,
 }
 
 impl<K: Keyspace> Transfer<K> {
-    /// Removes the source's fence and leaves the destination with an exact copy. The copy began at
-    /// the source's `revision`.
-    async fn run(&mut self, mut revision: i64) -> Result<()> {
+    /// Returns the source's revision at which an interrupted run began its copy, or `None` if there
+    /// is no copy to resume.
+    ///
+    /// Both groups record that revision. If they disagree, the run was interrupted between the two
+    /// writes or a group has been restored from a backup, and the copy must start over.
+    fn resumable_copy_start(&self) -> Option<i64> {
+        let revision = self.destination.record.revision;
+        if revision == 0 || self.source.record.revision != revision {
+            return None;
+        }
+        Some(revision)
+    }
+
+    /// Empties the partition's range in the destination, and records the source's current revision
+    /// in both groups. Returns that revision. The source owns the partition under the assignment
+    /// `since`.
+    async fn start_new_copy(&mut self, known: &Configuration, since: u64) -> Result<i64> {
+        // An earlier move may have left keys behind, which would count as already copied.
+        self.destination.clear(&self.keys).await?;
+        let revision = self.source.group.revision().await?;
+
+        // An interrupted run may already have deleted the source's fence. The source gets it back,
+        // so that it serves the partition during the new copy.
+        let restore_fence = put(&self.fence, known.fence_value(since), 0);
+        self.source
+            .write_with_copy_start(revision, vec![restore_fence])
+            .await?;
+        self.destination
+            .write_with_copy_start(revision, Vec::new())
+            .await?;
+        Ok(revision)
+    }
+
+    /// Deletes the source's fence and leaves the destination with an exact copy. The copy began at
+    /// the source's revision `copy_start`.
+    async fn copy_and_stop_source(&mut self, copy_start: i64) -> Result<()> {
         let chunks = self.split_into_chunks().await?;
         for chunk in &chunks {
-            self.copy(chunk).await?;
+            self.copy_rest_of_chunk(chunk).await?;
         }
         self.copy_markers().await?;
 
-        // If the history was compacted during a long copy, the groups are compared instead. The
-        // source keeps serving during the first comparison, so its later writes still have to be
-        // replayed. If that history is missing too, the source stops for a second comparison.
-        for is_last in [false, true] {
-            match self.replay(revision).await {
-                Err(error) if history::is_missing(&error) => {}
-                replayed => return replayed,
-            }
-
-            let next_revision = if is_last {
-                self.stop_source().await?
-            } else {
-                self.source.write(Vec::new()).await?
-            };
-            for chunk in &chunks {
-                self.compare(chunk, revision).await?;
-            }
-            self.copy_markers().await?;
-            revision = next_revision;
+        match self.replay_and_stop_source(copy_start).await {
+            Err(error) if history::is_missing(&error) => {}
+            replayed => return replayed,
         }
-        Ok(())
+
+        // The source has compacted its history during a long copy, so the differences have to be
+        // found by comparing the groups. The source is not stopped for this, so the writes that it
+        // accepts in the meantime still have to be replayed.
+        let comparison_start = self.source.heartbeat().await?;
+        self.reconcile(&chunks, copy_start).await?;
+        match self.replay_and_stop_source(comparison_start).await {
+            Err(error) if history::is_missing(&error) => {}
+            replayed => return replayed,
+        }
+
+        // That history is missing too. With the source stopped, a second comparison leaves nothing
+        // to replay, but requests have to wait until it ends.
+        self.stop_source().await?;
+        self.reconcile(&chunks, comparison_start).await
     }
 
     /// Deletes the source's fence and returns the revision, which follows its last write.
@@ -152,11 +179,11 @@ impl<K: Keyspace> Transfer<K> {
     }
 
     /// Replays the changes after `revision`, and stops the source before the last round.
-    async fn replay(&mut self, revision: i64) -> Result<()> {
+    async fn replay_and_stop_source(&mut self, revision: i64) -> Result<()> {
         let mut history = History::after(self.source.group.clone(), revision);
         for _ in 0..ROUNDS_MAX {
             let started = Instant::now();
-            let end = self.source.write(Vec::new()).await?;
+            let end = self.source.heartbeat().await?;
             self.replay_until(&mut history, end).await?;
             if started.elapsed() < SHORT_ROUND {
                 break;
@@ -167,9 +194,13 @@ impl<K: Keyspace> Transfer<K> {
         self.replay_until(&mut history, end).await
     }
 
-    /// Replays changes up to at least `end`, which must be the revision of a write to the source.
+    /// Replays changes up to at least the revision `end`.
+    ///
+    /// `end` must be the revision of a write by this move to the source. The watch then delivers an
+    /// event at that revision, which shows that the replay has caught up even if clients are idle.
     async fn replay_until(&mut self, history: &mut History<K>, end: i64) -> Result<()> {
         let markers = done_range();
+        // Only the last event of each key is kept, because a transaction may write a key only once.
         let mut changes = BTreeMap::new();
         let mut bytes = 0;
         let mut last_write_at = Instant::now();
@@ -184,7 +215,8 @@ impl<K: Keyspace> Transfer<K> {
                 let key = event.kv.key.clone();
                 let is_data = contains(&self.keys, &key);
                 if !is_data && event.is_deletion {
-                    // The destination prunes its own markers.
+                    // The deletion of a marker is not replayed, because the destination prunes its
+                    // own. But a marker that has not been sent yet no longer needs to be.
                     changes.remove(&key);
                 } else if is_data || key == self.clock || contains(&markers, &key) {
                     bytes += key.len() + event.kv.value.len();
@@ -199,7 +231,7 @@ impl<K: Keyspace> Transfer<K> {
                 bytes = 0;
                 last_write_at = Instant::now();
             } else if last_write_at.elapsed() > HEARTBEAT_INTERVAL {
-                self.destination.write(Vec::new()).await?;
+                self.destination.heartbeat().await?;
                 last_write_at = Instant::now();
             }
         }
@@ -214,9 +246,12 @@ impl<K: Keyspace> Transfer<K> {
             operations.push(if is_deletion {
                 delete(&kv.key, &Bytes::new())
             } else if kv.key == self.clock || is_floor_key(&kv.key) {
+                // These must never go back. A client that also writes to the destination may
+                // already have a higher floor there.
                 raise(&kv.key, kv.value)
             } else if kv.lease != 0 && kv.key >= *data_end {
-                // This is a marker that expires. Its lease exists only in the source.
+                // Markers sort after all data, so this is a marker that expires. Its lease exists
+                // only in the source, so it gets one of the destination.
                 let lease = self.lease.get(&self.destination.group).await?;
                 put(&kv.key, kv.value, lease)
             } else {
@@ -237,8 +272,11 @@ impl<K: Keyspace> Transfer<K> {
         self.apply(events).await
     }
 
-    /// Cuts the keys into chunks of one page each, because etcd walks all keys to the end of the
-    /// range for every page.
+    /// Cuts the partition's range into chunks, each of which now holds at most one page of keys.
+    ///
+    /// To report a count, etcd walks all keys to the end of the requested range, whatever the
+    /// limit. Reading a million keys in pages of a thousand would thus walk 500 million. A request
+    /// that ends with its chunk walks only that chunk.
     async fn split_into_chunks(&mut self) -> Result<Vec<Range>> {
         let (mut start, end) = self.keys.clone();
         let mut chunks = Vec::new();
@@ -246,7 +284,8 @@ impl<K: Keyspace> Transfer<K> {
         loop {
             let request = keys_only(&page_start, &end, CHUNKS_PER_READ * PAGE_KEYS);
             let page = self.source.group.read(request).await?;
-            self.destination.write(Vec::new()).await?;
+            self.destination.heartbeat().await?;
+
             for chunk_start in page.kvs.iter().step_by(PAGE_KEYS as usize).skip(1) {
                 chunks.push((start, chunk_start.key.clone()));
                 start = chunk_start.key.clone();
@@ -260,17 +299,19 @@ impl<K: Keyspace> Transfer<K> {
         Ok(chunks)
     }
 
-    /// Copies a chunk, resuming after the last key that the destination has.
-    async fn copy(&mut self, (start, end): &Range) -> Result<()> {
+    /// Copies the keys of a chunk that follow the last one that the destination has. Keys are
+    /// copied in order, so an interrupted run has already copied those before it.
+    async fn copy_rest_of_chunk(&mut self, (start, end): &Range) -> Result<()> {
         let mut next = start.clone();
-        // Page forward, because etcd reads a whole range to find its last key.
+        // The last key is found by paging forward, because etcd would read the whole range at once
+        // for a request in descending order.
         loop {
             let request = keys_only(&next, end, PAGE_KEYS);
             let Some(last) = self.destination.group.read(request).await?.kvs.pop() else {
                 return self.copy_range(next, end).await;
             };
             next = successor(&last.key);
-            self.destination.write(Vec::new()).await?;
+            self.destination.heartbeat().await?;
         }
     }
 
@@ -300,8 +341,16 @@ impl<K: Keyspace> Transfer<K> {
         self.put_all(Vec::from_iter(clock)).await
     }
 
+    /// Gives the destination the source's changes after `revision`, without reading its history.
+    async fn reconcile(&mut self, chunks: &[Range], revision: i64) -> Result<()> {
+        for chunk in chunks {
+            self.reconcile_chunk(chunk, revision).await?;
+        }
+        self.copy_markers().await
+    }
+
     /// Copies the keys of a chunk that were written after `revision`, and removes the deleted ones.
-    async fn compare(&mut self, (start, end): &Range, revision: i64) -> Result<()> {
+    async fn reconcile_chunk(&mut self, (start, end): &Range, revision: i64) -> Result<()> {
         let mut next = Some(start.clone());
         while let Some(start) = next.take() {
             let request = keys_only(&start, end, PAGE_KEYS);
@@ -312,6 +361,8 @@ impl<K: Keyspace> Transfer<K> {
                 next = Some(successor(&last.key));
             }
 
+            // The page lists all of the source's keys in this range. Any other key that the
+            // destination has there has been deleted from the source.
             let covered = (start, next.clone().unwrap_or_else(|| end.clone()));
             let present = page.kvs.iter().map(|kv| kv.key.clone()).collect();
             self.delete_others(covered, &present).await?;
@@ -339,7 +390,7 @@ impl<K: Keyspace> Transfer<K> {
             let page = self.destination.group.read(request).await?;
             let surplus = page.kvs.iter().filter(|kv| !kept.contains(&kv.key));
             let deletes = surplus.map(|kv| delete(&kv.key, &Bytes::new())).collect();
-            self.destination.write(Vec::new()).await?;
+            self.destination.heartbeat().await?;
             self.destination.write_all(deletes).await?;
             match page.kvs.last() {
                 Some(last) if page.more => start = successor(&last.key),
