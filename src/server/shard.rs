@@ -31,8 +31,8 @@ const CONTROL_CONNECTIONS_MAX: usize = 64;
 const GROUP_CONNECTIONS: usize = 1024;
 /// The longest delay between a node's attempts to register.
 const REGISTER_DELAY_MS: u64 = 1000;
-/// How often a node must find itself registered. Another member that registers at the same time may
-/// overwrite the first entry.
+/// How many times a node must find itself registered before it stops checking. Once is not enough,
+/// because another member that registers at the same time may overwrite the group's URLs.
 const CONFIRMATIONS: usize = 3;
 /// How often a node warns that it cannot register.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
@@ -46,6 +46,8 @@ pub(super) struct Service {
 }
 
 impl Service {
+    /// Starts the control plane on the listeners `control`, if there are any, and the background
+    /// tasks. The caller serves `api`. A node passes its `keyspace`, and a gateway has none.
     fn start(
         router: Router<Remote>,
         master: ClientArgs,
@@ -78,6 +80,8 @@ impl Service {
             service.tasks.spawn(serving);
         }
 
+        // Credentials for this service are of no use if a client can reach the same keys through
+        // the etcd API of a group.
         if is_protected {
             let warning = open_keyspaces::warn_forever(router, master);
             service.tasks.spawn(warning);
@@ -107,6 +111,7 @@ impl Service {
 /// send them in the clear.
 fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str) {
     for url in urls.iter().chain(&settings.control_url) {
+        // The question is who can reach the address, so the scheme is left out of it.
         let url_without_tls = HostUrl {
             tls: false,
             ..url.clone()
@@ -177,7 +182,9 @@ pub(crate) async fn serve_gateway(
     if timeout(SHUTDOWN_GRACE, serving).await.is_err() {
         tracing::warn!("shutdown grace period expired; aborting in-flight requests");
     }
-    // Markers that remain are deleted when they expire.
+
+    // This deletes the markers of the gateway's own writes. If it times out, the rest are deleted
+    // when they expire.
     let _ = timeout(SHUTDOWN_GRACE, router.close()).await;
     Ok(())
 }
@@ -250,12 +257,14 @@ async fn register(operator: Operator<Remote>, instance: Instance, own_urls: Vec<
             .flat_map(|member| member.client_ur_ls)
             .collect();
         match operator.register(&own_urls, urls).await {
+            // The configuration needed no change.
             Ok(true) => {
                 if confirmed == 0 {
                     tracing::info!("this server is registered with the shard master");
                 }
                 confirmed += 1;
             }
+            // This node has just changed the configuration, which the next round confirms.
             Ok(false) => continue,
             Err(shard::Error::NoSuchGroup(group)) => {
                 tracing::warn!(

@@ -3,6 +3,11 @@
 //! A server without `--instance-from` would give all tenants one keyspace, and a server with another
 //! rule would give them each other's. So a server serves clients only while it agrees with the
 //! record, which is in its own instance.
+//!
+//! The first server to start writes the record from its settings. To change the rule, an operator
+//! gives the new one together with `--instance-from-change N`, where `N` is one more than the
+//! number of changes so far. A plain switch could be left in the settings, and would then also
+//! approve the next mistake. A number is valid only once.
 
 use crate::api::tenant::{KAMAJI, Rule};
 use crate::error::{Error, Result};
@@ -18,7 +23,7 @@ use std::pin::pin;
 
 /// The rule of a cluster without tenants.
 const NONE: &str = "none";
-/// The rule of a cluster whose tenants are from a release without the record.
+/// The rule of a cluster that has tenants, but no record of how they were selected.
 const UNKNOWN: &str = "unknown";
 /// Attempts to write the record while other servers do.
 const ATTEMPTS_MAX: u32 = 10;
@@ -75,30 +80,41 @@ impl Wish {
     }
 }
 
+/// What a starting server does about the record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Decision {
+    /// The record agrees with the settings.
     Serve,
+    /// The server stores this record, and then serves.
     Write(Record),
     /// The server disagrees with this record.
     Refuse(Record),
 }
 
-/// Decides what a starting server does. Releases up to 0.3.0 and snapshots leave no record, so
-/// `has_only_tenants` says whether all keys are in other instances.
+/// Decides what a starting server does.
+///
+/// Releases up to 0.3.0 wrote no record, and a snapshot does not contain it. So a cluster without a
+/// record may still have tenants. `has_only_tenants` is the sign of that: clients have written to
+/// other instances, but never to the server's own.
 fn decide(stored: Option<Record>, wish: &Wish, has_only_tenants: bool) -> Decision {
     let from_settings = |changes| Record {
         changes,
         rule: wish.rule().to_owned(),
     };
+
+    // A server whose clients can present certificates, on data that only tenants have written, has
+    // probably lost its `--instance-from`. It must not record that there are no tenants.
+    let may_have_lost_rule = wish.rule.is_none() && wish.has_tls && has_only_tenants;
     let record = match stored {
         Some(record) => record,
-        None if wish.rule.is_none() && wish.has_tls && has_only_tenants => Record {
+        None if may_have_lost_rule => Record {
             changes: 0,
             rule: UNKNOWN.to_owned(),
         },
         None => return Decision::Write(from_settings(0)),
     };
 
+    // There is nothing to compare a rule with, so the first server that has one is trusted.
     if record.rule == UNKNOWN && wish.rule.is_some() {
         return Decision::Write(from_settings(record.changes));
     }
@@ -199,7 +215,8 @@ pub(super) async fn agrees_locally(own: &Instance, wish: &Wish) -> Result<bool> 
     Ok(decide(stored, wish, false) == Decision::Serve)
 }
 
-/// Gives the restored instance `own` the record that the archive of its tenants has, if any.
+/// Gives the restored instance `own` the record that the archive of its tenants has. If the archive
+/// has none, the record says that there are tenants, with an unknown rule.
 #[cfg(feature = "backup")]
 pub(super) async fn restore(
     store: &crate::store::Store,
@@ -222,10 +239,16 @@ pub(super) async fn restore(
     Ok(store.apply(batch).await?)
 }
 
-/// Returns whether clients have written only to other instances. On FoundationDB, those may belong
-/// to other clusters.
+/// Returns whether clients have written to other instances, but never to `own`.
 async fn has_only_tenants(own: &Instance) -> Result<bool> {
-    if own.state().revision > 1 || !own.store().is_on_disk() {
+    // A new instance starts at revision 1.
+    if own.state().revision > 1 {
+        return Ok(false);
+    }
+
+    // A store on this server's disk belongs to one cluster. On FoundationDB, the other instances
+    // may be unrelated clusters, and are no sign of tenants.
+    if !own.store().is_on_disk() {
         return Ok(false);
     }
 
@@ -237,7 +260,8 @@ async fn has_only_tenants(own: &Instance) -> Result<bool> {
     Ok(written_names.any(|name| name != own.name() && replace::original_of(name).is_none()))
 }
 
-/// Completes with the reason once another server has changed the record.
+/// Completes with the reason to stop serving once another server has changed the rule. Never
+/// completes if no other server shares the store.
 pub(super) async fn changed(own: &Instance, wish: &Wish) -> String {
     if own.store().is_shared() {
         let mut records = pin!(follow_record(own.store().clone(), own.layout().meta(META)));

@@ -132,10 +132,10 @@ impl<K: Keyspace> Operator<K> {
     /// Gives a group new fences if the last change that it saw, number `last_seen`, was canceled.
     ///
     /// Suppose that move 7 deletes the source's fence, and then the source goes down. Canceling the
-    /// move stores configuration 8, with a [`Task::Keep`] that should give the fence back. That task
-    /// is canceled too, so that it does not block other changes. When the group returns, the last
-    /// change that it saw is 7, or 8 if the task had already taken its lock. So the task is searched
-    /// for in configuration `last_seen` and in the next one.
+    /// move stores configuration 8, with a [`Task::Keep`] that should give the fence back. That
+    /// task is canceled too, so that it does not block other changes. When the group returns, the
+    /// last change that it saw is 7, or 8 if the task had already taken its lock. So the task is
+    /// searched for in configuration `last_seen` and in the next one.
     ///
     /// If neither has it, the fence is missing for an unknown reason, and nothing is done.
     async fn complete_missed_cancellation(

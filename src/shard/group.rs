@@ -55,8 +55,8 @@ impl<K: Keyspace> Group<K> {
     /// `expected` when the range was read.
     ///
     /// Suppose that the range is read at revision 50. If a read at 50 or later finds the expected
-    /// fence with a mod revision of at most 50, the fence was in place at 50. With a mod revision of
-    /// 52, the partition may have arrived only after the range was read.
+    /// fence with a mod revision of at most 50, the fence was in place at 50. With a mod revision
+    /// of 52, the partition may have arrived only after the range was read.
     ///
     /// On a shard node, and for a page of a long range, this is much cheaper than one transaction.
     pub async fn attempt_fenced(

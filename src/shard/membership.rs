@@ -153,7 +153,8 @@ impl<K: Keyspace> Operator<K> {
             let group = self.0.group(&known, name)?;
             let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
             // A group that does not respond in time, or has no record, is skipped. The master is
-            // read again, because a change that has started in the meantime also has a later number.
+            // read again, because a change that has started in the meantime also has a later
+            // number.
             if let Ok(Ok(Some(record))) = result
                 && Record::read(&record.value)?.number > known.number
                 && self.configuration(None).await? == known

@@ -460,10 +460,10 @@ impl<K: Keyspace> Operator<K> {
         let mut lock = self.lock(known, &known.find(from)?.0.group, number).await?;
         lock.write(fences).await?;
 
-        // Each partition has a clock, from which its writes get increasing timestamps. If `from` has
-        // reached 900 and `to` only 500, the next write to a key that changes partitions could get
-        // a lower timestamp than its last one. So the clock of `to` is raised to 900. The clock of
-        // `from` cannot advance meanwhile: no write passes the new fences until the next
+        // Each partition has a clock, from which its writes get increasing timestamps. If `from`
+        // has reached 900 and `to` only 500, the next write to a key that changes partitions could
+        // get a lower timestamp than its last one. So the clock of `to` is raised to 900. The clock
+        // of `from` cannot advance meanwhile: no write passes the new fences until the next
         // configuration names them.
         if let Some(clock) = lock.group.read_key(&clock_key(from)).await? {
             lock.write(vec![raise(&clock_key(to), clock.value)]).await?;

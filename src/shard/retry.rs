@@ -54,9 +54,9 @@ impl Retry {
         }
     }
 
-    /// Records that the configuration at `revision` did not match a fence, and fails if the deadline
-    /// has passed. The first retry is immediate, because reloading the configuration may be enough.
-    /// Before later ones this sleeps, because a change is probably under way.
+    /// Records that the configuration at `revision` did not match a fence, and fails if the
+    /// deadline has passed. The first retry is immediate, because reloading the configuration may
+    /// be enough. Before later ones this sleeps, because a change is probably under way.
     pub(super) async fn fenced(&mut self, revision: i64) -> Result<()> {
         let is_repeated = self.stale.is_some();
         self.stale = Some(Stale::detected_now(revision));

@@ -224,8 +224,8 @@ impl<K: Keyspace> Router<K> {
         })
     }
 
-    /// Returns a number for a write whose caller has none. Starts a new session if there is none, or
-    /// if the current one is too close to its expiry.
+    /// Returns a number for a write whose caller has none. Starts a new session if there is none,
+    /// or if the current one is too close to its expiry.
     pub(super) fn ticket(&self) -> Ticket {
         let mut current = self.0.session.lock();
         let session = current.take().filter(|session| session.is_fresh());

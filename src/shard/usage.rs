@@ -84,6 +84,8 @@ impl<K: Keyspace> Operator<K> {
             let group = self.0.group(known, &partition.group)?;
             group.probe().await?;
 
+            // The count also fixes the revision for all later pages. The fence proves that the
+            // group owned the partition at that revision.
             let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
             let count = RangeRequest {
                 count_only: true,
@@ -114,6 +116,8 @@ impl<K: Keyspace> Operator<K> {
                 });
             }
 
+            // The fence was not in place. That usually means a change, but the group may also have
+            // lost its data.
             self.0.fail_if_lost(&stored, &group.name).await?;
             retry.fenced(stored.revision).await?;
         }
@@ -180,7 +184,8 @@ impl<K: Keyspace> Operator<K> {
         usages
     }
 
-    /// Does not wait for a partition without a fence, so that a stuck change can be inspected.
+    /// Measures a partition, or returns `None` if its group lacks the fence. This does not wait for
+    /// the fence, so that a stuck change can be inspected.
     async fn usage_if_served(
         &self,
         known: &Configuration,

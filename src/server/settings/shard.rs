@@ -76,9 +76,10 @@ pub(super) struct ShardArgs {
     shard_snapshot_dir: Option<String>,
 }
 
-/// The settings of the APIs, before their files are read.
+/// The settings that gateways and shard nodes share, before their files are read.
 pub(crate) struct ServiceFlags<'a> {
-    /// What precedes the name of each flag, after its two dashes.
+    /// The prefix of the flags' names in errors: `shard-` on a node, as in `--shard-auth-file`, and
+    /// empty on a gateway.
     pub(crate) prefix: &'static str,
     pub(crate) auth_file: Option<&'a Path>,
     pub(crate) allowed_hosts: Option<&'a str>,
@@ -89,15 +90,16 @@ pub(crate) struct ServiceFlags<'a> {
     pub(crate) tls: Option<tls::Options>,
 }
 
-/// The validated settings of the APIs.
+/// The validated settings that gateways and shard nodes share.
 #[derive(Clone)]
 pub(crate) struct ServiceSettings {
+    /// The clients from the auth file, or `None` if there is no such file.
     pub(crate) clients: Option<Arc<Clients>>,
     /// The lowercase host names that REST requests may use, apart from `localhost`.
     pub(crate) hosts: Allowed,
     pub(crate) pipeline: Pipeline,
     pub(crate) control_url: Option<HostUrl>,
-    /// A canonical path.
+    /// The canonical path of the directory for the control plane's snapshot files.
     pub(crate) snapshot_dir: Option<PathBuf>,
     pub(crate) tls: Option<tls::Options>,
 }
@@ -112,7 +114,7 @@ impl ServiceSettings {
 }
 
 impl ServiceFlags<'_> {
-    /// Reads the files and checks that the settings fit together.
+    /// Reads the files, checks that the settings fit together, and creates the snapshot directory.
     pub(crate) fn validate(self) -> Result<ServiceSettings, UsageError> {
         let prefix = self.prefix;
         let invalid = |flag: &str, path: &Path, problem: &dyn Display| {
@@ -123,12 +125,11 @@ impl ServiceFlags<'_> {
         if let Some(path) = self.auth_file {
             let parsed: Clients =
                 read_yaml(path).map_err(|error| invalid("auth-file", path, &error))?;
-            if parsed.has_names()
-                && self
-                    .tls
-                    .as_ref()
-                    .is_none_or(|tls| tls.authorities.is_none())
-            {
+            let verifies_certificates = self
+                .tls
+                .as_ref()
+                .is_some_and(|tls| tls.authorities.is_some());
+            if parsed.has_names() && !verifies_certificates {
                 let problem = "common-name needs an https URL and --trusted-ca-file";
                 return Err(invalid("auth-file", path, &problem));
             }

@@ -10,7 +10,7 @@ use crate::error::UsageError;
 use crate::store::local::CERTIFICATES;
 use std::path::PathBuf;
 
-/// Copied from etcd.
+/// The error for an https metrics URL without a certificate, in etcd's words.
 const NO_METRICS_CERTIFICATE: &str =
     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 
@@ -41,18 +41,7 @@ pub(super) fn tls_files(
     let auto_tls = if_enabled("auto-tls")?;
 
     let Some(encrypted) = encrypted else {
-        let issued = match side {
-            Side::Client => &CLIENT_ISSUED[..],
-            Side::Peer => &PEER_ISSUED[..],
-        };
-        let issued = issued.iter().map(|key| layers.get(key));
-        let issued = issued.filter(|setting| !setting.text.is_empty());
-        for setting in issued.chain(cert_auth).chain(auto_tls) {
-            tracing::warn!(
-                setting = setting.key,
-                "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
-            );
-        }
+        warn_of_ignored_settings(layers, side, cert_auth, auto_tls);
         return Ok(None);
     };
 
@@ -87,13 +76,37 @@ pub(super) fn tls_files(
     }
 }
 
+/// Warns about each TLS setting of a side that has no https URL. `cert_auth` and `auto_tls` are
+/// those two switches, if they are turned on.
+fn warn_of_ignored_settings(
+    layers: &Layers,
+    side: Side,
+    cert_auth: Option<&Setting>,
+    auto_tls: Option<&Setting>,
+) {
+    let issued = match side {
+        Side::Client => &CLIENT_ISSUED[..],
+        Side::Peer => &PEER_ISSUED[..],
+    };
+    let issued = issued.iter().map(|key| layers.get(key));
+    let issued = issued.filter(|setting| !setting.text.is_empty());
+    for setting in issued.chain(cert_auth).chain(auto_tls) {
+        tracing::warn!(
+            setting = setting.key,
+            "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
+        );
+    }
+}
+
 /// Returns the options that restrict accepted certificates, TLS versions and ciphers.
 fn restrictions(
     layers: &Layers,
     prefix: &str,
     requires_certificate: bool,
 ) -> Result<tls::Options, UsageError> {
-    let side_prefix = if prefix.is_empty() { "client-" } else { prefix };
+    // Unlike other client settings, these have a prefix: `client-crl-file` matches `peer-crl-file`.
+    let is_peer = !prefix.is_empty();
+    let side_prefix = if is_peer { prefix } else { "client-" };
     let list = |key: &str| -> Result<Vec<String>, UsageError> {
         let setting = layers.get(key);
         if !setting.text.is_empty() && !requires_certificate {
@@ -105,6 +118,7 @@ fn restrictions(
         Ok(names.map(str::to_owned).collect())
     };
 
+    // This setting is one path and no list, so any commas in it are put back.
     let revoked = list(&format!("{side_prefix}crl-file"))?.join(",");
     let mut options = tls::Options {
         revoked: Some(revoked)
@@ -115,7 +129,9 @@ fn restrictions(
         ciphers: ciphers(layers)?,
         ..tls::Options::default()
     };
-    if !prefix.is_empty() {
+
+    // By default, a peer's certificate must be valid for the address that it connects from.
+    if is_peer {
         let skip = layers.get(&format!("{prefix}skip-client-san-verification"));
         options.is_for_caller = !parse(skip, str::parse::<bool>)?;
     }

@@ -3,6 +3,12 @@
 //! The keyspace is copied from etcd's database to a subdirectory, which is used from then on.
 //! etcd's files are moved aside unchanged, so that a rollback is possible (ADR 15).
 //!
+//! etcd's data has two parts. Its *database* (`member/snap/db`) holds the keys, and the index of
+//! the last Raft entry that was applied to them. Its write-ahead log, or *WAL* (`member/wal`), may
+//! have later entries. A takeover copies the database and then applies those entries.
+//!
+//! [`resolve_data_dir`] is the entry point at every start. The submodules are:
+//!
 //! - `wal`: reads etcd's write-ahead log.
 //! - `verify`: checks that log for `kvtool check`.
 //! - `replay`: applies the entries of that log that etcd's database lacks.
@@ -58,21 +64,27 @@ const OWN_NEW: &str = "kvtool.new";
 /// The file in kvtool's directory that records etcd's position at the takeover. It exists until
 /// etcd's files have been moved aside.
 const PROGRESS: &str = "ETCD";
-/// The empty file that replaces [`PROGRESS`] then.
+/// The empty file that replaces [`PROGRESS`] once etcd's files have been moved aside.
 const TAKEN_OVER: &str = "TAKEN_OVER";
 /// The bucket of etcd's database that holds all key versions.
 const KEYS: &str = "key";
-/// The buckets with the members and with the metadata.
+/// The bucket that lists the cluster's members.
 const MEMBERS: &str = "members";
+/// The bucket with etcd's metadata.
 const META: &str = "meta";
 /// The key in [`META`] with the index of the last Raft entry that the database has applied.
 const APPLIED: &[u8] = b"consistent_index";
 
 /// Why etcd's data may lack writes that clients have seen.
+///
+/// If a client has seen revision 900 and the data ends at 800, new writes would reuse the revisions
+/// in between, and a watch that resumes from 900 would miss them. So the copy records the loss, and
+/// the revision is raised when the instance is first opened.
 enum Loss {
-    /// It was restored with this bump, and no cluster has used it since.
+    /// `etcdutl snapshot restore --bump-revision` has added this amount to the revision, and no
+    /// cluster has used the data since.
     Bumped(i64),
-    /// `--force-new-cluster` removes other members.
+    /// `--force-new-cluster` removes other members, which may have had later writes.
     Forced,
 }
 
@@ -108,6 +120,7 @@ impl Loss {
 /// etcd, the stored membership overrides the flags from then on.
 ///
 /// - If kvtool has a store there already, that store is used, unless etcd's files differ from it.
+///   Files that differ replace the store if they are a fresh restore, and are an error otherwise.
 /// - If there is only etcd's data, it is taken over.
 /// - If there is neither, a new store goes there, or in a subdirectory if it has unrelated files.
 pub(crate) async fn resolve_data_dir(
@@ -130,6 +143,8 @@ pub(crate) async fn resolve_data_dir(
                 replace::restrict_access(data_dir);
                 return Ok(store);
             }
+            // An operator who follows etcd's restore runbook replaces `member`, and expects the
+            // backup to be served. That intent is clear only if there was a `member` to replace.
             Neighbor::Different if restored::is_in(data_dir, wal_dir) => ensure!(
                 replace::had_member(&store),
                 "{0} holds a restored backup, and a script may have restored it only because that \
@@ -177,7 +192,9 @@ fn directory_for_new_store(data_dir: &Path) -> Result<PathBuf> {
         );
     }
 
-    // Never start a new store next to the remains of a keyspace, or a link to an unmounted one.
+    // A subdirectory is used only to keep clear of unrelated files. It must not be used next to the
+    // remains of a keyspace, or a link to an unmounted one, where it would hide that data is
+    // missing.
     let mut remains = [FORMAT, LOCK, MEMBER].into_iter();
     let is_used = remains.any(|name| data_dir.join(name).symlink_metadata().is_ok());
     if data_dir.is_dir()
@@ -268,25 +285,18 @@ async fn take_over(
     let cluster = if is_to_be_alone {
         single_member
     } else if single_member.is_some() && is_restored_cluster {
+        // The store uses Raft, and each member of a fresh restore has all the data. So each takes
+        // over its own directory, and together they form the restored cluster.
         Some(restored::cluster(&database, &etcd_log, instance).await?)
     } else {
         check_alone(&database, &etcd_log, &unapplied)?;
         single_member
     };
-    let term = match &cluster {
-        // Such a cluster has a new ID, and a member with a later term would disturb its leader.
-        Some((_, cluster)) if cluster.members.len() > 1 => 0,
-        _ if etcd_log.is_restored() || is_to_be_alone => etcd_log.term.max(recovery_term()),
-        _ => etcd_log.term,
-    };
+    let term = first_term(cluster.as_ref(), &etcd_log, is_to_be_alone);
     let progress = progress_of(&etcd_log, separate_wal_dir)?;
 
     let copy_dir = data_dir.join(OWN_NEW);
-    if let Err(error) = fs::remove_dir_all(&copy_dir)
-        && error.kind() != ErrorKind::NotFound
-    {
-        return Err(error.into());
-    }
+    remove_interrupted_copy(&copy_dir)?;
     tracing::info!(bytes, "reading the etcd database");
     check_space_in(data_dir, &database, bytes).await?;
 
@@ -314,6 +324,32 @@ async fn take_over(
     Ok(())
 }
 
+/// Returns the Raft term in which the copy starts as a member of `cluster`.
+///
+/// Clients such as Patroni ignore a server whose term is below one that they have seen. So a single
+/// member continues from etcd's term. After a restore or `--force-new-cluster`, the previous
+/// cluster may have reached a higher term than this WAL shows, so one is derived from the clock.
+fn first_term(cluster: Option<&(u64, Members)>, etcd_log: &Log, is_to_be_alone: bool) -> u64 {
+    // A restored cluster of several members has a new ID. Its members start at different times, and
+    // one that took a later term from the clock would disturb the leader.
+    if cluster.is_some_and(|(_, membership)| membership.members.len() > 1) {
+        return 0;
+    }
+
+    if etcd_log.is_restored() || is_to_be_alone {
+        return etcd_log.term.max(recovery_term());
+    }
+    etcd_log.term
+}
+
+/// Deletes what an interrupted takeover has left in `copy_dir`, if anything.
+fn remove_interrupted_copy(copy_dir: &Path) -> Result<()> {
+    match fs::remove_dir_all(copy_dir) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
 /// Fails if kvtool's subdirectory of `data_dir` exists without a store. It was emptied or its disk
 /// is not mounted, and its data may have been newer than etcd's.
 fn check_not_emptied(data_dir: &Path) -> Result<()> {
@@ -330,8 +366,9 @@ fn check_not_emptied(data_dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Reads the WAL of the etcd in `data_dir`, from `separate_wal_dir` if it is elsewhere. The file of
-/// `database` has `bytes`, and it has applied the entry `applied`.
+/// Reads the WAL of the etcd in `data_dir`, from `separate_wal_dir` if it is elsewhere, and checks
+/// that it may be applied to `database`. `bytes` is the size of the database file, and `applied` is
+/// the index of the last entry in the database.
 fn read_wal(
     data_dir: &Path,
     separate_wal_dir: Option<&Path>,
@@ -484,9 +521,9 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
         return Ok(None);
     }
 
+    // A backup job may have copied the database to a place with an unrelated directory named
+    // `kvtool`. So that directory counts only if it has the files that a takeover writes.
     let takeover_dir = database.with_file_name("../..").join(TAKEOVER_DIR);
-    // Next to a copied database, a directory with this name may be unrelated, so check the marker
-    // file.
     if was_taken_over(&takeover_dir) {
         bail!(
             "the etcd of {} was taken over, and newer writes are in {}: take a snapshot of \
@@ -509,7 +546,7 @@ pub(crate) fn hold_stopped(database: &Path) -> Result<Option<File>> {
 
     let check = || -> Result<_> {
         let file = File::open(database)?;
-        // Several members may be restored from it at once.
+        // The lock is shared, because several members may be restored from this file at once.
         lock(&file, FlockOperation::NonBlockingLockShared)?;
         let bytes = file.metadata()?.len();
         let opened = Database::open(file.try_clone()?, bytes).map_err(Error::from)?;
@@ -548,7 +585,10 @@ pub(crate) fn unapplied_entries(path: &Path, database: &Database) -> Result<u64>
     }
 
     let applied = meta_number(database, APPLIED)?;
-    Ok(Log::read(&wal_dir, u64::MAX)?.last.saturating_sub(applied))
+    // Only the last index is needed. With `u64::MAX` as the applied index, no entry is kept in
+    // memory.
+    let log = Log::read(&wal_dir, u64::MAX)?;
+    Ok(log.last.saturating_sub(applied))
 }
 
 /// Returns the member IDs in the database.

@@ -1,4 +1,12 @@
 //! Finds out whether etcd's files in a data directory hold anything that kvtool's data lacks.
+//!
+//! Suppose that an operator rolls back to etcd after a takeover, and later starts kvtool again.
+//! Serving kvtool's old data would silently drop everything that etcd has written in between. So
+//! kvtool records the state of etcd's files when its data takes their place, and compares them with
+//! that record at each start:
+//!
+//! - A takeover records etcd's position, as a [`Progress`].
+//! - A restore of a snapshot next to etcd's files records a digest of etcd's database.
 
 use super::wal::Log;
 use super::{APPLIED, LOG, MEMBER, PROGRESS, TAKEN_OVER, meta_number, restored};
@@ -16,8 +24,8 @@ use std::path::{Path, PathBuf};
 /// The file that marks a restored keyspace. It contains the [restore ID](restore_id) and, if the
 /// keyspace replaces an etcd, the digest of that etcd's database when the restore began.
 pub(super) const RESTORED: &str = "RESTORED";
-/// Covers the two meta pages of etcd's database, one of which changes with every write transaction.
-/// Pages have the machine's page size, at most 64 KiB.
+/// How much of etcd's database goes into its digest. This covers the two meta pages, one of which
+/// changes with every write transaction. Pages have the machine's page size, at most 64 KiB.
 const HEAD_BYTES: u64 = 128 << 10;
 
 /// How etcd's files relate to kvtool's data in the same data directory.
@@ -58,19 +66,15 @@ fn compare(data_dir: &Path, store: &Path) -> Result<Neighbor> {
         }
         database => database?,
     };
+    // A takeover always uses the subdirectory, so this store was not copied from etcd's files.
     if store == data_dir {
         return Ok(Neighbor::Different);
     }
 
     let progress_path = store.join(PROGRESS);
     let contents = match fs::read(&progress_path) {
-        // There is no record of etcd's position, because its files were moved aside or a snapshot
-        // was restored next to them. After the move, any database in their place is a new one.
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            if store.join(TAKEN_OVER).exists() || has_written_since(store)? {
-                return Ok(Neighbor::Different);
-            }
-            return Ok(Neighbor::Copied);
+            return compare_without_position(store);
         }
         contents => contents.with_context(|| format!("cannot read {}", progress_path.display()))?,
     };
@@ -80,12 +84,24 @@ fn compare(data_dir: &Path, store: &Path) -> Result<Neighbor> {
         return Ok(Neighbor::Different);
     }
 
-    // All restores for the same members have the same position, so only the time tells them
-    // apart. Copying the whole directory can change it too.
+    // The position is unchanged. But every restore for the same members has the same position,
+    // whatever its keys. If the takeover was of a restore and this is one too, only a database that
+    // is newer than the record suggests a second restore. That is no proof, because copying the
+    // whole directory can change the times too.
     let is_newer = database.modified()? > fs::metadata(&progress_path)?.modified()?;
     let log = data_dir.join(LOG).join(&at_takeover.log);
     if is_newer && restored::is_in(data_dir, log.parent()) {
         return Ok(Neighbor::Uncertain);
+    }
+    Ok(Neighbor::Copied)
+}
+
+/// Compares etcd's database with a `store` that has no record of etcd's position. Either a takeover
+/// has finished moving etcd's files aside, or a snapshot was restored next to them.
+fn compare_without_position(store: &Path) -> Result<Neighbor> {
+    // Once etcd's files have been moved aside, any database in their place is a new one.
+    if store.join(TAKEN_OVER).exists() || has_written_since_restore(store)? {
+        return Ok(Neighbor::Different);
     }
     Ok(Neighbor::Copied)
 }
@@ -181,7 +197,7 @@ pub(crate) fn restore_id(store: &Path) -> Result<Option<u64>> {
 
 /// Returns whether the etcd next to `store` has written to its database, as it does on every start,
 /// since the restore. Also returns true if there is an etcd but no restore.
-fn has_written_since(store: &Path) -> Result<bool> {
+fn has_written_since_restore(store: &Path) -> Result<bool> {
     let Some(etcd) = etcd_digest(store)? else {
         return Ok(false);
     };

@@ -3,6 +3,10 @@
 //! etcd's runbooks and backup jobs work on the subdirectory `member`. After a takeover, its files
 //! are moved aside, so that a job fails instead of copying an outdated database. kvtool's data is
 //! moved aside when a runbook has replaced or removed the member.
+//!
+//! A missing `member` has dangers of its own: etcd would start with no keys, and scripts would
+//! conclude that the disk was lost. So kvtool keeps a `member` directory that holds only a
+//! *placeholder* file.
 
 use super::neighbor::{RESTORED, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER};
@@ -35,8 +39,8 @@ data from before a takeover, which lacks all later writes, run this in the data 
 /// The empty file in a store that shows that `member` has existed beside it.
 const HAD_MEMBER: &str = "HAD_MEMBER";
 
-/// The entries of a store that shares the data directory with other files. The store counts as
-/// present until `FORMAT` is moved.
+/// The entries of a store that is directly in the data directory, in the order in which they are
+/// moved aside. `FORMAT` follows the data, because the store counts as present until it is moved.
 const STORE_ENTRIES: [&str; 11] = [
     "data",
     "data.corrupt",
@@ -86,7 +90,7 @@ pub(super) fn had_member(store: &Path) -> bool {
     was_taken_over(store) || store.join(HAD_MEMBER).is_file()
 }
 
-/// Says that `store` is served, if an operator has probably meant to reset or replace it.
+/// Warns if an operator has probably meant to reset or replace `store`, which is still served.
 pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
     let member = data_dir.join(MEMBER);
     if had_member(store) && !has_placeholder(data_dir) && !data_dir.join(ETCD_DATABASE).exists() {
@@ -148,6 +152,8 @@ pub(super) fn retire_etcd(data_dir: &Path) {
     }
 }
 
+/// Takes three steps: moves `member` aside, records that in the store, and writes the placeholder.
+/// Every start calls this, so it also completes the steps after an interruption.
 fn try_retire_etcd(data_dir: &Path) -> io::Result<()> {
     let store = data_dir.join(TAKEOVER_DIR);
     let member = data_dir.join(MEMBER);
@@ -160,13 +166,19 @@ fn try_retire_etcd(data_dir: &Path) -> io::Result<()> {
             "moved etcd's files aside, because they get no more writes; backup jobs must use \
              `etcdctl snapshot save`"
         );
-    } else if !was_taken_over(&store) || member.symlink_metadata().is_ok() {
-        return Ok(());
+    } else {
+        // Steps remain only if a takeover has moved `member` and nothing is in its place yet.
+        let lacks_placeholder = was_taken_over(&store) && member.symlink_metadata().is_err();
+        if !lacks_placeholder {
+            return Ok(());
+        }
     }
 
+    // One of these two files must exist at all times, because they show that there was a takeover.
     File::create(store.join(TAKEN_OVER))?;
     ignore_missing(fs::remove_file(store.join(PROGRESS)))?;
     File::open(&store)?.sync_all()?;
+
     write_placeholder(data_dir)
 }
 
@@ -228,9 +240,14 @@ impl Replaced {
 
 /// Moves the data in `data_dir` aside if the member `name` was removed and added again.
 ///
-/// etcd's runbook deletes `member` between these steps, which does not reach kvtool's data. The
-/// data is therefore given up if there is nothing in `member`, and the cluster waits for a new
-/// member at this member's peer URLs.
+/// To replace a member, etcd's runbook removes it from the cluster, deletes its `member` directory
+/// and adds it again. That deletion misses kvtool's data, so the server would start with the ID
+/// that was removed. The data is therefore moved aside if all of these hold:
+///
+/// - The server is configured to join an existing cluster.
+/// - `member` has neither the placeholder nor a database.
+/// - The cluster waits for a new member at this member's peer URLs, with an ID other than the one
+///   in the data.
 pub(crate) async fn make_way_to_rejoin(
     data_dir: &Path,
     name: &str,

@@ -30,8 +30,8 @@ pub(super) const APPLY_WITH_ETCD: &str = "Start that etcd again with the other m
     and use --force-new-cluster, which discards any writes that only they have. With etcd 3.4, \
     delete a key that does not exist before you stop it; that also works under a NOSPACE alarm";
 
-/// The field that only a request of the v2 API has. etcd stores its member's attributes that way
-/// before 3.6.
+/// The field that only a request of the v2 API has. Before 3.6, etcd uses such requests to store
+/// its member's attributes. They do not affect the keyspace, so they are skipped.
 #[derive(Message)]
 struct V2Request {
     #[prost(bytes = "bytes", optional, tag = "2")]
@@ -79,15 +79,26 @@ const AUTH_CHANGES: [u32; 11] = [
     1000, 1011, 1100, 1101, 1103, 1104, 1105, 1200, 1201, 1203, 1204,
 ];
 
+/// A write from the WAL.
+struct LoggedWrite {
+    /// The index of its entry.
+    index: u64,
+    /// The user whose permissions apply to it.
+    caller: Caller,
+    write: Write,
+}
+
 /// The entries that etcd's database lacks.
 pub(super) struct Unapplied {
-    /// The writes, each with the index of its entry and its caller.
-    writes: Vec<(u64, Caller, Write)>,
+    writes: Vec<LoggedWrite>,
     member_changes: Vec<ConfChange>,
 }
 
 impl Unapplied {
-    /// Decodes the entries. A single member has committed, or would commit, all of them.
+    /// Decodes the entries. Fails if some are missing, or if only etcd can apply them.
+    ///
+    /// The WAL's commit index is not consulted. A single member is its own majority, so it has
+    /// committed every entry in its WAL, or would do so at its next start.
     pub(super) fn of(log: &Log) -> Result<Self> {
         let Some(entries) = log.unapplied() else {
             bail!(
@@ -125,7 +136,13 @@ impl Unapplied {
                     revision: header.auth_revision,
                 },
             };
-            writes.extend(request.write.map(|write| (*index, caller, write)));
+            if let Some(write) = request.write {
+                writes.push(LoggedWrite {
+                    index: *index,
+                    caller,
+                    write,
+                });
+            }
         }
 
         Ok(Self {
@@ -164,7 +181,12 @@ impl Unapplied {
         let instance = Instance::open_for_replay(store.clone(), name, options).await?;
 
         let applying = async {
-            for (index, caller, write) in self.writes {
+            for LoggedWrite {
+                index,
+                caller,
+                write,
+            } in self.writes
+            {
                 if let Err(error) = apply(&instance, caller, write).await
                     && !fails_in_etcd_too(&instance, &error).await?
                 {
@@ -199,9 +221,11 @@ fn changes_auth(mut data: Bytes) -> Result<bool, prost::DecodeError> {
     Ok(false)
 }
 
-/// Applies one write. etcd checks the permissions for keys only after it has logged a request, so
-/// the WAL may hold such requests that it then denied. They are checked again, as `caller`. etcd
-/// checks all other requests before it logs them.
+/// Applies one write.
+///
+/// etcd checks the permissions for keys only when it applies an entry. So the WAL may hold a put
+/// that etcd denied, and that must not take effect here either. Such requests are therefore applied
+/// as their `caller`. etcd checks all other requests before it logs them.
 async fn apply(instance: &Instance, caller: Caller, write: Write) -> Result<(), Error> {
     let client = instance.acting_as(caller);
     match write {
@@ -216,15 +240,19 @@ async fn apply(instance: &Instance, caller: Caller, write: Write) -> Result<(), 
     }
 }
 
-/// Returns whether `error` follows from the request and the keyspace. Any other error would lose a
-/// write that etcd may have acknowledged.
+/// Returns whether etcd gets the same `error` for this entry, so that the entry can be skipped.
+///
+/// The WAL also holds requests that failed, such as a put with a lease that does not exist. Those
+/// errors follow from the request and the keyspace alone. After any other error, skipping the entry
+/// would lose a write that etcd may have acknowledged.
 async fn fails_in_etcd_too(instance: &Instance, error: &Error) -> Result<bool, Error> {
     let is_raised = async |alarm: AlarmType| {
         let raised = instance.raised().await?;
         Ok(raised.iter().any(|member| member.alarm() == alarm))
     };
     match error {
-        // A full disk has the same error as the alarm.
+        // An alarm rejects the write in etcd too. But a full disk during this replay has the same
+        // error, so the alarm must really be raised.
         Error::NoSpace => is_raised(AlarmType::Nospace).await,
         Error::Corrupt => is_raised(AlarmType::Corrupt).await,
         Error::KeyNotFound

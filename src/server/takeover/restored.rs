@@ -74,12 +74,14 @@ pub(super) fn separate_log<'a>(
     }
 
     let default_log = Log::read(&default_dir, applied)?;
-    // An operator may have copied the WAL to another disk, and left the outdated files behind.
+    // An operator may have copied the WAL to another disk, and left the outdated files behind. A
+    // WAL that is empty, or ends before the database's last entry, cannot be the current one.
     if default_log.member.is_none() || default_log.last < applied {
         return Ok(Some(wal_dir));
     }
 
-    // An operator may also have copied the restored WAL there, and etcd has then continued it.
+    // A restore writes the default WAL, so `wal_dir` usually still holds the WAL from before it.
+    // But an operator may also have copied the restored WAL there, and etcd has then continued it.
     let continues_restore = |other: Log| {
         other.member == default_log.member
             && other.snapshots.contains(&applied)
@@ -102,6 +104,10 @@ pub(super) fn separate_log<'a>(
 
 /// Fails if the database is a backup that the WAL in `directory` would change. `file_bytes` is the
 /// size of the database file.
+///
+/// An operator may put a backup in the place of `member/snap/db` and leave the old WAL. Applying
+/// that WAL would repeat the writes that the operator meant to undo. A backup is recognized by the
+/// hash at the end of a snapshot file, or by the low applied index that a restore sets.
 pub(super) fn check_no_replay(
     database: &Database,
     file_bytes: u64,
@@ -112,9 +118,9 @@ pub(super) fn check_no_replay(
         return Ok(());
     }
 
-    // The first entries of a cluster only add its members. A database that has keys but has applied
-    // no more than those entries was therefore restored. The WAL that the same restore has written
-    // has a snapshot at the applied index.
+    // The first entries of a cluster only add its members. A database of three members that has
+    // keys but has applied at most entry 3 was therefore restored. The WAL that the same restore
+    // has written has a snapshot at the applied index, so a WAL without one is from other data.
     let is_restored = log.applied <= members(database)?.len() as u64 && !has_no_keys(database)?;
     let lacks_own_log = is_restored && !log.snapshots.contains(&log.applied);
     ensure!(
@@ -156,6 +162,7 @@ pub(super) async fn cluster(
     let instance = instance.to_owned();
     let digest_task =
         crate::runtime::task::spawn_blocking(move || keyspace_digest(&database, &instance));
+    // The digest counts as one more member ID, which makes the cluster ID depend on it.
     let cluster = cluster_id(ids().chain([digest_task.await??]));
     Ok((own_id, Members::initial(cluster, &members)))
 }
@@ -163,7 +170,8 @@ pub(super) async fn cluster(
 /// Returns what `etcdutl snapshot restore --bump-revision` has added to the revision, or 0.
 ///
 /// That flag appends an empty record at the new revision. So if the last record is empty, the bump
-/// is its distance from the record before it.
+/// is its distance from the record before it. For example, a key at revision 800 and then an empty
+/// record at 1,800 mean a bump of 1,000.
 pub(super) fn bump_in(database: &Database) -> Result<i64, Error> {
     let mut previous_revision = 0;
     let mut bump = 0;

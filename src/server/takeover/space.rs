@@ -35,9 +35,12 @@ pub(crate) async fn check_space_in(
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
 pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
-    // Until the copy is complete, the latest writes are also in the journals.
+    // Until the copy is complete, the latest writes are also in the storage engine's journals.
+    // Those need as much space again, up to their limit.
     let check = |bytes: u64| check_room(disk, bytes + bytes.min(JOURNALS_BYTES));
-    // Outside the journals, nothing is stored more than twice.
+
+    // kvtool stores every version of a key in its history, and the newest once more as the current
+    // one. So twice the file's size is always enough, and the database need not be read.
     if check(2 * file_bytes).is_ok() {
         return Ok(());
     }

@@ -22,6 +22,17 @@ struct SnapFile {
     data: Bytes,
 }
 
+/// A file named `NUMBER-INDEX.EXTENSION`. Both numbers are hexadecimal, as in
+/// `0000000000000002-00000000000186a1.wal`. Files sort by these fields, in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NumberedFile {
+    /// The sequence number of a WAL file, or the term of a `.snap` file.
+    number: u64,
+    /// The Raft index at which a WAL file starts, or at which a snapshot was taken.
+    index: u64,
+    path: PathBuf,
+}
+
 /// What a valid WAL contains.
 pub(crate) struct Verified {
     pub(crate) files: usize,
@@ -50,15 +61,14 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
 
     let files = numbered_files(&directory, "wal")?;
     let shown = directory.display();
-    let Some((_, first_index, _)) = files.first() else {
+    let Some(first_file) = files.first() else {
         bail!("{shown} contains no WAL file");
     };
+    let first_index = first_file.index;
     for pair in files.windows(2) {
-        let (number, _, _) = pair[0];
-        let (next_number, _, _) = pair[1];
-        let expected = number.saturating_add(1);
+        let expected = pair[0].number.saturating_add(1);
         ensure!(
-            next_number == expected,
+            pair[1].number == expected,
             "{shown} lacks WAL file {expected:016x}"
         );
     }
@@ -69,11 +79,12 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
     }
     ensure!(log.member.is_some(), "the WAL in {shown} has no metadata");
 
-    // A snapshot record counts only once its entry is known to be committed.
+    // etcd starts from its last snapshot, and needs the WAL from there on. A snapshot record counts
+    // only once its entry is known to be committed.
     let snapshots = log.snapshots.iter().filter(|index| **index <= log.commit);
     let snapshot = snapshots.max().copied().unwrap_or_default();
     ensure!(
-        *first_index <= snapshot,
+        first_index <= snapshot,
         "the WAL in {shown} starts at entry {first_index}, but its last snapshot is of entry \
          {snapshot}: an older WAL file is missing"
     );
@@ -86,7 +97,9 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
         "the WAL in {shown} ends at entry {last}, but entry {committed} was committed"
     );
 
-    // etcd replaces its database with one that it has received from the leader.
+    // The database must have reached that snapshot, with one exception. A member that has stopped
+    // just after receiving a snapshot from the leader still has it as a separate file, and replaces
+    // its database with that file when it starts.
     let received = path.with_file_name(format!("{snapshot:016x}.snap.db"));
     ensure!(
         applied >= snapshot || received.is_file(),
@@ -95,30 +108,31 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
     );
 
     let snap_files = numbered_files(&path.with_file_name("."), "snap")?;
-    for (_, _, path) in &snap_files {
+    for NumberedFile { path, .. } in &snap_files {
         let is_valid = is_valid_snap_file(path)?;
         ensure!(is_valid, "{} does not match its checksum", path.display());
     }
-    let is_covered = snap_files.iter().any(|(_, index, _)| index >= first_index);
+    let is_covered = snap_files.iter().any(|file| file.index >= first_index);
     Ok(Some(Verified {
         files: files.len(),
         is_torn: log.torn.is_some(),
-        lacks_snap_file: *first_index > 0 && !is_covered,
+        lacks_snap_file: first_index > 0 && !is_covered,
     }))
 }
 
-/// Returns the files that are named `NUMBER-INDEX.EXTENSION` in order, with those two numbers. Both
-/// are hexadecimal, as in `0000000000000002-00000000000186a1.wal`. `NUMBER` is the sequence number
-/// of a WAL file or the term of a `.snap` file, and `INDEX` is a Raft index.
-fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<(u64, u64, PathBuf)>> {
+/// Returns the numbered files with this extension, in order.
+fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<NumberedFile>> {
     let parse = |path: PathBuf| {
         let (stem, actual_extension) = path.file_name()?.to_str()?.split_once('.')?;
         if actual_extension != extension {
             return None;
         }
         let (number, index) = stem.split_once('-')?;
-        let [number, index] = [number, index].map(|text| u64::from_str_radix(text, 16).ok());
-        Some((number?, index?, path))
+        Some(NumberedFile {
+            number: u64::from_str_radix(number, 16).ok()?,
+            index: u64::from_str_radix(index, 16).ok()?,
+            path,
+        })
     };
 
     let mut files = Vec::new();

@@ -1,4 +1,12 @@
 //! Reads an etcd write-ahead log (WAL): the member ID, the initial members and the newest entries.
+//!
+//! A WAL is a series of files. Each is filled with zeros in advance, and then with *records*, each
+//! of which follows an eight-byte length field. A record holds a Raft entry, Raft's state, the
+//! position of a snapshot or metadata. Its checksum continues that of the record before it, also
+//! from one file to the next.
+//!
+//! A record is *torn* if a crash interrupted its write. That is normal at the very end of the WAL:
+//! the write was never acknowledged, and etcd discards it. Any other invalid record is corruption.
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -96,8 +104,9 @@ pub(crate) struct Log {
     snapshot: u64,
     /// The indexes of all Raft snapshots.
     pub(super) snapshots: Vec<u64>,
-    /// The last term and commit index.
+    /// The last Raft term.
     pub(super) term: u64,
+    /// The last commit index.
     pub(super) commit: u64,
     /// What etcd would reject although all checksums match, such as a missing entry. A record can
     /// also have an invalid type, because the checksums do not cover the type.
@@ -112,16 +121,19 @@ pub(crate) struct Log {
     pub(super) torn: Option<u64>,
     /// The index of the last entry that is applied to the database.
     pub(super) applied: u64,
-    /// The entries after that one, and their size.
+    /// The entries after that one.
     unapplied: Vec<Entry>,
+    /// The memory that those entries take.
     unapplied_bytes: usize,
     /// The checksum of the last valid record, which the next record continues.
     checksum: u32,
 }
 
 impl Log {
-    /// Returns whether `etcdutl snapshot restore` wrote this WAL and no leader has added to it. A
-    /// bootstrap writes the same entries, but no snapshot after them.
+    /// Returns whether `etcdutl snapshot restore` wrote this WAL and no leader has added to it.
+    ///
+    /// A restore of three members writes entries 1 to 3, which add them, and then a snapshot at
+    /// index 3. The bootstrap of a new cluster writes the same entries, but no snapshot after them.
     pub(super) fn is_restored(&self) -> bool {
         !self.initial_members.is_empty() && self.snapshot == self.last
     }
@@ -133,6 +145,8 @@ impl Log {
 
     /// Returns the entries that the database lacks, or `None` if the WAL lacks some of them too.
     pub(super) fn unapplied(&self) -> Option<&[Entry]> {
+        // With entry 10 applied and 13 the last, the indexes must be exactly 11, 12 and 13. A
+        // snapshot from the leader at 20 stands for entries up to 20, which the WAL does not have.
         let indexes = self.unapplied.iter().map(|entry| entry.index);
         let expected = self.applied.saturating_add(1)..=self.last.max(self.snapshot);
         indexes.eq(expected).then_some(&self.unapplied)
@@ -192,11 +206,11 @@ impl Log {
 
             let mut padded = Vec::new();
             let padded_bytes = record_bytes + padding;
-            let is_complete =
-                file.by_ref().take(padded_bytes).read_to_end(&mut padded)? as u64 == padded_bytes;
+            let read_bytes = file.by_ref().take(padded_bytes).read_to_end(&mut padded)?;
+            let is_complete = read_bytes as u64 == padded_bytes;
             let padded = Bytes::from(padded);
             let record = if is_complete {
-                self.verify(padded.slice(..record_bytes as usize))
+                self.decode_and_advance_checksum(padded.slice(..record_bytes as usize))
             } else {
                 None
             };
@@ -210,28 +224,35 @@ impl Log {
                 return Ok(());
             };
 
-            let data = record.data.unwrap_or_default();
-            match record.kind {
-                METADATA => self.member = Some(Metadata::decode(data)?.member),
-                ENTRY => self.add_entry(Entry::decode(data)?)?,
-                STATE => {
-                    let state = State::decode(data)?;
-                    self.term = state.term;
-                    self.commit = state.commit;
-                }
-                SNAPSHOT => {
-                    self.snapshot = Snapshot::decode(data)?.index;
-                    self.snapshots.push(self.snapshot);
-                }
-                CHECKSUM if data.is_empty() => {}
-                kind => self.anomaly = Some(format!("has an invalid record of type {kind}")),
-            }
+            self.add_record(record)?;
             self.bytes += HEAD_BYTES + padded_bytes;
         }
     }
 
-    /// Decodes a record, unless its checksum is wrong.
-    fn verify(&mut self, encoded: Bytes) -> Option<Record> {
+    /// Adds a record with a valid checksum to this summary.
+    fn add_record(&mut self, record: Record) -> io::Result<()> {
+        let data = record.data.unwrap_or_default();
+        match record.kind {
+            METADATA => self.member = Some(Metadata::decode(data)?.member),
+            ENTRY => self.add_entry(Entry::decode(data)?)?,
+            STATE => {
+                let state = State::decode(data)?;
+                self.term = state.term;
+                self.commit = state.commit;
+            }
+            SNAPSHOT => {
+                self.snapshot = Snapshot::decode(data)?.index;
+                self.snapshots.push(self.snapshot);
+            }
+            CHECKSUM if data.is_empty() => {}
+            kind => self.anomaly = Some(format!("has an invalid record of type {kind}")),
+        }
+        Ok(())
+    }
+
+    /// Decodes the next record and continues the running checksum with it. Returns `None`, and
+    /// changes nothing, if the record is malformed or its checksum is wrong.
+    fn decode_and_advance_checksum(&mut self, encoded: Bytes) -> Option<Record> {
         let record = Record::decode(encoded).ok()?;
         let expected = match record.kind {
             // etcd deletes old files, so the first one may continue any checksum.
@@ -263,7 +284,8 @@ impl Log {
             self.initial_members.clear();
         }
 
-        // An entry replaces those of an earlier term from its index on.
+        // When a new leader overwrites entries, the old ones stay in the WAL. The new ones follow
+        // with indexes that have occurred before, and each replaces all entries from its index on.
         while let Some(replaced) = self.unapplied.pop_if(|last| last.index >= entry.index) {
             self.unapplied_bytes -= size_of::<Entry>() + replaced.data.len();
         }
@@ -281,8 +303,9 @@ impl Log {
     }
 }
 
-/// Returns whether a record at `offset` in its file has only zeros within one sector. Files are
-/// filled with zeros in advance, so that sector may never have been written.
+/// Returns whether the part of a record in some disk sector consists only of zeros. The record is
+/// at `offset` in its file. Files are filled with zeros in advance, so that sector may never have
+/// been written.
 fn has_zeroed_sector(offset: u64, record: &[u8]) -> bool {
     let bytes_in_first_sector = (SECTOR_BYTES - offset % SECTOR_BYTES) as usize;
     let (first, rest) = record.split_at(bytes_in_first_sector.min(record.len()));

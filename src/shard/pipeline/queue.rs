@@ -1,4 +1,9 @@
 //! The queue of each partition, which keeps its writes in order through the stages and the commit.
+//!
+//! Each partition has two tasks. The first passes writes through the stages. A stage works on many
+//! writes at once, but releases them in the order in which they arrived. The second task commits
+//! them in that order. When it falls behind, the first stops taking writes, the queue fills up, and
+//! further writes are rejected as overloaded.
 
 use super::{Pipeline, Rejection, Stage};
 use crate::shard::backend::{Keyspace, WRITE_BYTES};
@@ -29,8 +34,10 @@ struct Job {
     reply: Reply,
 }
 
+/// The way back to the caller of a write.
 struct Reply {
-    /// The number of keys before the first stage.
+    /// The number of keys before the first stage, from which the outcome reports how many the
+    /// stages have removed.
     original_key_count: usize,
     sender: oneshot::Sender<Result<Outcome, DataError>>,
 }
@@ -84,7 +91,11 @@ impl Queues {
             sender,
         };
         let job = Job { pending, reply };
-        if self.queue(router, partition).try_send(job).is_err() {
+        if self
+            .find_or_start_queue(router, partition)
+            .try_send(job)
+            .is_err()
+        {
             return Err(DataError::Overloaded(format!(
                 "the pipeline of partition {partition} has {QUEUED_MAX} writes waiting: retry later"
             )));
@@ -98,13 +109,19 @@ impl Queues {
         })
     }
 
-    fn queue<K: Keyspace>(&self, router: &Router<K>, partition: u64) -> mpsc::Sender<Job> {
+    /// Returns a partition's queue, and starts its tasks if they are not running.
+    fn find_or_start_queue<K: Keyspace>(
+        &self,
+        router: &Router<K>,
+        partition: u64,
+    ) -> mpsc::Sender<Job> {
         let mut queues = self.queues.lock();
         if let Some(queue) = queues.get(&partition).filter(|queue| !queue.is_closed()) {
             return queue.clone();
         }
 
-        // The tasks of a removed partition end when they have drained its queue.
+        // This is also the time to drop the queues of partitions that no longer exist. Their tasks
+        // end when they have drained those queues.
         let stored = router.cached();
         queues.retain(|id, _| stored.configuration.find(*id).is_ok());
 
@@ -117,6 +134,7 @@ impl Queues {
     }
 }
 
+/// Passes the writes from `queued` through all stages, and sends those that remain to `staged`.
 async fn run_stages(
     pipeline: Pipeline,
     partition: u64,
@@ -164,6 +182,7 @@ async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Jo
 async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<Job>) {
     let mut jobs = Vec::new();
     while staged.recv_many(&mut jobs, TOGETHER_MAX).await > 0 {
+        // A write whose caller has given up is dropped.
         jobs.retain(|job| !job.reply.sender.is_closed());
         while !jobs.is_empty() {
             let count = count_compatible(&jobs).max(1);
@@ -193,6 +212,9 @@ async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<J
 }
 
 /// Returns how many of the first jobs can share a transaction.
+///
+/// A transaction may write each key only once, and that includes markers. So the run ends at a
+/// second write to a key, and at a retry of a write that is already in it.
 fn count_compatible(jobs: &[Job]) -> usize {
     let mut keys = HashSet::new();
     let mut markers = HashSet::new();

@@ -1,5 +1,9 @@
 //! The stage that removes fields from JSON values. It cuts them out of the text, so all other bytes
 //! stay as they are.
+//!
+//! A value need not be strict JSON: it may contain `NaN`, for example. So the parser reads a
+//! *normalized* copy, which has the same length. The byte ranges that it finds there are then cut
+//! from the original.
 
 use super::{Rejection, Stage, lenient};
 use crate::shard::request::Batch;
@@ -47,42 +51,51 @@ impl Sanitize {
             cuts: Vec::new(),
         };
 
-        // The end of the last object or array. A string after it may be the name of a field.
+        // A value such as `"pin": 1}` begins with a valid document, the string `"pin"`, and fails
+        // only at the colon. So after an error, the search for field names starts at the end of the
+        // last object or array, and not at the error.
         let mut searched_end = 0;
         for document in serde_json::Deserializer::from_slice(&text).into_iter::<&RawValue>() {
-            let error = match document {
-                Ok(document) => {
-                    search.visit(document, 0)?;
-                    if document.get().starts_with(['{', '[']) {
-                        searched_end = search.span(document).end;
-                    }
-                    continue;
+            let document = match document {
+                Ok(document) => document,
+                Err(error) => {
+                    self.check_unparsed(&value[searched_end..], &error)?;
+                    break;
                 }
-                Err(error) => error,
             };
 
-            // The rest is not JSON, so nothing can be removed from it.
-            if let Some(name) = self.find_name(&value[searched_end..]) {
-                return Err(format!(
-                    "the field {name:?} cannot be removed from a value that is not JSON in UTF-8 \
-                     ({error}): send valid JSON, or omit the field"
-                ));
+            search.visit(document, 0)?;
+            if document.get().starts_with(['{', '[']) {
+                searched_end = search.span(document).end;
             }
-            if self.strict {
-                return Err(format!(
-                    "the value is not JSON in UTF-8 ({error}), and the stage is strict: send \
-                     valid JSON"
-                ));
-            }
-            break;
         }
         Ok(cut(value, search.cuts))
+    }
+
+    /// Decides about the `rest` of a value, at which parsing has failed with `error`. Nothing can
+    /// be removed from it, so it is rejected if it seems to contain a field, or if the stage is
+    /// strict.
+    fn check_unparsed(&self, rest: &[u8], error: &serde_json::Error) -> Result<(), String> {
+        if let Some(name) = self.find_name(rest) {
+            return Err(format!(
+                "the field {name:?} cannot be removed from a value that is not JSON in UTF-8 \
+                 ({error}): send valid JSON, or omit the field"
+            ));
+        }
+        if self.strict {
+            return Err(format!(
+                "the value is not JSON in UTF-8 ({error}), and the stage is strict: send \
+                 valid JSON"
+            ));
+        }
+        Ok(())
     }
 
     /// Returns a field whose name appears in unparsed text, in quotes and before a colon. Zero
     /// bytes are ignored, which finds ASCII names in UTF-16 and UTF-32.
     fn find_name(&self, text: &[u8]) -> Option<String> {
         let text = Vec::from_iter(text.iter().copied().filter(|byte| *byte != 0));
+        // Broken text may have unbalanced quotes, so every part before a quote is a candidate.
         let parts = || text.split(|byte| *byte == b'"');
         let pairs = parts().zip(parts().skip(1));
         let names = pairs.filter(|(_, after)| after.trim_ascii_start().starts_with(b":"));
@@ -109,6 +122,7 @@ impl Search<'_> {
         start..start + value.get().len()
     }
 
+    /// Adds the cuts for all objects in `value`, which is nested `depth` levels deep.
     fn visit(&mut self, value: &RawValue, depth: usize) -> Result<(), String> {
         if depth > DEPTH_MAX {
             return Err(format!("a JSON value has more than {DEPTH_MAX} levels"));
@@ -138,7 +152,9 @@ impl Search<'_> {
                 continue;
             }
 
-            // One comma goes with the field: the one before it, unless the field would come first.
+            // One comma must go with the field. Removing `pin` cuts `,"pin":2` from
+            // `{"a":1,"pin":2}`. If no field before it is kept, the comma after it goes instead,
+            // which cuts `"pin":2,` from `{"pin":2,"a":1}`. A last remaining field has no comma.
             let cut = if has_kept_field {
                 let (_, previous_value) = members[index - 1];
                 self.span(previous_value).end..self.span(value).end

@@ -1,4 +1,8 @@
 //! The format of a partition's snapshot file, which `docs/LAYOUT.md` describes. All I/O blocks.
+//!
+//! A file consists of [`MAGIC`], the format number, the [`Header`], each key followed by its value,
+//! and a SHA-256 hash of all that. The header, keys and values are *fields*: bytes that follow
+//! their length.
 
 use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use bytes::Bytes;
@@ -173,7 +177,8 @@ impl Reader {
 
         let computed_hash = self.hash.clone().finish();
         let stored_hash = self.read(SHA256_OUTPUT_LEN as u32)?;
-        if !is_ordered || stored_hash != computed_hash.as_ref() || self.file.read(&mut [0])? != 0 {
+        let has_matching_hash = stored_hash == computed_hash.as_ref();
+        if !is_ordered || !has_matching_hash || self.has_trailing_bytes()? {
             return Err(invalid(
                 "the file is corrupt: its checksum or key order is wrong",
             ));
@@ -181,8 +186,15 @@ impl Reader {
         Ok(())
     }
 
+    /// Tries to read one more byte, and returns whether there was one.
+    fn has_trailing_bytes(&mut self) -> io::Result<bool> {
+        Ok(self.file.read(&mut [0])? != 0)
+    }
+
+    /// Reads exactly `length` bytes, and adds them to the hash.
     fn read(&mut self, length: u32) -> io::Result<Bytes> {
-        // The buffer grows with the data, so a corrupt length allocates nothing.
+        // The buffer grows only as data arrives. A corrupt length thus cannot make it larger than
+        // the rest of the file.
         let mut bytes = Vec::new();
         let mut limited = self.file.by_ref().take(length.into());
         if limited.read_to_end(&mut bytes)? < length as usize {

@@ -1,6 +1,11 @@
 //! Saves one partition to a file, and restores a key range from such a file.
 //!
 //! Each job is prepared first, which rejects bad input before anything is written, and then run.
+//!
+//! A save reads all keys at one revision, so the file is consistent. A restore is not atomic. It
+//! takes the file in chunks of consecutive keys, and makes the range up to each chunk's last key
+//! match that chunk. If the first chunk ends at `f` and the second at `m`, the second step deletes
+//! every key after `f` and up to `m` that the file lacks, and writes those that differ.
 
 mod file;
 mod unfinished;
@@ -163,6 +168,8 @@ impl<K: Keyspace> Restore<K> {
     }
 }
 
+/// Reads about as many keys as fit in one write, or none at the end of the file. The reader is
+/// handed back, because the blocking thread that runs this must own it.
 fn read_chunk(mut reader: Reader) -> io::Result<(Reader, BTreeMap<Bytes, Bytes>)> {
     let mut pairs = BTreeMap::new();
     let mut bytes = 0;
@@ -176,7 +183,8 @@ fn read_chunk(mut reader: Reader) -> io::Result<(Reader, BTreeMap<Bytes, Bytes>)
     Ok((reader, pairs))
 }
 
-/// Makes `[start, end)` hold exactly `wanted`, writing only what differs.
+/// Makes `[start, end)` hold exactly `wanted`, writing only what differs. Stops with an error if
+/// the restore's `record` has been deleted, which is how a restore is canceled.
 async fn replace<K: Keyspace>(
     router: &Router<K>,
     record: &Unfinished,
@@ -219,6 +227,7 @@ async fn write_all<K: Keyspace>(
         let mut request = WriteRequest::new(batch, Identity::Automatic);
         request.is_limited = false;
         let mut pending = router.begin(request)?;
+        // A shard node rejects a client's write to another group, but a restore must reach any.
         pending.retry.is_local_only = false;
 
         match router.commit(&mut pending).await.map_err(Error::from) {
