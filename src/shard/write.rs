@@ -1,5 +1,16 @@
-//! Commits writes. One transaction checks the fence, checks and stores the marker, and changes the
-//! keys.
+//! Commits the writes of the sharded service, each as one etcd transaction in the group that owns
+//! its keys. Besides the user's keys, that transaction involves up to four records:
+//!
+//! - The *fence* is the partition's ownership key. Comparing it makes the write fail if the
+//!   partition has moved to another group.
+//! - The *marker* identifies the write, and is stored with it. If a response is lost, the retry
+//!   finds the marker and reports a duplicate instead of applying the write again.
+//! - The *floor* is the lowest request number that the client may still use. The markers of lower
+//!   numbers get deleted, so the floor must reject a late retry of such a write.
+//! - The *clock* is the partition's latest timestamp, for writes that ask for one.
+//!
+//! A failed transaction does not say which comparison failed. So its failure branch reads these
+//! records, the *evidence*, from which the router decides whether and how to try again.
 
 use super::backend::{
     Fault, Keyspace, delete, get, get_results, mod_revision_equals, nest, put, value_less_than,
@@ -33,27 +44,42 @@ pub(crate) const PAIR_BYTES_MAX: usize = (1536 - 4) << 10;
 /// The longest key that a write may store. With its prefixes, it fits into a kvtool group.
 const KEY_BYTES_MAX: usize = 65_000;
 
+/// No key has this mod revision, so a comparison with it always fails.
+const IMPOSSIBLE_REVISION: i64 = -1;
+
 /// A write in progress.
 pub(super) struct Pending {
     pub(super) batch: Batch,
     condition: Option<Condition>,
+    /// Whether the keys and values must fit into a group with default limits.
     is_limited: bool,
     marker: Marker,
     pub(super) retry: Retry,
-    /// Set once an attempt may have been applied, or may still be: the group and the reason.
-    unknown: Option<(String, Arc<str>)>,
+    /// Set once an attempt may have been applied, or may still be.
+    unknown: Option<LostResponse>,
     /// The last observed state of the key, for an append or a condition.
     observed: Option<Observed>,
-    /// Keeps an automatic number unfinished.
+    /// Keeps an automatically assigned request number in use. Once the ticket is dropped, the
+    /// session may acknowledge the number, and the write's marker may be deleted.
     _ticket: Option<Ticket>,
+}
+
+/// An attempt whose outcome is unknown, because the group did not respond.
+struct LostResponse {
+    group: String,
+    reason: Arc<str>,
 }
 
 /// The record that identifies a write.
 enum Marker {
     None,
     Numbered(RequestId),
-    /// The storage key, and the fingerprint of the write.
-    Key(Bytes, String),
+    /// The marker of a write with an idempotency key.
+    Key {
+        storage_key: Bytes,
+        /// A hash of the write, which shows whether the key is reused for a different one.
+        fingerprint: String,
+    },
 }
 
 /// A key's state and the fence under which it was read, because revisions are not comparable
@@ -66,14 +92,14 @@ struct Observed {
 
 impl Pending {
     /// Returns whether the write depends on the current value of its key.
-    fn reads(&self) -> bool {
+    fn depends_on_value(&self) -> bool {
         self.batch.operation == Operation::Append || self.condition.is_some()
     }
 
     /// Returns whether the write is *blind*: it does not depend on the current value of a key, and
     /// has no idempotency key. Such a write can share a transaction with writes to other keys.
     pub(super) fn is_blind(&self) -> bool {
-        !self.reads() && !matches!(self.marker, Marker::Key(..))
+        !self.depends_on_value() && !matches!(self.marker, Marker::Key { .. })
     }
 
     /// Returns the key of the write's marker.
@@ -81,7 +107,7 @@ impl Pending {
         match &self.marker {
             Marker::None => None,
             Marker::Numbered(id) => Some(done_key(id.client.0, id.number)),
-            Marker::Key(key, _) => Some(key.clone()),
+            Marker::Key { storage_key, .. } => Some(storage_key.clone()),
         }
     }
 
@@ -100,13 +126,15 @@ impl Pending {
 
         for (user_key, value) in &self.batch.pairs {
             let key = data_key(user_key);
-            if self.reads() {
-                // The key is assumed to be missing until it has been seen. If the condition rules
-                // that out, an impossible revision turns the transaction into a read.
+            if self.depends_on_value() {
+                // The write commits only if the key is unchanged since it was observed. The first
+                // attempt has observed nothing, and guesses that the key is missing (revision 0).
+                // If the condition needs an existing key, that guess must not commit. The
+                // transaction is then made to fail, so that its failure branch reads the key.
                 let revision = if self.condition_holds(before) {
                     current.map_or(0, |kv| kv.mod_revision)
                 } else {
-                    -1
+                    IMPOSSIBLE_REVISION
                 };
                 txn.compare.push(mod_revision_equals(&key, revision));
             }
@@ -166,7 +194,7 @@ impl Pending {
                     String::new()
                 }
             }
-            Marker::Key(_, fingerprint) => format!("{} {fingerprint}", number_text(timestamp)),
+            Marker::Key { fingerprint, .. } => format!("{} {fingerprint}", number_text(timestamp)),
         };
 
         if let Some(key) = self.marker_key() {
@@ -185,7 +213,9 @@ impl Pending {
         };
         let is_stamped = self.batch.stamp.is_some();
         let clock = is_stamped.then(|| clock_key(route.partition));
-        let data = self.reads().then(|| data_key(self.batch.bounds().0));
+        let data = self
+            .depends_on_value()
+            .then(|| data_key(self.batch.bounds().0));
         [None, self.marker_key(), floor, clock, data]
             .map(|key| key.unwrap_or_else(|| route.fence.clone()))
     }
@@ -194,7 +224,7 @@ impl Pending {
     fn duplicate(&self, receipt: &[u8]) -> Result<Outcome, DataError> {
         let mut parts = receipt.split(|byte| *byte == b' ');
         let timestamp = parts.next().and_then(parse_number).unwrap_or(0);
-        if let (Marker::Key(_, fingerprint), Some(stored)) = (&self.marker, parts.next())
+        if let (Marker::Key { fingerprint, .. }, Some(stored)) = (&self.marker, parts.next())
             && fingerprint.as_bytes() != stored
         {
             return Err(DataError::KeyReused);
@@ -206,10 +236,16 @@ impl Pending {
         })
     }
 
-    /// Records that an attempt got no response. From then on, even a shard node follows the
-    /// partition to other groups, because only the marker can settle the outcome.
-    fn lose_response(&mut self, group: &str, reason: &Arc<str>) {
-        self.unknown = Some((group.to_owned(), reason.clone()));
+    /// Records that an attempt got no response.
+    ///
+    /// A shard node normally rejects a write whose partition has moved to another group. That would
+    /// now claim that the write had no effect, which only its marker can show. Markers move with
+    /// the partition, so from here on the node follows it to other groups.
+    fn note_lost_response(&mut self, group: &str, reason: &Arc<str>) {
+        self.unknown = Some(LostResponse {
+            group: group.to_owned(),
+            reason: reason.clone(),
+        });
         self.retry.is_local_only = false;
     }
 }
@@ -253,10 +289,10 @@ impl<K: Keyspace> Router<K> {
                 id.check_numbers()?;
                 Marker::Numbered(id)
             }
-            Identity::Key(key) => Marker::Key(
-                idempotency_key(digest([&key[..]])),
-                format!("{:032x}", request.batch.fingerprint()),
-            ),
+            Identity::Key(key) => Marker::Key {
+                storage_key: idempotency_key(digest([&key[..]])),
+                fingerprint: format!("{:032x}", request.batch.fingerprint()),
+            },
         };
 
         Ok(Pending {
@@ -273,7 +309,7 @@ impl<K: Keyspace> Router<K> {
 
     /// Commits one write, retrying as necessary.
     pub(super) async fn commit(&self, pending: &mut Pending) -> Result<Outcome, DataError> {
-        if pending.reads() && pending.batch.pairs.len() != 1 {
+        if pending.depends_on_value() && pending.batch.pairs.len() != 1 {
             let problem = "an append or a conditional write must have exactly one key";
             return Err(Error::rejected("the write", Code::InvalidArgument, problem).into());
         }
@@ -288,14 +324,16 @@ impl<K: Keyspace> Router<K> {
             }
         };
 
-        if let Some((group, reason)) = pending.unknown.take() {
+        // Any error but `Unknown` promises that the write had no effect, which an earlier attempt
+        // without a response may have had.
+        if let Some(LostResponse { group, reason }) = pending.unknown.take() {
             return Err(Error::Unknown { group, reason }.into());
         }
 
         // A full group cannot store a marker, but a delete must still be able to free space in it.
         let batch = &pending.batch;
         let is_deletion = batch.operation == Operation::Remove && batch.pairs.len() == 1;
-        if error.is_full() && is_deletion && !pending.reads() {
+        if error.is_full() && is_deletion && !pending.depends_on_value() {
             self.delete_when_full(batch.bounds().0).boxed().await?;
             return Ok(Outcome::default());
         }
@@ -327,7 +365,7 @@ impl<K: Keyspace> Router<K> {
             }
             Err(Fault::Unsettled(reason)) => {
                 for pending in writes {
-                    pending.lose_response(&route.group.name, &reason);
+                    pending.note_lost_response(&route.group.name, &reason);
                 }
             }
             Ok(_) | Err(Fault::Refused(_)) => {}
@@ -361,7 +399,9 @@ impl<K: Keyspace> Router<K> {
 
         txn.success = nest(txn.success);
 
-        // Timestamps must increase within a partition, even if several servers issue them.
+        // Timestamps must increase within a partition, even if several servers with different
+        // clocks issue them. So the transaction commits only if its first timestamp is above the
+        // partition's clock, and advances that clock to its last one.
         if let Some(first_timestamp) = first_timestamp {
             let key = clock_key(route.partition);
             txn.compare
@@ -388,12 +428,13 @@ impl<K: Keyspace> Router<K> {
         match &pending.marker {
             Marker::None => {}
             Marker::Numbered(id) => id.client.check()?,
-            Marker::Key(..) => lease = route.lease.get(group).boxed().await?,
+            Marker::Key { .. } => lease = route.lease.get(group).boxed().await?,
         }
 
         let (mut txn, mut outcomes) = self.plan(&route, std::slice::from_ref(pending), lease)?;
-        // The first attempt at a blind write nearly always succeeds, so it omits these reads.
-        let has_evidence = attempts > 0 || pending.reads();
+        // The first attempt at a write that does not depend on a value nearly always succeeds, so
+        // it reads no evidence. If it fails after all, the second attempt finds out why.
+        let has_evidence = attempts > 0 || pending.depends_on_value();
         let mut started = None;
         if has_evidence {
             txn.failure = pending.evidence(&route).iter().map(get).collect();
@@ -415,13 +456,14 @@ impl<K: Keyspace> Router<K> {
                 }
             }
             Err(Fault::Refused(error::Error::LeaseNotFound)) if pending.unknown.is_none() => {
-                // The shared lease was revoked, so the next attempt takes a new one.
+                // The markers of idempotency keys expire with a lease that they share. It has been
+                // revoked, so the next attempt takes a new one.
                 route.lease.forget().boxed().await;
                 pending.retry.check()?;
             }
             Err(Fault::Refused(error)) => return Err(explain(&group.name, error).into()),
             Err(Fault::Unsettled(reason)) => {
-                pending.lose_response(&group.name, &reason);
+                pending.note_lost_response(&group.name, &reason);
                 let fault = Fault::Unsettled(reason);
                 // Without a marker, a retry could apply the write a second time.
                 if matches!(pending.marker, Marker::None) {
@@ -436,8 +478,8 @@ impl<K: Keyspace> Router<K> {
     /// Finds out why a transaction with this `timestamp` failed, and prepares the next attempt. The
     /// result is that of [`attempt`](Self::attempt).
     ///
-    /// If another server issued a later timestamp first, the next one is `lead_micros` ahead of the
-    /// clock. Otherwise a server far from the leader would lose every time.
+    /// `lead_micros` is the duration of this attempt times the number of earlier ones. See
+    /// [`overtake_clock`](Self::overtake_clock) for its use.
     async fn diagnose(
         &self,
         route: &Route<K>,
@@ -449,6 +491,8 @@ impl<K: Keyspace> Router<K> {
         let mut results = Vec::from_iter(get_results(response)).into_iter();
         let [fence, marker, floor, clock, data] = [(); 5].map(|()| results.next().flatten());
 
+        // The marker comes first: a write that has been applied is done, whatever else has changed.
+        // For a write without one, this position holds the fence, which must not be taken for it.
         if let Some(marker) = marker
             && pending.marker_key().is_some()
         {
@@ -459,7 +503,8 @@ impl<K: Keyspace> Router<K> {
             return Ok(None);
         }
 
-        // A value compare fails on a missing key, so the floor and the clock must be created.
+        // A group has no floor before a client's first write, and no clock before a partition's
+        // first timestamp. Comparing the value of a missing key always fails, so they are created.
         let mut keys_to_create = Vec::new();
         if let Marker::Numbered(id) = &pending.marker {
             match floor.map(|floor| parse_number(&floor.value)) {
@@ -476,15 +521,13 @@ impl<K: Keyspace> Router<K> {
             match clock.map(|clock| parse_number(&clock.value)) {
                 None => keys_to_create.push((clock_key(route.partition), 0)),
                 Some(Some(latest)) if latest >= timestamp => {
-                    let ahead = wall_clock().as_micros() as u64 + lead_micros;
-                    let next = ahead.max(latest + 1 + lead_micros / 16);
-                    self.clock().fetch_max(next, Ordering::Relaxed);
+                    self.overtake_clock(latest, lead_micros);
                 }
                 Some(_) => {}
             }
         }
 
-        if pending.reads() {
+        if pending.depends_on_value() {
             let value = data.as_ref().map(|data| &data.value[..]);
             if !pending.condition_holds(value) {
                 return Err(DataError::ConditionFailed);
@@ -504,6 +547,18 @@ impl<K: Keyspace> Router<K> {
         }
         pending.retry.check()?;
         Ok(None)
+    }
+
+    /// Moves this router's clock past `latest`, the timestamp that another server committed first.
+    ///
+    /// Just passing `latest` is not enough. If a request takes 50 ms to reach the leader, a server
+    /// next to the leader commits later timestamps in the meantime, and would win every time. So
+    /// the next timestamp is at least `lead_micros` ahead of the wall clock, and that lead grows
+    /// with each failed attempt.
+    fn overtake_clock(&self, latest: u64, lead_micros: u64) {
+        let ahead = wall_clock().as_micros() as u64 + lead_micros;
+        let next = ahead.max(latest + 1 + lead_micros / 16);
+        self.clock().fetch_max(next, Ordering::Relaxed);
     }
 }
 

@@ -1,4 +1,8 @@
 //! What `kvtool promote` checks before a switch.
+//!
+//! A switch stops the source's writes, so whatever could make it fail or harm clients is checked
+//! first: that the standby is healthy and has caught up, that the source can be fenced, that no
+//! clients depend on the source directly, and that both sides have the same data.
 
 use super::comparison::is_overtaken;
 use super::context::Standby;
@@ -36,11 +40,13 @@ const RECOVERY_POLL: Duration = Duration::from_millis(50);
 /// How often a comparison is repeated if a compaction overtakes it.
 const COMPARISON_RETRIES: usize = 3;
 const METRICS_TIMEOUT: Duration = Duration::from_secs(3);
-/// How often the source's streams are counted. The streams of a proxy's keep-alives are short, so
-/// the lowest of several counts omits them.
+/// How many times the source's open streams are counted, to find clients that bypass the proxy. The
+/// proxy itself opens a short stream for each keep-alive that it passes on. Taking the lowest of
+/// several counts leaves only the streams that stay open.
 const STREAM_COUNTS: usize = 20;
 const COUNT_PAUSE: Duration = Duration::from_millis(50);
-/// A standby with limits above these is taken to accept whatever its source does.
+/// The source's limits are probed with requests just above the standby's. If the standby's limit
+/// exceeds these values, the probe would be too large, and the limit is assumed to be high enough.
 const PROBE_BYTES_MAX: usize = 64 << 20;
 const PROBE_OPS_MAX: usize = 100_000;
 
@@ -67,19 +73,7 @@ pub(super) async fn check<'a>(
 
     let warnings = &mut response.warnings;
     if source.is_known_as(ServerKind::Kine) {
-        ensure!(
-            request.allow_unfenced,
-            "kine cannot be fenced, so its direct clients could go on writing to it: stop \
-             them or move them to the proxy, and add --allow-unfenced"
-        );
-        ensure!(
-            !request.end_quorum,
-            "kine has no quorum: stop it after the switch"
-        );
-        warnings.push("kine stays writable: stop it after the switch".to_owned());
-        if source.range == KeyRange::prefix(b"/") {
-            warnings.push(ONLY_SLASH_KEYS.to_owned());
-        }
+        check_kine(&source, request, warnings)?;
     } else {
         let survey = survey(standby).await;
         let members = members_of(&source.client).await?;
@@ -102,10 +96,35 @@ pub(super) async fn check<'a>(
 
     if !request.skip_hash_check {
         response.comparison = compare(standby, &source).await?.to_owned();
+        // The comparison can take long, so the connection and the lag are checked again.
         source.reconnect().await?;
         check_lag(standby, &mut source).await?;
     }
     Ok(source)
+}
+
+/// Fails unless the request accepts that a kine source can be neither fenced nor deprived of a
+/// quorum.
+fn check_kine(
+    source: &Upstream<'_>,
+    request: &PromoteRequest,
+    warnings: &mut Vec<String>,
+) -> Result<()> {
+    ensure!(
+        request.allow_unfenced,
+        "kine cannot be fenced, so its direct clients could go on writing to it: stop \
+         them or move them to the proxy, and add --allow-unfenced"
+    );
+    ensure!(
+        !request.end_quorum,
+        "kine has no quorum: stop it after the switch"
+    );
+
+    warnings.push("kine stays writable: stop it after the switch".to_owned());
+    if source.range == KeyRange::prefix(b"/") {
+        warnings.push(ONLY_SLASH_KEYS.to_owned());
+    }
+    Ok(())
 }
 
 /// Fails if the standby would reject writes after the switch.
@@ -121,6 +140,8 @@ async fn check_standby(instance: &Instance) -> Result<()> {
     Ok(())
 }
 
+/// Waits up to [`LAG_MAX`] for the standby to catch up and for its tasks to work, and fails if they
+/// do not.
 async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     let deadline = Instant::now() + LAG_MAX;
     let caught_up = timeout_at(deadline, catch_up(&standby.instance, source)).await;
@@ -131,7 +152,8 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
 
     let status = standby.instance.standby_status().await?;
     let has_failed = !standby.link.errors.lock().is_empty();
-    // A full source is one more reason to switch.
+    // The status also lists problems that no task has, such as a NOSPACE alarm on the source. That
+    // is one more reason to switch, so the status counts only if a task has failed.
     if has_failed && let Some(error) = status.errors.first() {
         bail!("the standby {error}");
     }
@@ -147,7 +169,8 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
     Ok(caught_up?)
 }
 
-/// Fails if the source cannot be fenced, or already has the fence of another standby.
+/// Removes the fences of this standby's aborted switches. Then fails if the source cannot be
+/// fenced, or already has the fence of another standby.
 async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> {
     let mut sides = Connected { standby, source };
     let record = standby.record();
@@ -155,7 +178,8 @@ async fn check_fence(standby: &Standby<'_>, source: Upstream<'_>) -> Result<()> 
     let mut alarms = sides.alarms().await?;
     alarms.retain(|alarm| !record.owns(alarm.member_id));
     check_not_fenced(&alarms)?;
-    sides.fence().await?;
+    // This raises no alarm. It fails if a fence would be unsafe on the source's version.
+    sides.required_alarms().await?;
     Ok(())
 }
 
@@ -251,7 +275,8 @@ async fn compare_once(
     let revision = state.revision;
     // etcd has no hash for the revision at which it has compacted.
     if !source.is_known_as(ServerKind::Kine) && state.compacted < revision {
-        // This read makes sure that the member has the revision.
+        // The request may go to a member of the source that lags. After this linearizable read, that
+        // member has the revision that is to be hashed.
         source.revision().await?;
         let source_hash = source
             .client
@@ -263,7 +288,8 @@ async fn compare_once(
         }
     }
 
-    // The hashes also differ after a concurrent compaction, or a restore with a revision bump.
+    // Different hashes do not prove that the data differs: they also differ after a concurrent
+    // compaction, or a restore with a revision bump. So the keys themselves decide.
     match first_difference(source, &Keyspace { instance, revision }, revision).await? {
         None => Ok("keys"),
         Some(difference) => {

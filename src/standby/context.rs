@@ -36,7 +36,9 @@ impl<'a> Standby<'a> {
         options: &'a Options,
         instance: &Instance,
     ) -> (Self, mpsc::Receiver<Command>) {
-        // A keyspace that has never been a standby copies nothing, so it is treated as promoted.
+        // A former source that was restarted with `--follow` has no record, because it has never
+        // been a standby. It must copy nothing until `kvtool resync` replaces it, so it gets a
+        // stand-in record that says that it has been promoted.
         let mut own_data = StandbyRecord::default();
         own_data.set_phase(Phase::Promoted);
         let record = instance.standby_record();
@@ -143,8 +145,9 @@ impl<'a> Standby<'a> {
             return Err(Mismatch::Cluster.because(client.url()));
         }
 
-        // Clusters with default settings share an ID, and the source's address may have been given
-        // to the standby.
+        // The ID alone is no proof, because clusters with default settings share one. If the
+        // source's address has been given to the standby, it would otherwise follow itself. It
+        // recognizes itself by the fence in the server's record.
         let is_itself = |remote: StandbyRecord| record.owns(remote.fence);
         if cluster == self.instance.cluster_id()
             && client.standby_record().await?.is_some_and(is_itself)
@@ -156,6 +159,9 @@ impl<'a> Standby<'a> {
 
     /// Waits until the copy's history has been compared with the source's, and makes sure that
     /// `source` has not been restored since then.
+    ///
+    /// The task that measures the lag makes that comparison before it connects the link, so a
+    /// connected link is the sign of it. After a wait, `source` is replaced by a new connection.
     pub(super) async fn await_check(&self, task: Task, source: &mut Upstream<'a>) -> Result<()> {
         if self.link.client().is_none() {
             // The task that reconnects reports the error, so this task's own error is cleared.

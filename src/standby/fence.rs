@@ -1,14 +1,24 @@
-//! The rules by which a standby fences its source, apart from how the two sides are reached.
+//! The rules by which a standby fences its source. They reach both clusters only through [`Sides`],
+//! so that a simulation can run them.
 //!
 //! A *fence* is an alarm on the source that makes it reject writes. The alarm's member ID is not
 //! that of a member: it identifies the standby and the switch that raised it.
 //!
-//! Both sides are never writable together: a promotion is committed only after its fence has been
-//! seen to work, and a fence is removed only after the abort that rules out its promotion has been
-//! committed. Every function may run with an outdated record, as on a former leader.
+//! The two sides must never accept writes at the same time, which takes two rules:
 //!
-//! A recovery can take the record back to a time before a promotion. A standby that is
-//! [in doubt](Facts::is_in_doubt) about that removes no fence, and its promotion raises the revision.
+//! 1. A promotion is committed only after its fence has been seen to reject a write.
+//! 2. A fence is removed only after the abort of its switch has been committed, because from then
+//!    on that switch cannot lead to a promotion.
+//!
+//! Every function may run with an outdated record, as on a former leader. That is harmless, because
+//! a step that completes or aborts a switch names its fence, and has no effect on another switch.
+//!
+//! A recovery can take the record back in time. Suppose that two of three members commit a
+//! promotion, accept writes and are then lost, and that the operator recovers the standby from the
+//! third. That member knows nothing of the promotion. It would remove the fence, and later reuse
+//! revisions that clients have already seen. So a standby that may be in this situation is
+//! [in doubt](Facts::is_in_doubt): it removes no fence, and its promotion raises the revision to a
+//! stored *floor*, which lies above all revisions that an earlier promotion can have served.
 
 #[cfg(test)]
 mod simulation;
@@ -37,7 +47,7 @@ pub(super) trait Sides {
     /// Waits until the standby has everything that the source has now.
     async fn catch_up(&mut self) -> Result<()>;
     /// Returns the alarms that fence the source, in the order in which they must be raised.
-    async fn fence(&mut self) -> Result<&'static [AlarmType]>;
+    async fn required_alarms(&mut self) -> Result<&'static [AlarmType]>;
     /// Lists the source's alarms.
     async fn alarms(&mut self) -> Result<Vec<AlarmMember>>;
     /// Raises or disarms an alarm on the source.
@@ -57,8 +67,9 @@ pub(super) struct Facts {
 
 impl Facts {
     pub(super) async fn read(sides: &mut impl Sides) -> Result<Self> {
-        // A floor is committed before its switch begins, and a switch before its fence is raised.
-        // Reading them in the opposite order never shows an effect without its cause.
+        // The leader may begin a switch between these reads. It commits the floor, then the switch,
+        // and then raises the fence, so they are read in the opposite order. If the record were
+        // read first, the fence of a newer switch could look like one that the record has lost.
         let mut own_alarms = sides.alarms().await?;
         let record = sides.record().await?;
         let has_floor = sides.has_floor().await?;
@@ -75,7 +86,8 @@ impl Facts {
     ///
     /// A source without a fence does not end the doubt, because a forced promotion needs none.
     pub(super) fn is_in_doubt(&self) -> bool {
-        // An old copy of the standby's data has no floor, but the source still has the later fence.
+        // A standby that was started from an old copy of its directories has no floor, because no
+        // recovery has run. The only sign is then a fence of a switch that its record lacks.
         let is_unknown = |alarm: &AlarmMember| !self.knows_switch(alarm.member_id);
         self.has_floor || self.own_alarms.iter().any(is_unknown)
     }
@@ -95,7 +107,8 @@ impl Facts {
         if alarms.is_empty() {
             Cleanup::Nothing
         } else if self.is_in_doubt() {
-            // Lost members may have completed the very switch that this record shows as aborted.
+            // The members that were lost before a recovery may have completed the very switch that
+            // this record shows as aborted. The source would then be outdated, and must stay fenced.
             Cleanup::Keep
         } else {
             Cleanup::Remove(alarms)
@@ -129,7 +142,9 @@ pub(super) fn alarms_for(version: &str, has_auth: bool) -> Result<&'static [Alar
     if Some(parsed) >= parse(COMBINES_ALARMS) {
         return Ok(&[AlarmType::Corrupt]);
     }
-    // Only the first alarm of each type changes how etcd 3.5 applies requests.
+    // On etcd 3.5, the first alarm of each type changes how requests are applied, and overrides the
+    // other type. If the source ran out of space after the CORRUPT alarm, the NOSPACE alarm would
+    // take over and let deletions through. Raising NOSPACE first rules that out.
     Ok(&[AlarmType::Nospace, AlarmType::Corrupt])
 }
 
@@ -137,9 +152,10 @@ pub(super) fn alarms_for(version: &str, has_auth: bool) -> Result<&'static [Alar
 pub(super) async fn begin(sides: &mut impl Sides) -> Result<Option<i64>> {
     let mut floor = None;
     if Facts::read(sides).await?.is_in_doubt() {
-        // The floor keeps the doubt on record, because this switch can make an unknown fence look
-        // like its own. An earlier floor is raised again, because a copy of the standby may have
-        // been promoted with it.
+        // The doubt may rest only on a fence that the record does not know. This switch can get the
+        // same ID as that fence, which would then look known, so a floor is stored to keep the
+        // doubt. An existing floor is raised again, because another copy of the standby may
+        // already have been promoted with it.
         floor = Some(sides.raise_floor().await?);
     }
 
@@ -150,12 +166,12 @@ pub(super) async fn begin(sides: &mut impl Sides) -> Result<Option<i64>> {
 /// Completes or aborts the switch of `record`.
 pub(super) async fn switch(sides: &mut impl Sides, record: StandbyRecord) -> Result<()> {
     let fence = record.fence;
-    // What is copied now does not have to be copied while the writes wait.
+    // Writes wait from the fence until the promotion. Catching up first keeps that pause short.
     sides.catch_up().await?;
 
     if record.can_fence() {
         remove_aborted(sides, record).await?;
-        let alarms = sides.fence().await?;
+        let alarms = sides.required_alarms().await?;
         if record.is_expired() {
             return sides.commit(Step::Abort { fence }).await;
         }
@@ -163,10 +179,7 @@ pub(super) async fn switch(sides: &mut impl Sides, record: StandbyRecord) -> Res
         tracing::info!(alarm = format!("{fence:x}"), "fencing the source");
         raise(sides, alarms, fence).await?;
 
-        let is_foreign = |alarm: &AlarmMember| {
-            alarm.alarm() == AlarmType::Corrupt && !record.owns(alarm.member_id)
-        };
-        if sides.alarms().await?.iter().any(is_foreign) || !sides.is_fenced().await? {
+        if !is_fenced_by_this_standby(sides, record).await? {
             tracing::warn!("aborting the switch, because the source's alarms have changed");
             return sides.commit(Step::Abort { fence }).await;
         }
@@ -176,6 +189,19 @@ pub(super) async fn switch(sides: &mut impl Sides, record: StandbyRecord) -> Res
     sides.catch_up().await?;
     tracing::info!("committing the promotion");
     sides.commit(Step::Promote { fence }).await
+}
+
+/// Returns whether the source rejects writes, and has no CORRUPT alarm other than this standby's.
+///
+/// Another such alarm means that the source is corrupt, or that a second standby is switching too.
+/// The list of alarms alone is no proof, because etcd 3.5 can list an alarm without enforcing it.
+async fn is_fenced_by_this_standby(sides: &mut impl Sides, record: StandbyRecord) -> Result<bool> {
+    let is_foreign =
+        |alarm: &AlarmMember| alarm.alarm() == AlarmType::Corrupt && !record.owns(alarm.member_id);
+    if sides.alarms().await?.iter().any(is_foreign) {
+        return Ok(false);
+    }
+    sides.is_fenced().await
 }
 
 /// Removes the fences of aborted switches, unless the standby is in doubt. Returns what it has done.
@@ -201,8 +227,9 @@ pub(super) async fn restore(sides: &mut impl Sides, record: StandbyRecord) -> Re
         return Ok(false);
     }
 
-    let alarms = sides.fence().await?;
-    // On etcd 3.5, a CORRUPT alarm that has lost its effect keeps the next one from having any.
+    let alarms = sides.required_alarms().await?;
+    // The source accepts writes, so any CORRUPT alarm that it still lists has lost its effect. etcd
+    // 3.5 acts only on the first alarm of a type, so the old ones must go before a new one works.
     let mut ineffective = sides.alarms().await?;
     ineffective.retain(|alarm| alarm.alarm() == AlarmType::Corrupt && record.owns(alarm.member_id));
     remove(sides, &ineffective).await?;

@@ -1,4 +1,9 @@
 //! Keeps the source of a promoted standby from serving its clients.
+//!
+//! The former source can be writable after the promotion, because an operator has disarmed its
+//! alarm or because it was down during a forced promotion. So the leader tests the fence regularly,
+//! and raises it again. A fenced source still serves reads and renews leases. To stop that as well,
+//! `kvtool promote --end-quorum` changes its membership so that it has no quorum.
 
 use super::context::Standby;
 use super::fence;
@@ -22,7 +27,8 @@ use tokio::time::sleep;
 use tonic::Status;
 
 const POLL: Duration = Duration::from_secs(1);
-/// The peer URL of the voter that never starts. It keeps the source's traffic on its own machine.
+/// The peer URL of the voter that never starts. It is a loopback address, so that the source sends
+/// its Raft messages to no other machine.
 const UNREACHABLE_URL: &str = "http://127.0.0.1:1";
 /// How long the membership changes are retried. etcd rejects them for five seconds after a member
 /// has connected.
@@ -43,11 +49,12 @@ pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
             Ok::<_, SourceError>(())
         };
         match guarded.await {
-            // A former source is expected to be gone.
-            Err(error) if !is_outage(&error) && error.mismatch().is_none() => {
+            Err(error) if !is_expected_after_promotion(&error) => {
                 Task::FormerSource.report(standby, &error).await;
             }
-            _ => _ = standby.link.errors.lock().remove(&Task::FormerSource),
+            _ => {
+                standby.link.errors.lock().remove(&Task::FormerSource);
+            }
         }
         sleep(POLL).await;
     }
@@ -56,11 +63,17 @@ pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
     pending().await
 }
 
+/// Returns whether `error` is no reason for concern. After a promotion, the operator usually stops
+/// the former source, and its address may then be given to another cluster.
+fn is_expected_after_promotion(error: &SourceError) -> bool {
+    is_outage(error) || error.mismatch().is_some()
+}
+
 /// Checks the former source once, and fences it if it is writable and should not be.
 async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     let record = standby.record();
     let source_record = source.client.standby_record().await?;
-    if source_record.is_some_and(|source_record| has_followed(&source_record, &record)) {
+    if source_record.is_some_and(|source_record| is_or_was_follower(&source_record, &record)) {
         tracing::info!("the former source has become a standby, and is left alone from now on");
         return record_source(&standby.instance, FormerSource::Ignored).await;
     }
@@ -91,9 +104,10 @@ async fn guard(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<()> {
     }
 }
 
-/// Returns whether the former source is a standby, or has been one of this keyspace. It must then
-/// not be fenced.
-fn has_followed(source_record: &StandbyRecord, own_record: &StandbyRecord) -> bool {
+/// Returns whether the former source is a standby now, or has been promoted after following this
+/// keyspace. The latter happens when the operator switches back, and a fence would then stop the
+/// cluster that is meant to accept writes.
+fn is_or_was_follower(source_record: &StandbyRecord, own_record: &StandbyRecord) -> bool {
     !source_record.is_promoted() || own_record.owns(source_record.source_fence)
 }
 
@@ -116,7 +130,7 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
     let mut backoff = Backoff::for_command(MEMBERSHIP_TIMEOUT);
     loop {
         match change_membership(standby).await.map_err(SourceError::from) {
-            Err(error) if error.status().is_some_and(may_change) && backoff.may_retry() => {
+            Err(error) if error.status().is_some_and(is_retryable) && backoff.may_retry() => {
                 backoff.pause().await;
             }
             changed => break changed?,
@@ -127,7 +141,8 @@ pub(super) async fn end_quorum(standby: &Standby<'_>) -> Result<()> {
     record_source(&standby.instance, FormerSource::WithoutQuorum).await
 }
 
-/// Removes all members but one, and adds a voter that cannot be reached.
+/// Removes all members but one, and adds a voter that cannot be reached. The remaining member is
+/// then one of two voters, which is no quorum.
 async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     let survey = survey(standby).await;
     // Keeping the leader saves an election.
@@ -162,7 +177,9 @@ async fn change_membership(standby: &Standby<'_>) -> Result<()> {
     }
 
     others.retain(|member| member.id != kept_id);
-    // The members without a leader go first, or the quorum would end before the last removal.
+    // Each removal needs a quorum. If one of three members is down and a healthy one were removed
+    // first, the remaining two could commit nothing more. So the members that do not respond or
+    // have no leader go first (`false` sorts before `true`).
     others.sort_by_key(|member| {
         survey
             .reached
@@ -191,7 +208,7 @@ pub(super) async fn is_standby(client: &Client) -> Result<bool> {
 
 /// Returns whether a membership change may succeed later. Old versions of etcd send their refusal
 /// with the code Unknown.
-fn may_change(status: &Status) -> bool {
+fn is_retryable(status: &Status) -> bool {
     let error = Error::relayed(Error::UnhealthyCluster.code(), status.message());
     may_succeed_later(status) || error == Error::UnhealthyCluster
 }
@@ -204,10 +221,10 @@ mod tests {
     #[test]
     fn former_source_is_not_fenced_once_it_has_followed_this_keyspace() {
         let (ours, mut theirs) = (StandbyRecord::new(1, 0), StandbyRecord::new(2, 0));
-        assert!(has_followed(&theirs, &ours));
+        assert!(is_or_was_follower(&theirs, &ours));
         theirs.set_phase(Phase::Promoted);
-        assert!(!has_followed(&theirs, &ours));
+        assert!(!is_or_was_follower(&theirs, &ours));
         theirs.source_fence = ours.fence;
-        assert!(has_followed(&theirs, &ours));
+        assert!(is_or_was_follower(&theirs, &ours));
     }
 }

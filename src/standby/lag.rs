@@ -1,4 +1,11 @@
 //! Measures how far a member is behind the source, and keeps its link connected.
+//!
+//! Revisions carry no time, so each member polls the source and notes when it asked. Suppose that
+//! the source reports revision 10 at 12:00:00 and revision 20 at 12:00:01. A copy at revision 15
+//! then lacks 5 revisions, and is known to have all writes that were acknowledged before 12:00:00.
+//!
+//! The same polls check that the source is still usable. The requests of clients go over the polled
+//! connection, and only for as long as those checks pass.
 
 use super::context::Standby;
 use super::link::Link;
@@ -24,7 +31,8 @@ use tokio::time::{Instant, sleep};
 const POLL: Duration = Duration::from_millis(100);
 /// The time after which another member of the source is tried.
 const SLOW_POLL: Duration = Duration::from_secs(1);
-/// Listing the alarms is a Raft proposal in etcd, so it is done less often.
+/// The number of polls between two checks of the source. A check lists the alarms, which is a Raft
+/// proposal in etcd and so costs more than a poll.
 const POLLS_PER_CHECK: usize = 10;
 /// The number of polls that are kept until the copy reaches their revisions.
 const SAMPLES_MAX: usize = 4096;
@@ -32,55 +40,58 @@ const SAMPLES_MAX: usize = 4096;
 /// The revisions that a member has seen on the source.
 #[derive(Default)]
 pub(super) struct Lag {
-    /// Revisions that the copy has not reached, oldest first. Each comes with the time at which the
-    /// source was asked for it, and so includes all writes that were acknowledged before that time.
-    samples: VecDeque<(i64, i64)>,
+    /// The polls whose revisions the copy has not reached, oldest first.
+    samples: VecDeque<Sample>,
     /// The copy has all writes from before this time, in milliseconds since the Unix epoch.
     complete_ms: i64,
+}
+
+/// The result of one poll. `revision` includes all writes acknowledged before `asked_ms`.
+#[derive(Clone, Copy)]
+struct Sample {
+    revision: i64,
+    asked_ms: i64,
+}
+
+/// How far a copy has come, compared with the source.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Progress {
+    /// The number of revisions that the source is known to have and the copy lacks.
+    pub(super) missing_revisions: i64,
+    /// The copy has all writes from before this time, in milliseconds since the Unix epoch.
+    pub(super) complete_ms: i64,
 }
 
 impl Lag {
     pub(super) fn add(&mut self, revision: i64, asked_ms: i64) {
         // If the queue is full, the new sample replaces the newest one.
         self.samples.truncate(SAMPLES_MAX - 1);
-        self.samples.push_back((revision, asked_ms));
+        self.samples.push_back(Sample { revision, asked_ms });
     }
 
-    /// Returns how many revisions a copy at `revision` lacks, and the time before which it has all
-    /// writes.
-    pub(super) fn at(&mut self, revision: i64) -> (i64, i64) {
-        while let Some(&(sampled_revision, asked_ms)) = self.samples.front()
-            && sampled_revision <= revision
+    /// Drops the samples that a copy at `revision` has reached, and returns its progress.
+    pub(super) fn advance_to(&mut self, revision: i64) -> Progress {
+        while let Some(&oldest) = self.samples.front()
+            && oldest.revision <= revision
         {
-            self.complete_ms = asked_ms;
+            self.complete_ms = oldest.asked_ms;
             self.samples.pop_front();
         }
-        let missing = self
-            .samples
-            .back()
-            .map_or(0, |(newest_revision, _)| newest_revision - revision);
-        (missing, self.complete_ms)
+
+        let newest = self.samples.back();
+        Progress {
+            missing_revisions: newest.map_or(0, |newest| newest.revision - revision),
+            complete_ms: self.complete_ms,
+        }
     }
 }
 
-/// Offers the connection to the clients' requests for as long as it works.
+/// Checks a new connection to the source, and then polls over it until it fails. During that time,
+/// the link sends the clients' requests over it too.
 pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<Infallible> {
     let instance = &standby.instance;
     let link = &*standby.link;
-    let revision = instance.state().revision;
-    let keyspace = Keyspace { instance, revision };
-    let feed = Feed::open(&mut source, &keyspace).await;
-    // The lag is recorded even if the source has compacted the revisions that the copy needs.
-    if let Err(SourceError::HistoryGone(_)) = feed {
-        sample(instance, link, &mut source).await?;
-    }
-    let mut feed = feed?;
-    // A keyspace at its first revision has no history.
-    if revision > 1 {
-        feed.check(&source, &keyspace).await?;
-    }
-    drop(feed);
-
+    check_history(instance, link, &mut source).await?;
     check_source(standby, &mut source).await?;
     sample(instance, link, &mut source).await?;
     link.succeeded(Task::Lag);
@@ -96,7 +107,9 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
             }
 
             let check = async {
-                // A proxy must not accept writes that its copy will never get.
+                // If the copy has not advanced during these polls and the source has compacted its
+                // revision, the copy is stuck. A proxy would go on passing writes to the source
+                // that its own clients could not read back, so the connection is given up.
                 if source.has_compacted(revision_before).await?
                     && revision_before == instance.state().revision
                 {
@@ -111,6 +124,24 @@ pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> 
         status = broken => Err(status.into()),
         failure = polling => failure,
     }
+}
+
+/// Fails if the source's history turns out not to continue that of the copy.
+async fn check_history(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> Result<()> {
+    let revision = instance.state().revision;
+    let keyspace = Keyspace { instance, revision };
+    let feed = Feed::open(source, &keyspace).await;
+    // The lag is recorded even if the source has compacted the revisions that the copy needs.
+    if let Err(SourceError::HistoryGone(_)) = feed {
+        sample(instance, link, source).await?;
+    }
+
+    let mut feed = feed?;
+    // A keyspace at its first revision has no history.
+    if revision > 1 {
+        feed.check(source, &keyspace).await?;
+    }
+    Ok(())
 }
 
 /// Notes the source's alarms. Fails if it has been restored, or if another standby has fenced it.
@@ -136,14 +167,16 @@ async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Resul
     Ok(())
 }
 
-/// Tracks whether the copy still gets changes, or confirmations that there are none.
+/// Publishes whether the copy has stalled. A copy of an idle source gets no revisions, but each
+/// poll confirms that it is complete up to a later time. So it has stalled only if neither its
+/// revision nor that time advances.
 pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallible {
     let mut last_progress = (0, 0);
     let mut advanced_at = Instant::now();
     loop {
         sleep(SLOW_POLL).await;
         let revision = instance.state().revision;
-        let (_, complete_ms) = link.lag.lock().at(revision);
+        let complete_ms = link.lag.lock().advance_to(revision).complete_ms;
         if last_progress != (revision, complete_ms) {
             last_progress = (revision, complete_ms);
             advanced_at = Instant::now();
@@ -158,8 +191,11 @@ pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallibl
     }
 }
 
-/// Waits for a poll of `client`, unless it is slow and another member responds first. Waiting for
-/// its timeout would cost the proxy's clients their short leases.
+/// Waits for a poll of `client`, unless that member of the source seems to be frozen.
+///
+/// A frozen member keeps its connections open, so a request to it fails only at its timeout. By
+/// then, the short leases that the proxy's clients renew through it would have expired. So if the
+/// poll is slow and another member responds first, this fails and makes all tasks leave the member.
 async fn poll_unless_frozen(
     standby: &Standby<'_>,
     client: &Client,
@@ -189,8 +225,7 @@ async fn sample(instance: &Instance, link: &Link, source: &mut Upstream<'_>) -> 
 
     let mut lag = link.lag.lock();
     lag.add(revision, asked_ms);
-    // This drops the samples that the copy has already reached.
-    lag.at(copy_revision);
+    lag.advance_to(copy_revision);
     Ok(())
 }
 
@@ -205,7 +240,11 @@ mod tests {
             lag.add(10 * revision, revision);
         }
         assert_eq!(lag.samples.len(), SAMPLES_MAX);
-        assert_eq!(lag.at(25), (99_975, 2));
-        assert_eq!(lag.at(100_000), (0, 10_000));
+        let progress = |missing_revisions, complete_ms| Progress {
+            missing_revisions,
+            complete_ms,
+        };
+        assert_eq!(lag.advance_to(25), progress(99_975, 2));
+        assert_eq!(lag.advance_to(100_000), progress(0, 10_000));
     }
 }

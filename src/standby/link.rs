@@ -1,4 +1,9 @@
 //! A member's connection to the source, as its instance uses it.
+//!
+//! The instance calls the link through the [`Source`] trait, to pass on the requests of clients and
+//! to report the standby's status. The link opens no connections itself. The task in `lag` checks
+//! each new connection and then installs it here. A request that finds the connection broken
+//! notifies that task, and waits for the next connection if it is safe to send the request again.
 
 use super::lag::Lag;
 use super::problem::{KEPT_FENCE, Problem, Reason};
@@ -66,7 +71,8 @@ pub(super) struct Link {
     unfenced_at: Mutex<Option<Instant>>,
     /// Whether the copy has not advanced for a long time.
     pub(super) is_stalled: watch::Sender<bool>,
-    /// Announces the URL of a member of the source that all tasks should leave.
+    /// Announces the URL of a member of the source that has stopped responding. Each task that is
+    /// connected to that member then connects to another one.
     pub(super) frozen: watch::Sender<String>,
 }
 
@@ -81,6 +87,7 @@ enum State {
 struct Connection {
     /// The client that uses the standby's own credentials.
     own: Client,
+    /// The client for requests with [`Access::Anonymous`].
     anonymous: Client,
     /// Takes the first error after which the connection must be replaced. It is `None` once that
     /// error has been sent, so `Some` means that the connection is still usable.
@@ -106,7 +113,8 @@ impl Link {
         (Arc::new(link), receiver)
     }
 
-    /// Sends the requests over a new connection. The future yields the error that breaks it.
+    /// Makes these clients the current connection, and waits until a request finds it broken.
+    /// Returns the error of that request.
     pub(super) async fn connect(&self, own: Client, anonymous: Client) -> Status {
         let (broken, error) = oneshot::channel();
         let broken = Mutex::new(Some(broken));
@@ -177,7 +185,8 @@ impl Link {
         async move { _ = states.changed().await }
     }
 
-    async fn send<T>(&self, command: impl FnOnce(Reply<T>) -> Command) -> Result<T> {
+    /// Queues an operator's command for `promote::serve_commands`, and waits for its response.
+    async fn queue_command<T>(&self, command: impl FnOnce(Reply<T>) -> Command) -> Result<T> {
         let (reply, response) = oneshot::channel();
         let queued = self.commands.try_send(command(reply));
         queued.map_err(|_| Error::TooManyRequests)?;
@@ -237,12 +246,10 @@ impl Link {
                 Err(status) => status,
             };
 
-            let error = match &status {
-                status if broken_connection(status) => Error::LeaderLost,
-                status if timed_out(status) => Error::Timeout,
-                status => Error::relayed(status.code(), status.message()),
-            };
-            // etcd also rejects a change to a user without a name with `UserEmpty`.
+            let error = to_client_error(&status);
+            // `UserEmpty` usually means that the request had no token, which a login repairs. But
+            // etcd also returns it for a change to a user without a name, which would fail on every
+            // new connection. Such a change is not idempotent, and that tells the two cases apart.
             let lacks_token = is_idempotent && error == Error::UserEmpty;
             let needs_login =
                 access == Access::Own && (needs_reauthentication(&status) || lacks_token);
@@ -250,6 +257,8 @@ impl Link {
                 return Err(error);
             }
 
+            // The connection is replaced in any case. A write that the source may have executed is
+            // not sent again, because it could then be applied twice.
             let may_repeat = is_idempotent || needs_login || is_unsent(&status);
             if let Some(broken) = connection.broken.lock().take() {
                 // The receiver is gone if a poll has failed first.
@@ -261,7 +270,9 @@ impl Link {
         }
     }
 
-    /// Asks for the source's position. All callers that arrive during one request share the next.
+    /// Asks for the source's position, with one request in flight at a time. The callers that
+    /// arrive during a request wait for the lock. The first of them sends the next request, and the
+    /// others reuse its result.
     async fn shared_position(self: Arc<Self>, access: Access) -> Result<Position> {
         let arrived_at = Instant::now();
         let mut last = self.positions[access as usize].lock().await;
@@ -278,6 +289,41 @@ impl Link {
         *last = Some((asked_at, position.clone()));
         position
     }
+
+    /// Adds the lag of an unpromoted standby at `revision` to `status`, and the problems that are
+    /// not the error of any task.
+    fn add_lag_and_health(&self, status: &mut StandbyStatus, record: StandbyRecord, revision: i64) {
+        let progress = self.lag.lock().advance_to(revision);
+        status.proxy = self.is_proxy;
+        status.lag_revisions = progress.missing_revisions;
+        status.lag_ms = (clock::now_ms() - progress.complete_ms.max(record.complete_ms)).max(0);
+
+        if status.errors.is_empty() && status.lag_ms > HEALTHY_LAG_MS {
+            status
+                .errors
+                .push("has not caught up with the source".to_owned());
+        }
+        if self.is_proxy && self.is_full() {
+            let text = "cannot pass on puts, because the source has a NOSPACE alarm: free \
+                        space on the source and disarm the alarm there";
+            status.errors.push(text.to_owned());
+        }
+        if self.is_left_fenced() && !record.is_switching() {
+            let text = format!("has a fenced source, so neither accepts writes: {KEPT_FENCE}");
+            status.errors.push(text);
+        }
+    }
+}
+
+/// Returns the error that a client gets if its request to the source has failed with `status`.
+fn to_client_error(status: &Status) -> Error {
+    if broken_connection(status) {
+        Error::LeaderLost
+    } else if timed_out(status) {
+        Error::Timeout
+    } else {
+        Error::relayed(status.code(), status.message())
+    }
 }
 
 /// Returns whether a request failed before any of it was sent.
@@ -292,7 +338,8 @@ impl Source for Link {
     }
 
     fn position(self: Arc<Self>, access: Access) -> BoxFuture<'static, Result<Position>> {
-        // The caller may be a stream that is no longer polled, which must not keep the lock.
+        // The request holds a lock that other callers wait for. This caller may be a stream that is
+        // no longer polled, and would then block them all. A task of its own always finishes.
         let task = crate::runtime::task::spawn(self.shared_position(access));
         task.map(|joined| joined.unwrap_or(Err(Error::Stopped)))
             .boxed()
@@ -335,6 +382,7 @@ impl Source for Link {
         let stored_problem = record
             .filter(is_stopped)
             .map(|record| Problem::of(&record.mismatch().into()));
+        // The standby is *cut off* if it has stopped copying for good, or has no usable connection.
         let cut_off = stored_problem.as_ref().or(problems.get(&Task::Lag));
 
         // While the standby is cut off, the other tasks' errors only repeat that. The exception is
@@ -360,35 +408,17 @@ impl Source for Link {
         };
 
         if let Some(record) = record.filter(|record| !record.is_promoted()) {
-            let (lag_revisions, complete_ms) = self.lag.lock().at(revision);
-            status.proxy = self.is_proxy;
-            status.lag_revisions = lag_revisions;
-            status.lag_ms = (clock::now_ms() - complete_ms.max(record.complete_ms)).max(0);
-
-            if status.errors.is_empty() && status.lag_ms > HEALTHY_LAG_MS {
-                status
-                    .errors
-                    .push("has not caught up with the source".to_owned());
-            }
-            if self.is_proxy && self.is_full() {
-                let text = "cannot pass on puts, because the source has a NOSPACE alarm: free \
-                            space on the source and disarm the alarm there";
-                status.errors.push(text.to_owned());
-            }
-            if self.is_left_fenced() && !record.is_switching() {
-                let text = format!("has a fenced source, so neither accepts writes: {KEPT_FENCE}");
-                status.errors.push(text);
-            }
+            self.add_lag_and_health(&mut status, record, revision);
         }
         status
     }
 
     fn promote(&self, request: PromoteRequest) -> BoxFuture<'_, Result<PromoteResponse>> {
-        Box::pin(self.send(move |reply| Command::Promote(request, reply)))
+        Box::pin(self.queue_command(move |reply| Command::Promote(request, reply)))
     }
 
     fn resync(&self, request: ResyncRequest) -> BoxFuture<'_, Result<ResyncResponse>> {
-        Box::pin(self.send(move |reply| Command::Resync(request, reply)))
+        Box::pin(self.queue_command(move |reply| Command::Resync(request, reply)))
     }
 }
 

@@ -46,7 +46,8 @@ pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Resul
         }
     }
 
-    let (_, complete_ms) = standby.link.lag.lock().at(instance.state().revision);
+    let lag = &standby.link.lag;
+    let complete_ms = lag.lock().advance_to(instance.state().revision).complete_ms;
     if complete_ms - standby.record().complete_ms > CHECKPOINT_MS {
         let seen = standby.checkpoint();
         updates.push(Update::Checkpoint {

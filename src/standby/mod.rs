@@ -1,5 +1,10 @@
 //! `kvtool serve --follow`: keeps an instance a copy of its source, until its promotion (ADR 62).
 //!
+//! The *source* is the cluster that `--follow` names. The *switch* is the orderly way to a
+//! promotion: the standby raises an alarm on the source that makes it reject writes (the *fence*),
+//! copies the last changes, and then accepts writes itself. The standby's *record* stores whether
+//! it is following, switching or promoted.
+//!
 //! - `seed` makes the first copy, before the instance is opened, and `resync` makes later ones.
 //! - `link` is each member's connection to the source. It carries the requests of clients
 //!   (`requests`) and measures the `lag`.
@@ -52,8 +57,11 @@ pub(crate) struct Options {
     pub(crate) args: ClientArgs,
     pub(crate) is_proxy: bool,
 }
-
-/// Connects `instance` to the source, and returns the work that the server must drive. Fails if a
+/// Connects `instance` to the source, and returns the work that the server must drive.
+///
+/// Fails if an unpromoted standby is started without `--follow`. It also fails if a keyspace that
+/// has never been a standby is started with that flag, unless it is fenced or its own standby has
+/// been promoted. Such a keyspace is served as fenced, until `kvtool resync` replaces it.
 /// standby has no `options`, or a keyspace that no standby has replaced has some.
 pub(crate) async fn start<'a>(
     options: Option<&'a Options>,
@@ -69,14 +77,15 @@ pub(crate) async fn start<'a>(
     };
 
     if record.is_none() {
-        resync::check_superseded(options, instance).await?;
+        resync::fence_if_superseded(options, instance).await?;
     }
 
     let (standby, commands) = Standby::new(options, instance);
     Ok(async move { run(&standby, commands).await }.boxed_local())
 }
 
-/// Runs the tasks of one member.
+/// Runs the tasks of one member. It follows the source until the promotion, and keeps the former
+/// source fenced afterwards. The operator's commands are served in both periods.
 async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infallible {
     let replacer = &Replacer::new(standby);
     let following = async {
@@ -126,12 +135,16 @@ async fn while_leader<'a>(
             _ = leadership.wait_for(|state| !state.is_leader) => {}
         }
 
-        // The election of a replaced keyspace has ended, and its last state may name this server.
-        // Returning would close the link, which the requests in flight still need.
+        // When a new copy replaces the keyspace, the old keyspace's election ends, and its last
+        // state may still name this server as the leader. The work must not start again then.
+        // Returning is no option either, because the caller would close the link, which the
+        // requests in flight still need.
         if leadership.has_changed().is_err() {
             return pending().await;
         }
 
+        // Only the task that measures the lag also runs on a follower. The other tasks have been
+        // stopped, so nothing else would clear their errors.
         let errors = &standby.link.errors;
         errors.lock().retain(|task, _| *task == Task::Lag);
     }
@@ -145,7 +158,7 @@ async fn copy<'a>(standby: &'a Standby<'a>, replacer: &'a Replacer<'a>) -> Infal
     let instance = &standby.instance;
     let tasks = select_all([
         Task::Revisions.repeat(standby, |source| {
-            revisions::copy_or_heal(standby, replacer, source)
+            revisions::copy_or_replace(standby, replacer, source)
         }),
         Task::Leases.poll(standby, async |source| copy_leases(instance, source).await),
         Task::Compactions.poll(standby, async |source| {

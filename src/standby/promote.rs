@@ -1,4 +1,7 @@
-//! Serves the operator's commands on the leader.
+//! Serves `kvtool promote` and `kvtool resync` on the leader.
+//!
+//! A request for an orderly promotion only checks both sides and begins the switch, which the
+//! leader's task in `switch` then carries out. A forced promotion is committed here, in one step.
 
 use super::context::{NO_PASSWORD, Standby};
 use super::fence::{Cleanup, Facts};
@@ -37,7 +40,8 @@ async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) 
         response = work => response,
     };
     let _ = reply.send(response.map_err(|error| match SourceError::from(error) {
-        // The command can repeat its request after such an error.
+        // A plain error of this server keeps its own status code, from which the command can tell
+        // whether to repeat its request. Any other error is final, and is sent with its causes.
         SourceError::Local(local) if local.source().is_none() => local,
         error => Error::relayed(Code::FailedPrecondition, &describe(&error)),
     }));
@@ -54,7 +58,8 @@ pub(super) async fn serve_commands(
             Command::Promote(request, reply) => respond(reply, promote(standby, request)).await,
             Command::Resync(request, reply) => {
                 respond(reply, replacer.resync(request)).await;
-                // The keyspace that has just been replaced is still being served.
+                // After a successful resync, this instance is the replaced keyspace, and is still
+                // being served. Its space is freed later, by the tasks of the new keyspace.
                 if !standby.instance.is_over() {
                     replacer.discard_new_copies().await;
                 }
@@ -97,7 +102,9 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
     match plan(&request, &standby.record())? {
         Plan::Switch => return switch(standby, &request).await,
         Plan::Force { bump } => return force(standby, &request, bump).await,
-        Plan::AlreadySwitching => announce(standby.instance.pending_floor().await?, &mut response),
+        Plan::AlreadySwitching => {
+            announce_floor(standby.instance.pending_floor().await?, &mut response)
+        }
         Plan::Abort => abort(standby).await?,
         Plan::EndQuorum => former_source::end_quorum(standby).await?,
     }
@@ -108,7 +115,8 @@ async fn promote(standby: &Standby<'_>, request: PromoteRequest) -> Result<Promo
 
 /// Checks both sides, and begins the switch.
 async fn switch(standby: &Standby<'_>, request: &PromoteRequest) -> Result<PromoteResponse> {
-    // The leader is about to abort an expired switch.
+    // `plan` gets here during a switch only if that has expired. The leader is about to abort it,
+    // and the new switch can begin only afterwards.
     standby.wait_for(|record| !record.is_switching()).await;
 
     let mut response = PromoteResponse::default();
@@ -118,14 +126,14 @@ async fn switch(standby: &Standby<'_>, request: &PromoteRequest) -> Result<Promo
     let mut sides = Connected { standby, source };
     if request.dry_run {
         if Facts::read(&mut sides).await?.is_in_doubt() {
-            announce(next_floor(&standby.instance).await?, &mut response);
+            announce_floor(next_floor(&standby.instance).await?, &mut response);
         }
         return Ok(response);
     }
 
     tracing::info!(force = false, "starting the switch");
     if let Some(floor) = fence::begin(&mut sides).await? {
-        announce(floor, &mut response);
+        announce_floor(floor, &mut response);
     }
     Ok(response)
 }
@@ -138,10 +146,13 @@ async fn force(
 ) -> Result<PromoteResponse> {
     check_source_is_lost(standby).await?;
 
-    // Clients must not see the revision go back. So the floor is the highest of the operator's
-    // bump, a margin above the source's last known revision, and the floor of an earlier recovery.
+    // The source's clients may have seen revisions that were never copied, and must not see the
+    // revision go back. So the promotion raises it to a floor, which is the highest of the
+    // operator's bump, a margin above the source's last known revision, and the floor of an
+    // earlier recovery. With a bump of 0, the step ignores the floor.
     let own_revision = standby.instance.state().revision;
-    let (lag_revisions, _) = standby.link.lag.lock().at(own_revision);
+    let progress = standby.link.lag.lock().advance_to(own_revision);
+    let lag_revisions = progress.missing_revisions;
     let now_ms = clock::now_ms();
     let explicit_bump = if request.is_default_bump { 0 } else { bump };
     let above_source = revision_after(own_revision + lag_revisions, BUMP_MARGIN, now_ms);
@@ -172,13 +183,14 @@ async fn add_status(standby: &Standby<'_>, response: &mut PromoteResponse) -> Re
 }
 
 /// Reports that the switch raises the revision to `floor`, unless that is 0.
-fn announce(floor: i64, response: &mut PromoteResponse) {
+fn announce_floor(floor: i64, response: &mut PromoteResponse) {
     if floor > 0 {
         response.new_revision = floor;
         response.warnings.push(RECOVERED.to_owned());
     }
 }
 
+/// Aborts the switch, if there is one, and removes the fences of all aborted switches.
 async fn abort(standby: &Standby<'_>) -> Result<()> {
     let before = standby.record();
     let fence = before.fence;
@@ -206,7 +218,8 @@ async fn abort(standby: &Standby<'_>) -> Result<()> {
 
 /// Fails if any member of the source serves linearizable reads, or rejects the standby.
 async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
-    // This dialer shares no login, because an earlier failure does not show that the source is down.
+    // The standby's own dialer shares its login among the tasks, and could repeat an earlier
+    // failure of that login. That would not show that the source is down now, so this is a new one.
     let dialer = &standby.options.dialer.for_tenant(None);
     let check = async |endpoint: &Endpoint| {
         let read = async { Upstream::over(dialer, dialer.connect_to(endpoint).await?).await };
@@ -236,12 +249,16 @@ async fn check_source_is_lost(standby: &Standby<'_>) -> Result<()> {
 /// Returns whether `error` shows that `endpoint` is unreachable or has no quorum.
 async fn is_down(dialer: &Dialer, endpoint: &Endpoint, error: &SourceError) -> bool {
     let status = error.status();
-    if !matches!(error.root(), SourceError::Connect(_)) && !status.is_some_and(broken_connection) {
+    let is_connection_failure =
+        matches!(error.root(), SourceError::Connect(_)) || status.is_some_and(broken_connection);
+    if !is_connection_failure {
         return status.is_some_and(is_transient);
     }
 
-    // With TLS 1.3, a server rejects a certificate after the client's part of the handshake, and
-    // its alert can be lost when it closes the connection. So only a failure to connect counts.
+    // A running server that rejects the standby's certificate can look like a broken connection.
+    // With TLS 1.3, it does so after the client's part of the handshake, and its alert can be lost
+    // when it closes the connection. So the endpoint is dialed once more, and counts as down only
+    // if that times out, or fails for a reason other than TLS.
     let is_tls_failure = |error: &std::io::Error| error.kind() == ErrorKind::InvalidData;
     match dialer.in_time(endpoint, endpoint.stream().map(Ok)).await {
         Ok(opened) => opened.is_err_and(|error| !is_tls_failure(&error)),

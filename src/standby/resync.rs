@@ -1,5 +1,9 @@
-//! Replaces the keyspace with a new copy of the source. The old keyspace stays in service until the
-//! new copy has been verified.
+//! Replaces the keyspace with a new copy of the source.
+//!
+//! This happens on `kvtool resync`, and by itself if the standby cannot copy the next revision. The
+//! new copy is built as another instance in the same store, while the old keyspace stays in
+//! service. Once all its keys have been compared with the source's, it takes the old one's name in
+//! one guarded write, and the servers open the keyspace again.
 
 use super::context::Standby;
 use super::revisions::Keyspace;
@@ -28,10 +32,12 @@ const IDLE_FACTOR: u32 = 3;
 /// How often the free space is checked while a copy is made.
 const SPACE_POLL: Duration = Duration::from_millis(50);
 
-/// Fails unless this keyspace, which has never been a standby, is fenced or has a promoted standby
-/// at `--follow`. After a forced promotion that cluster may not have fenced it yet, so this
-/// function does.
-pub(super) async fn check_superseded(options: &Options, instance: &Instance) -> Result<()> {
+/// Handles a keyspace that has never been a standby, but is started with `--follow`.
+///
+/// That is valid for a former source that is to follow its promoted standby. Such a keyspace is
+/// normally fenced already. If it was down during a forced promotion, it has no fence yet, so this
+/// function raises one. In any other case the flag is a mistake, and the function fails.
+pub(super) async fn fence_if_superseded(options: &Options, instance: &Instance) -> Result<()> {
     if instance.state().corrupt {
         return Ok(());
     }
@@ -62,43 +68,16 @@ impl<'a> Replacer<'a> {
     /// Replaces a copy that has fallen behind a compaction or cannot hold the next revision.
     ///
     /// Returns `Ok` if no new copy is needed after all. After a successful replacement it never
-    /// returns. After a failure it pauses, and then returns the error.
-    pub(super) async fn heal(
+    /// returns, because the server stops this keyspace's tasks and opens the new one. After a
+    /// failure it pauses, so that repeated downloads do not overload the source, and then returns
+    /// the error.
+    pub(super) async fn replace_stuck_copy(
         &self,
-        mut source: Upstream<'_>,
+        source: Upstream<'_>,
         cause: &SourceError,
     ) -> Result<(), SourceError> {
         let started_at = Instant::now();
-        let healing = async {
-            source.reconnect().await?;
-            let instance = &self.standby.instance;
-            let revision = instance.state().revision;
-            let is_too_large = matches!(cause, SourceError::RevisionTooLarge(_));
-            if !is_too_large && !source.has_compacted(revision).await? {
-                return Ok(());
-            }
-
-            // After a restore with a revision bump, the old copy may be the better one.
-            source.check_not_bumped(self.standby.checkpoint()).await?;
-            let old = Keyspace { instance, revision };
-            let newest = source.revision().await?;
-            if let Some(difference) = first_contradiction(&source, &old, newest).await? {
-                return Err(Mismatch::History.because(difference));
-            }
-
-            if is_too_large {
-                tracing::warn!("{cause}; making a new copy");
-            } else {
-                tracing::warn!(
-                    revision,
-                    "the copy is behind a compaction; making a new one"
-                );
-            }
-            self.replace(source).await?;
-            pending().await
-        };
-
-        let Err(error) = healing.await else {
+        let Err(error) = self.check_and_replace(source, cause).await else {
             return Ok(());
         };
 
@@ -109,6 +88,42 @@ impl<'a> Replacer<'a> {
         Err(error)
     }
 
+    /// Makes one attempt of [`replace_stuck_copy`](Self::replace_stuck_copy).
+    async fn check_and_replace(
+        &self,
+        mut source: Upstream<'_>,
+        cause: &SourceError,
+    ) -> Result<(), SourceError> {
+        source.reconnect().await?;
+        let instance = &self.standby.instance;
+        let revision = instance.state().revision;
+        let is_too_large = matches!(cause, SourceError::RevisionTooLarge(_));
+        if !is_too_large && !source.has_compacted(revision).await? {
+            return Ok(());
+        }
+
+        // A source that was restored from an older backup with a revision bump also reports the
+        // copy's revision as compacted. The copy may then hold writes that the source has lost, so
+        // it is replaced only if nothing suggests that the source has another history.
+        source.check_not_bumped(self.standby.checkpoint()).await?;
+        let old = Keyspace { instance, revision };
+        let newest = source.revision().await?;
+        if let Some(difference) = first_contradiction(&source, &old, newest).await? {
+            return Err(Mismatch::History.because(difference));
+        }
+
+        if is_too_large {
+            tracing::warn!("{cause}; making a new copy");
+        } else {
+            tracing::warn!(
+                revision,
+                "the copy is behind a compaction; making a new one"
+            );
+        }
+        self.replace(source).await?;
+        pending().await
+    }
+
     /// Serves a request of `kvtool resync`.
     pub(super) async fn resync(&self, request: ResyncRequest) -> Result<ResyncResponse> {
         let instance = &self.standby.instance;
@@ -117,6 +132,7 @@ impl<'a> Replacer<'a> {
         let mut source = Upstream::connect(&self.standby.options.dialer).await?;
         let url = source.client.url().to_owned();
         let record = self.standby.record();
+        // A fence that one of this standby's aborted switches has left is no obstacle.
         let mut alarms = source.alarms().await?;
         alarms.retain(|alarm| !record.aborted_fences().contains(&alarm.member_id));
         ensure!(
@@ -126,12 +142,11 @@ impl<'a> Replacer<'a> {
         );
 
         let source_record = source.client.standby_record().await?;
+        let is_own_copy = source_record.is_some_and(|source_record| {
+            is_downstream(&source_record, &record, instance.cluster_id())
+        });
         ensure!(
-            !source_record.is_some_and(|source_record| is_downstream(
-                &source_record,
-                &record,
-                instance.cluster_id()
-            )),
+            !is_own_copy,
             "{url} is this keyspace or a standby of it: check --follow"
         );
 
@@ -156,6 +171,7 @@ impl<'a> Replacer<'a> {
     async fn check_replaceable(&self) -> Result<()> {
         let instance = &self.standby.instance;
         let record = match instance.read_standby_record().await {
+            // A former source has no stored record, and counts as promoted.
             Err(Error::NotStandby) => self.standby.record(),
             record => record?,
         };
@@ -172,6 +188,7 @@ impl<'a> Replacer<'a> {
         Ok(())
     }
 
+    /// Makes a new copy and puts it in the keyspace's place. After a failure, the copy is deleted.
     async fn replace(&self, source: Upstream<'_>) -> Result<()> {
         let instance = &self.standby.instance;
         let _copy_guard = self.new_copy.lock().await;
@@ -188,6 +205,7 @@ impl<'a> Replacer<'a> {
                 made = self.make_copy(source, &name) => made?,
             }
 
+            // Making the copy takes long, and a switch may have begun in the meantime.
             self.check_replaceable().await?;
             ensure!(
                 instance.replace_with(name).await?,
@@ -212,7 +230,9 @@ impl<'a> Replacer<'a> {
         let temp_dir = &instance.options().scratch;
         let compresses = instance.state().compresses();
         let mut record = seed::download(&mut source, store, name, temp_dir, compresses).await?;
-        // The fences of aborted switches must still be removed.
+        // The source may still have the fences of this standby's aborted switches. The new record
+        // continues the old one's numbering, so that it recognizes and removes them. A switch that
+        // is in progress counts as aborted, which advances the number by one.
         if !old.is_promoted() {
             record.fence = old.fence;
             if old.is_switching() {
@@ -220,6 +240,7 @@ impl<'a> Replacer<'a> {
             }
         }
 
+        // The source has moved on during the download, so the later revisions are copied too.
         let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);
         let mut mirror = Mirror::open(store, &layout, source.cluster).await?;
         source.reconnect().await?;
@@ -235,7 +256,9 @@ impl<'a> Replacer<'a> {
             bail!("it differs from the source ({difference}): check the source's members");
         }
 
-        // A new copy does not end the doubt of a recovered standby.
+        // A recovered standby has a floor, because it may have forgotten a promotion (see `fence`).
+        // Clients may have seen the revisions of that promotion whichever copy is in use, so the
+        // new copy inherits the floor.
         let floor = instance.pending_floor().await?;
         if floor > mirror.revision() {
             set_floor(store, &layout, floor).await?;
@@ -253,11 +276,13 @@ impl<'a> Replacer<'a> {
     }
 }
 
-/// Returns whether `other` is the record of an unpromoted standby that is this keyspace or follows
-/// it. This keyspace has the record `own` and the ID `cluster`.
+/// Returns whether the server at `--follow`, which has the record `other`, gets its data from this
+/// keyspace, which has the record `own` and the ID `cluster`. That is so if it is this very
+/// standby, or an unpromoted standby of this keyspace.
 fn is_downstream(other: &StandbyRecord, own: &StandbyRecord, cluster: u64) -> bool {
-    let follows = own.is_promoted() && other.source == cluster;
-    !other.is_promoted() && (own.owns(other.fence) || follows)
+    let is_this_standby = own.owns(other.fence);
+    let follows_this_keyspace = own.is_promoted() && other.source == cluster;
+    !other.is_promoted() && (is_this_standby || follows_this_keyspace)
 }
 
 #[cfg(test)]
@@ -282,7 +307,7 @@ mod tests {
                 args,
                 is_proxy: false,
             };
-            let checked = check_superseded(&options, &server.instance).await;
+            let checked = fence_if_superseded(&options, &server.instance).await;
             checked.unwrap_err().downcast::<UsageError>().unwrap()
         };
         let message = refusal("http").await.to_string();

@@ -27,18 +27,19 @@ pub(super) struct Keyspace<'a> {
 }
 
 /// Copies revisions, and makes a new copy if the next one is compacted or too large for memory.
-pub(super) async fn copy_or_heal(
+pub(super) async fn copy_or_replace(
     standby: &Standby<'_>,
     replacer: &Replacer<'_>,
     source: Upstream<'_>,
 ) -> Result<Infallible, SourceError> {
     let Err(error) = copy_revisions(standby, source.clone()).await;
     if let SourceError::HistoryGone(_) | SourceError::RevisionTooLarge(_) = error {
-        replacer.heal(source, &error).await?;
+        replacer.replace_stuck_copy(source, &error).await?;
     }
     Err(error)
 }
 
+/// Applies the source's revisions to the instance as they arrive, until an error occurs.
 async fn copy_revisions(
     standby: &Standby<'_>,
     mut source: Upstream<'_>,
@@ -54,19 +55,25 @@ async fn copy_revisions(
             .step(&mut source, &mut keyspace, target_revision)
             .await?;
         if is_idle {
-            // A member of the source that has lost its quorum sends no events and no error.
+            // Silence does not show that the source is idle, because a member that has lost its
+            // quorum sends no events and no error either. Asking for the revision fails on such a
+            // member, and the task then starts again on another one.
             target_revision =
                 logged_in(&mut source, async |source| source.revision().await).await?;
         }
-        // The task works again if it has copied something, or if there is nothing to copy.
-        if keyspace.revision > revision || (is_idle && target_revision == revision) {
+
+        // An earlier error of this task is cleared once it has copied something, or has found that
+        // there is nothing to copy.
+        let has_copied = keyspace.revision > revision;
+        let has_nothing_to_copy = is_idle && target_revision == revision;
+        if has_copied || has_nothing_to_copy {
             standby.link.succeeded(Task::Revisions);
         }
     }
 }
 
 impl Keyspace<'_> {
-    fn read(&self, key: Bytes) -> RangeRequest {
+    fn range_request(&self, key: Bytes) -> RangeRequest {
         RangeRequest {
             key,
             revision: self.revision,
@@ -86,7 +93,8 @@ impl Replica for Keyspace<'_> {
     }
 
     async fn versions(&self, keys: &[Bytes]) -> Result<Vec<Option<KeyValue>>> {
-        let reads = stream::iter(keys).map(|key| self.instance.range(self.read(key.clone())));
+        let reads =
+            stream::iter(keys).map(|key| self.instance.range(self.range_request(key.clone())));
         let responses = reads.buffered(KEYS_AT_ONCE);
         responses
             .map_ok(|mut response| response.kvs.pop())
@@ -98,12 +106,13 @@ impl Replica for Keyspace<'_> {
         let all = RangeRequest {
             range_end: "\0".into(),
             count_only: true,
-            ..self.read("\0".into())
+            ..self.range_request("\0".into())
         };
         Ok(self.instance.range(all).await?.count as u64)
     }
 
     async fn append(&mut self, changes: Vec<KeyValue>) -> Result<()> {
+        // The changes arrive as one list in revision order, and each revision becomes one update.
         let mut updates = Vec::new();
         let mut last_revision = self.revision;
         for kv in changes {

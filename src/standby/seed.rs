@@ -19,7 +19,7 @@ use tokio::time::sleep;
 
 /// The pause between two checks of the progress of another server.
 const PAUSE: Duration = Duration::from_millis(250);
-/// A server that makes the copy writes at least once within this many pauses.
+/// A server that makes the copy writes at least once within this many pauses, which is 10 seconds.
 const OTHER_WRITER_PAUSES: usize = 40;
 /// The number of different reasons for waiting that are logged.
 const REASONS_MAX: usize = 100;
@@ -51,7 +51,7 @@ pub(crate) async fn seed(
         let reason = match attempt.await.map_err(SourceError::from) {
             Ok(true) => return Ok(()),
             Ok(false) => "the leader is copying the source".to_owned(),
-            Err(error) if is_outage(&error) || has_other_writer(store, name, &error).await => {
+            Err(error) if is_outage(&error) || wait_for_other_writer(store, name, &error).await => {
                 describe(&error)
             }
             Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
@@ -80,7 +80,9 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
     let view = store.view(Consistency::Linearizable).await?;
     let format = view.get(&layout.meta(identity::META_FORMAT)).await?;
     Ok(match format.map(identity::number).transpose()? {
+        // No copy has been begun, or its restore has not finished.
         None | Some(identity::UNFINISHED) => false,
+        // The snapshot has been restored. Storing the standby record is the last step.
         Some(identity::RESTORED) => StandbyRecord::load(&view, &layout).await?.is_some(),
         Some(_) => true,
     })
@@ -141,8 +143,12 @@ pub(super) async fn download(
     Ok(record)
 }
 
-/// Returns whether `error` may come from another server that is making the copy.
-async fn has_other_writer(store: &Store, name: &str, error: &SourceError) -> bool {
+/// Returns whether `error` comes from another server that is making the copy at the same time.
+///
+/// On a shared store, several servers may begin the copy, and all but one get a fatal error. That
+/// error can also have a permanent cause. To tell the two apart, this waits for up to 10 seconds to
+/// see whether anything writes to the keyspace.
+async fn wait_for_other_writer(store: &Store, name: &str, error: &SourceError) -> bool {
     let is_refusal = matches!(
         error.root(),
         SourceError::Local(Error::Store(StoreError::Fatal(_)))

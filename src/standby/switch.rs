@@ -1,5 +1,6 @@
-//! Makes the switch. The record says that one has begun, and whichever member is the leader
-//! completes or aborts it.
+//! Makes the switch. `kvtool promote` only stores in the record that a switch has begun. Whichever
+//! member is the leader then completes or aborts it, so the switch survives the loss of the command
+//! or of a leader. The rules are in `fence`, and this file connects them to the two clusters.
 
 use super::context::Standby;
 use super::fence::{self, Sides};
@@ -20,8 +21,9 @@ use std::convert::Infallible;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
-/// How often the leader checks the age of a switch, and for the fences of aborted switches, which
-/// may have arrived late.
+/// How often the leader checks whether a switch has expired, and whether the source has the fence
+/// of an aborted switch. A request that raises a fence can take effect after the abort, so a single
+/// check would not be enough.
 const POLL: Duration = Duration::from_millis(500);
 
 /// This member, and a connection to its source.
@@ -39,11 +41,13 @@ pub(super) async fn await_switch(
     loop {
         let record = standby.record();
         if record.is_switching() {
-            // `promote` has just read all TTLs. Reading them again could exceed the time limit
-            // of the switch.
+            // Copying the leases includes reading their TTLs again from time to time, which could
+            // exceed the time limit of the switch. The checks of `kvtool promote` have just read
+            // them all, so they are marked as fresh.
             sides.source.ttls_read_at = Some(Instant::now());
             tokio::select! {
                 switched = fence::switch(&mut sides, record) => switched?,
+                // An abort gives the record a new fence, and ends this attempt.
                 _ = standby.wait_for(|current| current.fence != record.fence) => {}
             }
         }
@@ -116,8 +120,9 @@ impl Sides for Connected<'_> {
         Ok(copied.map(drop)?)
     }
 
-    async fn fence(&mut self) -> Result<&'static [AlarmType]> {
-        // kvtool can report the version of any etcd.
+    async fn required_alarms(&mut self) -> Result<&'static [AlarmType]> {
+        // A source that has a standby status is a kvtool, for which a CORRUPT alarm is enough. Its
+        // version must not decide, because kvtool can be set to report that of any etcd.
         if self.source.client.standby_status().await?.is_some() {
             return Ok(&[AlarmType::Corrupt]);
         }
@@ -150,7 +155,8 @@ impl Sides for Connected<'_> {
     }
 
     async fn is_fenced(&mut self) -> Result<bool> {
-        // No lease has the ID 0, so this write changes nothing.
+        // The test is a write that changes nothing: no lease has the ID 0. A writable source finds
+        // that the lease is missing, whereas a fenced one rejects the request before that.
         let request = self.source.client.request(LeaseRevokeRequest { id: 0 });
         let Err(status) = self.source.client.lease.lease_revoke(request).await else {
             return Ok(false);

@@ -12,8 +12,10 @@ use std::fmt;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// A task that has run for this long starts again with a short pause.
+/// The pause between attempts grows with each failure. If an attempt has run for this long before
+/// it failed, the pause is short again.
 const HEALTHY_RUN: Duration = Duration::from_secs(1);
+/// The usual pause between two steps of [`Task::poll`].
 const POLL: Duration = Duration::from_millis(500);
 /// The pause after a slow poll of the leases is this many times its duration, up to [`POLL_MAX`].
 const IDLE_FACTOR: u32 = 10;
@@ -60,14 +62,6 @@ impl Task {
     ) -> LocalBoxFuture<'a, Infallible> {
         Box::pin(async move {
             let copying_stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
-            let wait_until_frozen = async |url: String| {
-                let mut frozen = standby.link.frozen.subscribe();
-                while frozen.changed().await.is_ok() {
-                    if *frozen.borrow() == url {
-                        break;
-                    }
-                }
-            };
 
             let mut last_client = None;
             let mut backoff = Backoff::for_standby();
@@ -83,17 +77,19 @@ impl Task {
                         let url = source.client.url().to_owned();
                         tokio::select! {
                             biased;
-                            // A fence must be removed even from a source that is not copied.
+                            // Once a mismatch with the source is stored, no task may go on. The
+                            // exception is the switch, which must still remove its fences.
                             record = copying_stopped(), if self != Self::Switch => {
                                 Err(record.mismatch().into())
                             }
                             failed = work(source) => failed,
-                            () = wait_until_frozen(url) => continue,
+                            () = wait_until_frozen(standby, url) => continue,
                         }
                     }
                     Err(error) => Err(error),
                 };
 
+                // The link sends the clients' requests over the connection of this task.
                 if self == Self::Lag {
                     standby.link.disconnect();
                 }
@@ -120,6 +116,8 @@ impl Task {
                 step(&mut source).await?;
                 standby.link.succeeded(self);
 
+                // Polling the leases is expensive if the source has many, so that task slows down.
+                // A step of 0.3 s is followed by a pause of 3 s. The others always pause for `POLL`.
                 let pause_max = if self == Self::Leases { POLL_MAX } else { POLL };
                 sleep((IDLE_FACTOR * started_at.elapsed()).clamp(POLL, pause_max)).await;
             }
@@ -129,13 +127,15 @@ impl Task {
     /// Shows the error of this task. If the source does not continue the copy, it also stops the
     /// copying for good, because a later check could miss the difference.
     pub(super) async fn report(self, standby: &Standby<'_>, error: &SourceError) {
+        // An expired token is routine, and the next attempt logs in again.
         if error.status().is_some_and(needs_reauthentication) {
             return;
         }
 
         if let Some(mismatch) = final_mismatch(error, &standby.record()) {
             let instance = &standby.instance;
-            // A member can see new writes just before it learns of the promotion.
+            // After a promotion, the keyspace gets writes that the source lacks. A member can apply
+            // them just before it learns of the promotion, and would take them for a mismatch.
             let newest = instance.read_standby_record().await;
             if newest.is_ok_and(|record| record.is_promoted()) {
                 return;
@@ -158,6 +158,16 @@ impl Task {
     }
 }
 
+/// Waits until the link announces that the member of the source at `url` has stopped responding.
+async fn wait_until_frozen(standby: &Standby<'_>, url: String) {
+    let mut frozen = standby.link.frozen.subscribe();
+    while frozen.changed().await.is_ok() {
+        if *frozen.borrow() == url {
+            break;
+        }
+    }
+}
+
 /// Records how far a source that is no longer copied is ahead. Its clients have seen that revision,
 /// so a forced promotion must exceed it.
 async fn note_revision(standby: &Standby<'_>, source: &mut Upstream<'_>) {
@@ -176,7 +186,8 @@ fn final_mismatch(error: &SourceError, record: &StandbyRecord) -> Option<Mismatc
         _ if record.mismatch() != Mismatch::None => false,
         // The operator may only have mistyped an endpoint.
         Mismatch::Cluster => false,
-        // A kine can send an event before it reports that revision.
+        // A source that is behind the copy has normally been restored. But kine, the only source
+        // that cannot be fenced, can send an event before it reports that event's revision.
         Mismatch::Restored => record.can_fence(),
         _ => true,
     })

@@ -18,7 +18,9 @@ pub(super) async fn copy_leases(instance: &Instance, source: &mut Upstream<'_>) 
         return Ok(());
     }
 
-    // The source's list must be the newer one, or a new lease would seem to have ended.
+    // A lease that the copy has and the source does not list counts as ended. So the copy's leases
+    // are read first. In the opposite order, a lease that was granted and copied between the two
+    // reads would be removed.
     let copied = instance.copied_leases().await?;
     let changes = source.lease_changes(&copied).await?;
     let changes = changes.context("the source cannot list its leases")?;
@@ -35,7 +37,9 @@ pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) 
     let state = instance.state();
     let mut last_compacted = state.compacted.max(1);
     let mut first_kept = state.revision;
-    // A copy that has fallen behind a compaction keeps its history, which no one else has.
+    // The bisection needs a compacted lower end and a readable upper end. If the lower end is still
+    // readable, there is nothing to do. If even the copy's newest revision is compacted on the
+    // source, the copy has fallen behind, and it keeps its history, which no one else has.
     if !is_compacted(last_compacted).await? || is_compacted(first_kept).await? {
         return Ok(());
     }
@@ -51,6 +55,7 @@ pub(super) async fn copy_compaction(instance: &Instance, source: &Upstream<'_>) 
     Ok(instance.update(vec![Update::Compact(first_kept)]).await?)
 }
 
+/// Copies the source's users and roles, if they have changed.
 pub(super) async fn copy_users(instance: &Instance, source: &mut Upstream<'_>) -> Result<()> {
     if let Some(rules) = rules_of(instance, source, Some(instance.state().auth)).await? {
         let update = Update::Rules(Box::new(rules));
@@ -59,7 +64,8 @@ pub(super) async fn copy_users(instance: &Instance, source: &mut Upstream<'_>) -
     Ok(())
 }
 
-/// Returns the source's users and roles, unless they have the `known` state.
+/// Reads the source's users and roles from a snapshot of it. Returns `None`, without a download, if
+/// the source's auth state is still the `known` one.
 pub(super) async fn rules_of(
     instance: &Instance,
     source: &mut Upstream<'_>,

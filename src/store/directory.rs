@@ -8,6 +8,12 @@
 //!
 //! An instance's prefix is the byte 0x01 followed by the low 3 bytes of its number. All prefixes
 //! have the same length, so none is a prefix of another.
+//!
+//! An instance is removed in two steps, because its keys may not fit in one batch. [`remove`]
+//! deletes its name and marks its number, and [`sweep`] later deletes the keys of marked numbers.
+//!
+//! Several servers may update the directory at once, and a batch can have an unknown outcome. So
+//! each update is guarded, and is repeated from its first read until the result is known.
 
 use super::{
     ApplyError, Batch, BatchId, Consistency, Direction, Guard, Op, PageLimit, Store, StoreError,
@@ -162,6 +168,8 @@ impl Store {
                 Store::Fdb(store) => store.try_replace(name, new, guard).await?,
                 store => try_replace(store, name, new, guard).await?,
             };
+            // The attempt's outcome may be unknown, so the directory decides: the replacement has
+            // happened if `name` now leads to the prefix that `new` had.
             let is_replaced = self.find_instance(name).await?.as_ref() == Some(&prefix);
             if is_replaced || !may_have_replaced {
                 return Ok(is_replaced);
@@ -238,11 +246,14 @@ pub async fn remove(store: &Store, name: &str) -> Result<bool, StoreError> {
     for _ in 0..ATTEMPTS_MAX {
         let view = store.view(Consistency::Linearizable).await?;
         let Some(value) = view.get(&entry).await? else {
+            // If an earlier attempt saw the instance, this call or a concurrent one has removed it.
             return Ok(first_seen.is_some());
         };
-        // If a later attempt finds the entry missing or recreated, the original was removed, by
-        // this call or a concurrent one.
-        if *first_seen.get_or_insert_with(|| value.clone()) != value {
+        // An attempt with an unknown outcome may have removed the instance, and another server may
+        // then have created a new one under the same name. That one has another number, and must
+        // not be removed too.
+        let original_number = first_seen.get_or_insert_with(|| value.clone());
+        if *original_number != value {
             return Ok(true);
         }
 
@@ -275,7 +286,8 @@ fn removal(number: &Bytes) -> Result<Vec<Op>, StoreError> {
     ])
 }
 
-/// Makes one attempt of [`Store::replace_instance`]. Returns `false` if no attempt can succeed.
+/// Makes one attempt of [`Store::replace_instance`]. Returns `true` if it has or may have taken
+/// effect, and `false` if no attempt can succeed.
 async fn try_replace(
     store: &Store,
     name: &str,
@@ -291,7 +303,8 @@ async fn try_replace(
     };
 
     let mut ops = removal(&old_number)?;
-    // Clearing the guard's key makes any delayed earlier attempt fail its guard.
+    // An earlier attempt with an unknown outcome may still arrive after this one, and must not take
+    // effect as well. Clearing the guard's key makes it fail its guard.
     ops.push(Op::Clear(guard.key.clone()));
     ops.extend([Op::Set(entry, new_number), Op::Clear(new_entry)]);
     match apply(store, Some(guard.clone()), ops).await {

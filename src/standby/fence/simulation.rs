@@ -291,7 +291,7 @@ impl Sides for Leader {
         self.call(copy).await
     }
 
-    async fn fence(&mut self) -> Result<&'static [AlarmType]> {
+    async fn required_alarms(&mut self) -> Result<&'static [AlarmType]> {
         let world = self.world.borrow();
         match world.sabotage {
             Sabotage::NoFence => Ok(&[]),

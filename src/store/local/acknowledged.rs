@@ -62,9 +62,12 @@ impl Acknowledged {
         ((file_and_offset >> 64) as u64, file_and_offset as u64)
     }
 
-    /// Returns whether the file holds an intact end of the log other than `expected`. Only the log's
-    /// writer may call this, because it moves the cursor. The page is in memory, so this avoids
-    /// `pread`, by which the fault tests recognize reads from the disk.
+    /// Returns whether the file holds an intact end of the log other than `expected`, which is what
+    /// this process wrote last. That happens if a backup is copied over the running server's files.
+    ///
+    /// The fault tests treat each `pread` as a read from the disk, but this page is always in
+    /// memory. So this function seeks and reads instead. That moves the file's cursor, which is why
+    /// only the log's writer may call it.
     pub(in crate::store) fn has_other_log_end(&self, expected: (u64, u64)) -> bool {
         let mut file = &self.0;
         let mut record = [0; 20];

@@ -1,8 +1,17 @@
-//! Moves a store out of its data directory or into it. That directory may be a mount point, so a
-//! store is moved entry by entry.
+//! Moves a store out of its data directory or into it.
 //!
-//! A directory records each intent: `replaced.new` receives the store that leaves, and `restore.done`
-//! holds the one that arrives. Each move can be repeated after a crash, and none overwrites a store.
+//! The data directory may be a mount point, which cannot be renamed. So a store is moved entry by
+//! entry, between that directory and a subdirectory of it. A crash can interrupt such a move. The
+//! subdirectory's existence therefore records the intent, and the next start finishes the move. No
+//! move overwrites a store.
+//!
+//! ```text
+//! replaced.new/  receives the store that leaves
+//! replaced/      the newest store that has left and is kept; older ones are replaced-1/ and so on
+//! restore.new/   a store that a restore is still building
+//! restore.done/  that store once it is complete, until it has moved in
+//! removing/      a store that is being deleted
+//! ```
 
 use super::data_dir::{
     DISCARDED, FORMAT, LOCK, REMOVING, REPLACED, REPLACED_NEW, RESTORE_DONE, RESTORE_NEW,
@@ -27,7 +36,8 @@ pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreEr
     let target = path.join(REPLACED_NEW);
     let discarded = path.join(DISCARDED);
 
-    // 0.3.0 marked a store for deletion without checking what it was.
+    // Release 0.3.0 created `discarded` to have the store deleted at the next start, without
+    // checking whether its data was still needed. Such a store is moved out like any other.
     if discarded.exists() && !target.exists() {
         fs::rename(discarded, &target).map_err(fatal(path, MOVING))?;
     }
@@ -37,9 +47,14 @@ pub(in crate::store) fn move_out(path: &Path) -> Result<Option<PathBuf>, StoreEr
 
     let _lock = lock(path)?;
     move_store(path, &target).map_err(fatal(path, MOVING))?;
-    // The directory is empty if the store had not been created yet.
-    // Removing it then succeeds, and there is no store to return.
-    Ok(fs::remove_dir(&target).is_err().then_some(target))
+
+    // If no store had been created yet, nothing was moved. Only an empty directory can be removed,
+    // so the removal both detects that case and cleans up after it.
+    let was_empty = fs::remove_dir(&target).is_ok();
+    if was_empty {
+        return Ok(None);
+    }
+    Ok(Some(target))
 }
 
 /// Makes `moved` the newest of the [`kept`] stores.
@@ -85,6 +100,7 @@ pub(crate) fn kept(path: &Path) -> Vec<PathBuf> {
     kept
 }
 
+/// Returns whether `name` is that of a kept store: `replaced`, or `replaced-` and a number.
 pub(super) fn is_kept(name: &str) -> bool {
     let number = name
         .strip_prefix(REPLACED)
@@ -120,7 +136,8 @@ pub(crate) fn finish_restore(path: &Path) -> Result<bool, StoreError> {
     move_in(path)
 }
 
-/// Completes [`finish_restore`], and deletes what an earlier restore or deletion has left.
+/// Completes [`finish_restore`], and deletes what an earlier restore or deletion has left. Returns
+/// whether a restored store has moved in.
 pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
     let restored = path.join(RESTORE_DONE);
     let leftovers = [RESTORE_DONE, RESTORE_NEW, REMOVING].map(|name| path.join(name));
@@ -135,8 +152,9 @@ pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
             move_store(&restored, path)?;
         }
 
-        // What remains of the restored store must never be taken for a whole one, so it is renamed
-        // before it is deleted.
+        // `restore.done` still holds a whole store if `path` already had one. A crash during its
+        // deletion would leave a part, which a later start could move in as if it were complete.
+        // So it is renamed first.
         if restored.exists() {
             remove_tree(&path.join(REMOVING))?;
             fs::rename(&restored, path.join(REMOVING))?;

@@ -70,7 +70,8 @@ const NEW_STORE_NAMES: [&str; 12] = [
 /// The store of the server's previous member, and that store while it is being moved.
 pub(super) const REPLACED: &str = "replaced";
 pub(super) const REPLACED_NEW: &str = "replaced.new";
-/// A marker of release 0.3.0, which deleted the store next to it at its next start.
+/// A marker by which release 0.3.0 had the store next to it deleted at the next start. See
+/// `aside::move_out` for what it means today.
 pub(super) const DISCARDED: &str = "discarded";
 /// A store that is being deleted.
 pub(super) const REMOVING: &str = "removing";
@@ -200,7 +201,7 @@ impl DataDir {
         }
 
         restrict_data_dir(path, |name| PRIVATE.contains(&name));
-        Self::locked(path, lock)
+        Self::recover_locked(path, lock)
     }
 
     /// Locks a directory that already holds a store.
@@ -216,14 +217,15 @@ impl DataDir {
         let lock = lock.map_err(fatal(path, "opening its lock file"))?;
         try_lock(&lock, path)?;
 
-        let dir = Self::locked(path, lock)?;
+        let dir = Self::recover_locked(path, lock)?;
         if !dir.holds_data()? {
             return Err(missing());
         }
         Ok(dir)
     }
 
-    fn locked(path: &Path, lock: File) -> Result<Self, StoreError> {
+    /// Opens a directory whose lock is held, and finishes or discards what a crash has interrupted.
+    fn recover_locked(path: &Path, lock: File) -> Result<Self, StoreError> {
         let acknowledged =
             Acknowledged::open(path).map_err(fatal(path, "opening its ACKNOWLEDGED file"))?;
         let dir = Self {
@@ -249,23 +251,31 @@ impl DataDir {
         }
     }
 
-    /// Fails if the directory was deleted, or if a volume now hides it. Writes to its open files
-    /// would succeed and be lost, and new files would overwrite those of the volume.
+    /// Fails if the directory was deleted, or if a volume has been mounted over it. Writes to its
+    /// open files would succeed and be lost, and new files would overwrite those of the volume.
+    ///
+    /// Both show in the open lock file. After a deletion it has no links left, and after a mount
+    /// its path leads to another file or to none.
     pub(super) fn check_exists(&self) -> Result<(), StoreError> {
         let Ok(lock_file) = self.lock.metadata() else {
             return Ok(());
         };
-        match lock_file.nlink() {
+
+        let is_lock_deleted = lock_file.nlink() == 0;
+        if is_lock_deleted {
             // The store survives the deletion of its lock file alone.
-            0 if self.path.join(FORMAT).exists() => Ok(()),
-            0 => Err(errors::deleted(&self.path)),
-            // The path still leads to the lock file that this process has open.
-            _ if file_id(&self.path.join(LOCK)) == Some((lock_file.dev(), lock_file.ino())) => {
-                Ok(())
+            if self.path.join(FORMAT).exists() {
+                return Ok(());
             }
-            _ if self.path.exists() => Err(errors::hidden(&self.path)),
-            _ => Ok(()),
+            return Err(errors::deleted(&self.path));
         }
+
+        let is_same_file =
+            file_id(&self.path.join(LOCK)) == Some((lock_file.dev(), lock_file.ino()));
+        if !is_same_file && self.path.exists() {
+            return Err(errors::hidden(&self.path));
+        }
+        Ok(())
     }
 
     /// Returns the path of the data directory.
@@ -278,7 +288,7 @@ impl DataDir {
         self.path.join(DATA)
     }
 
-    /// Returns whether the engine has been created.
+    /// Returns whether the engine has been created. Fails if it once was, but its files are gone.
     pub(super) fn holds_data(&self) -> Result<bool, StoreError> {
         let fatal = fatal(&self.path, "looking for its data");
         if self.data().try_exists().map_err(&fatal)? {
@@ -376,7 +386,9 @@ impl DataDir {
         renamed.map_err(fatal(&self.path, "committing a Raft snapshot"))
     }
 
-    /// Replaces the engine's directory with its subdirectory `part`, which must hold all data.
+    /// Replaces the engine's directory with its subdirectory `part`, which must hold all data. This
+    /// is how a journal is dropped. `part` is installed like a Raft snapshot, so that the next start
+    /// finishes the work after a crash.
     pub(super) fn adopt(&self, part: &Path) -> Result<(), StoreError> {
         let fatal = fatal(&self.path, "removing its journal");
         restrict(part);
@@ -404,27 +416,31 @@ impl DataDir {
                 return Ok(());
             }
 
-            // `data` is missing if a crash interrupted this function after the next step.
+            // `data` is missing if a crash interrupted an earlier call between its two renames.
             if self.data().try_exists()? {
-                let old = self.path.join(DATA_OLD);
-                if remove_tree(&old).is_err() {
-                    // NFS keeps files that a view has open. Move them into the current state, to be
-                    // removed with it.
-                    fs::rename(&old, self.data().join(DATA_OLD))?;
-                }
-                match fs::rename(self.data(), old) {
-                    // A directory from a container's image layer cannot be renamed.
-                    Err(error) if error.kind() == ErrorKind::CrossesDevices => {
-                        remove_tree(&self.data())?;
-                    }
-                    renamed => renamed?,
-                }
+                self.move_data_to_old()?;
             }
 
             fs::rename(&snapshot, self.data())?;
             sync_directory(&self.path)
         };
         adopt().map_err(fatal(&self.path, "installing a new state"))
+    }
+
+    /// Renames `data` to `data.old`, or deletes it if it cannot be renamed.
+    fn move_data_to_old(&self) -> io::Result<()> {
+        let old = self.path.join(DATA_OLD);
+        if remove_tree(&old).is_err() {
+            // An earlier snapshot has left a `data.old`. On NFS, that cannot be removed while a view
+            // has its files open. It is moved into `data` to free the name, and removed with that.
+            fs::rename(&old, self.data().join(DATA_OLD))?;
+        }
+
+        match fs::rename(self.data(), old) {
+            // A directory from a container's image layer cannot be renamed.
+            Err(error) if error.kind() == ErrorKind::CrossesDevices => remove_tree(&self.data()),
+            renamed => renamed,
+        }
     }
 
     /// Removes the replaced state.
@@ -562,8 +578,9 @@ fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
 /// Fails if the directory cannot be listed.
 pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
-    // The commands that kvtool's messages propose save such files in the working directory. In the
-    // container image, that is the data directory.
+    // Before a store is moved out, kvtool's messages advise saving a snapshot or a copy, which lands
+    // in the working directory. In the container image, that is the data directory. Such a file
+    // must not keep the server from creating its new store there.
     let is_saved_copy = |name: &str| {
         (name.starts_with("snapshot.") || name.starts_with("copy."))
             && !aside::kept(path).is_empty()

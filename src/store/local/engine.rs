@@ -1,4 +1,11 @@
 //! The storage engine: an LSM tree in a data directory, with a commit counter.
+//!
+//! The tree is of one of two kinds. A standalone store's tree is *journaled*: each commit is synced
+//! to the engine's own journal. A cluster member's tree is *unjournaled*, because the Raft log
+//! already makes its changes durable, and replays those that a crash has lost.
+//!
+//! Every write stores the next *commit number*. The number of a durable commit is also noted in the
+//! data directory, so an engine that opens with a lower one is known to have lost data.
 
 use super::data_dir::DataDir;
 use super::flushed::Flushed;
@@ -21,7 +28,8 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::Notify;
 
-/// Counts how often the store has been opened. No instance prefix starts with byte 0.
+/// Counts how often the store has been opened, which is its *term*. Like all internal keys, it
+/// starts with byte 0, which no instance prefix does.
 pub(super) const TERM_KEY: &[u8] = b"\x00t";
 /// Counts the commits.
 pub(super) const COMMIT_KEY: &[u8] = b"\x00c";
@@ -41,7 +49,8 @@ pub(in crate::store) struct Engine {
     /// The number of the last commit. It is locked during each commit, so that commits become
     /// durable in order.
     last_commit: Mutex<u64>,
-    /// Whether the engine only stands in for a corrupt state, and holds none of its data.
+    /// Whether the engine holds no data, and only stands in for a member's corrupt state until a
+    /// Raft snapshot replaces that.
     pub(in crate::store) is_placeholder: bool,
     /// Commit latencies, including fsync.
     pub(super) commit_times: Histogram,
@@ -131,7 +140,8 @@ impl Engine {
     ) -> Result<Self, StoreError> {
         let path = dir.move_corrupt()?;
         let tree = Tree::open(&path, blocks).and_then(|tree| {
-            // Continue the commit count, as a Raft snapshot does.
+            // The data directory still notes the corrupt state's last commit. An engine that began
+            // to count at 0 would be rejected for having lost all commits up to that one.
             let count = entry(COMMIT_KEY, dir.acknowledged_commit());
             tree.write(records.into_iter().chain([count]).collect(), false)?;
             Ok(tree)
@@ -187,8 +197,11 @@ impl Engine {
         Err(StoreError::Fatal(message.into()))
     }
 
-    /// Rejects a state whose two trees were left at different log positions by a crash. Only
-    /// replaying the log can repair it.
+    /// Rejects a state whose two trees were left at different log positions by a crash.
+    ///
+    /// A member keeps the history in a tree of its own, which is flushed before the main tree. After
+    /// a crash between the two flushes, the history is ahead of the other keys. Only replaying the
+    /// Raft log repairs that, and a read-only open cannot do so.
     pub(super) fn check_trees_aligned(&self) -> Result<(), StoreError> {
         let read = || Ok((self.watermark()?, self.record(POINT_KEY)?));
         let (watermark, point) =
@@ -222,7 +235,8 @@ impl Engine {
     /// Converts an error that occurred while `doing` something into a store error.
     pub(in crate::store) fn store_error(&self, doing: &str, error: &fjall::Error) -> StoreError {
         let converted = errors::engine(self.dir.path(), doing, error);
-        // A journaled tree does not say why its background thread has failed.
+        // A journaled tree whose background thread has failed reports only `Poisoned`, without the
+        // cause. If the disk is not full, a corrupt file may be that cause, so the files are searched.
         let may_be_corrupt = matches!(converted, StoreError::Unreadable(_))
             || (matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1));
         if !may_be_corrupt {
@@ -291,12 +305,14 @@ impl Engine {
 
     /// Makes all visible changes durable.
     pub(in crate::store) fn sync(&self) -> fjall::Result<()> {
-        // The commits of a placeholder must not count as missing from the state that it stands for.
+        // Syncing a placeholder would acknowledge its commits. The corrupt state that it stands in
+        // for does not have them, and would then seem to have lost them.
         if self.is_placeholder {
             return Ok(());
         }
-        // A server is often stopped just after a backup was copied over its files. A flush would
-        // replace the backup's tables, but not its log.
+        // An operator may copy a backup over the files of a running server, and then stop it. The
+        // flush at shutdown would replace the backup's tables with this process's, but leave the
+        // backup's Raft log, and the two would not belong together.
         if self.is_overwritten() {
             return Err(std::io::Error::other(errors::OVERWRITTEN).into());
         }
@@ -416,8 +432,9 @@ impl Engine {
 
     /// Flushes all memtables to tables.
     pub(in crate::store) fn flush(&self) -> fjall::Result<()> {
-        // The engine skips an empty memtable, so write the commit number into it. The writer is not
-        // blocked while the tables are written.
+        // A flush also makes the engine delete obsolete tables, but it skips an empty memtable. An
+        // empty commit puts at least the commit number there. The commit lock is released before
+        // the tables are written, so other writes go on.
         self.apply(ChangeSet::new(), || ())?;
         self.tree.flush()
     }
@@ -443,7 +460,8 @@ impl Engine {
     /// Commits a staged state, so that the next open of the directory uses it. This engine remains
     /// readable, but must not be written.
     pub(super) fn commit_staged(&self, staged: Staged) -> Result<(), StoreError> {
-        // Continue the commit count, so that no acknowledged commit appears to be missing.
+        // The staged state comes from another member. It takes over this engine's commit count,
+        // because with a lower one the next open would conclude that commits have been lost.
         staged.finish(*self.last_commit.lock() + 1)?;
         self.dir.commit_stage()?;
         self.tree.stop_threads();

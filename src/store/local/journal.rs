@@ -1,6 +1,12 @@
 //! Checks the journal of the `local` backend before the engine replays it, and cuts off a torn
 //! tail. [`log_file`](super::log_file) explains how that is distinguished from corruption.
 //!
+//! The journal is a series of numbered files of *batches*, one for each commit. A batch has two
+//! numbers. Its *sequence number* is the engine's, and orders the versions of a key. Its *commit
+//! number* is kvtool's, is stored as the batch's first item, and grows by exactly one. A gap in the
+//! commit numbers therefore shows that a batch was lost. Old batches are flushed to the *tables*,
+//! and the journal must hold every commit after the last one there. A batch has this form:
+//!
 //! ```text
 //! header   tag 1, item count u32, sequence number u64
 //! item     tag 2, value type u8, compression u8, keyspace u64, key length u16,
@@ -27,15 +33,17 @@ const ITEM: u8 = 2;
 const END: u8 = 3;
 const HEADER_BYTES: usize = 13;
 const MAGIC: &[u8] = b"FJL\x03";
-/// No engine counts this far, and it panics at twice this number.
+/// The limit for a plausible sequence number. No store commits this often, so a higher number is
+/// corrupt. It must be caught here, because the engine panics at twice this value.
 const SEQNO_MAX: u64 = 1 << 62;
 
-/// A batch whose structure is intact.
+/// A batch whose structure can be parsed. Its checksum may still be wrong.
 struct Batch<'a> {
-    count: u32,
+    item_count: u32,
     seqno: u64,
     items: &'a [u8],
     checksum: u64,
+    /// The offset after the batch.
     end: usize,
 }
 
@@ -63,6 +71,7 @@ struct PreviousFile<'a> {
 
 /// Follows the batches through all files of the journal.
 struct Sequence {
+    /// The last commit in the tables. `None` if they are unreadable.
     flushed: Option<Flushed>,
     /// The highest commit in the tables and the batches so far. `None` if the tables are
     /// unreadable.
@@ -93,6 +102,7 @@ pub(super) fn recover(dir: &DataDir, flushed: Option<Flushed>) -> Result<(), Sto
         if let Some(previous) = &previous {
             previous.check_is_continued_by(*number, &intact)?;
             if intact.end == 0 {
+                // This file has no intact batch, so the journal still ends with the previous one.
                 intact.last_commit = Some(previous.last_commit);
             }
         }
@@ -130,7 +140,8 @@ impl Sequence {
         }
     }
 
-    /// Reads the intact batches of the next file. Fails if they are out of order.
+    /// Reads the intact batches of the next file, and notes the first gap in their commit numbers.
+    /// Fails if they are out of order.
     fn read(&mut self, path: &Path, file: &LogFile<'_>) -> Result<IntactPart, StoreError> {
         let commit_before = commit_at(&file.bytes, 0).and_then(|first| first.checked_sub(1));
         let mut intact = IntactPart {
@@ -162,8 +173,9 @@ impl Sequence {
     /// Returns whether the next batch may have this sequence number. That number orders the
     /// versions of a key, and the checksum does not cover it.
     fn is_in_order(&self, seqno: u64, commit: Option<u64>) -> bool {
-        // The engine skips a batch whose sequence number the tables have reached. That would lose a
-        // commit which the tables lack.
+        // On replay, the engine skips each batch whose sequence number the tables have reached. If
+        // the tables end with commit 7 at sequence number 20, and a flipped bit gives commit 8 the
+        // number 5 instead of 21, that commit would be lost without an error.
         let would_be_lost = self
             .flushed
             .is_some_and(|flushed| commit > Some(flushed.commit) && Some(seqno) <= flushed.seqno);
@@ -172,7 +184,9 @@ impl Sequence {
 }
 
 impl PreviousFile<'_> {
-    /// Fails if the file `number` directly follows this one, but begins after a later commit.
+    /// Fails if this file has lost its last batches. That shows if the next file, which has the
+    /// given `number`, begins with commit 12 although this one ends with commit 9, for example. If
+    /// the file numbers are not adjacent, a whole file may be missing, which the caller reports.
     fn check_is_continued_by(&self, number: u64, next: &IntactPart) -> Result<(), StoreError> {
         let is_adjacent = next.end > 0 && self.number + 1 == number;
         if is_adjacent && next.commit_before > Some(self.last_commit) {
@@ -227,8 +241,8 @@ impl Batch<'_> {
     fn frame(self) -> Frame {
         Frame {
             end: self.end,
-            // Only a batch that holds nothing but its commit number is written without an fsync.
-            is_synced: self.count > 1,
+            // Every batch is synced, unless its only item is the commit number.
+            is_synced: self.item_count > 1,
         }
     }
 }
@@ -236,11 +250,11 @@ impl Batch<'_> {
 /// Returns the batch at the offset `at`, without verifying its checksum.
 fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
     let mut unread = journal.get(at..)?.strip_prefix(&[HEADER])?;
-    let count = unread.try_get_u32_le().ok()?;
+    let item_count = unread.try_get_u32_le().ok()?;
     let seqno = unread.try_get_u64_le().ok()?;
 
     let items = unread;
-    for _ in 0..count {
+    for _ in 0..item_count {
         take_item(&mut unread)?;
     }
     let items = &items[..items.len() - unread.len()];
@@ -249,7 +263,7 @@ fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
     let checksum = unread.try_get_u64_le().ok()?;
     let end = journal.len() - unread.strip_prefix(MAGIC)?.len();
     Some(Batch {
-        count,
+        item_count,
         seqno,
         items,
         checksum,
@@ -259,10 +273,10 @@ fn parse(journal: &[u8], at: usize) -> Option<Batch<'_>> {
 
 /// Removes the first item from `unread`, and returns its key and value.
 fn take_item<'a>(unread: &mut &'a [u8]) -> Option<(&'a [u8], &'a [u8])> {
-    // Skip the value type, the compression and the keyspace, and later the value length. Only the
-    // stored length says where the item ends.
+    // The value type, the compression and the keyspace take 10 bytes, and are not needed.
     let mut item = unread.strip_prefix(&[ITEM])?.get(10..)?;
     let key_bytes = item.try_get_u16_le().ok()?;
+    // The value length is skipped too, because the stored length says where the item ends.
     item = item.get(4..)?;
     let value_bytes = item.try_get_u32_le().ok()?;
     let (key, item) = item.split_at_checked(key_bytes.into())?;
