@@ -163,7 +163,8 @@ impl SourceArgs {
         Backend::given(self.store.clone(), self.data_dir.clone(), self.fdb.clone())
     }
 
-    /// Finds the data in a directory. After a takeover, kvtool's data is newer than etcd's.
+    /// Finds the data in a directory, which may be kvtool's or etcd's. If kvtool has taken over
+    /// from an etcd, the directory has both, and kvtool's subdirectory holds the newer data.
     fn directory(&self, path: &Path) -> Location {
         let takeover_dir = path.join(TAKEOVER_DIR);
         if takeover_dir.join(FORMAT).is_file() {
@@ -226,8 +227,11 @@ impl fmt::Display for Location {
     }
 }
 
-/// Whether `--endpoints` is on the command line. A conflict declared with clap would also apply to
-/// the environment variable, which `dump --snapshot FILE | load` sets for the second command.
+/// Whether `--endpoints` is on the command line, as opposed to in the environment.
+///
+/// The flag conflicts with `--snapshot`, but its environment variable must not. In
+/// `dump --snapshot FILE | load`, that variable is meant for the second command, and the first one
+/// sees it too. A conflict declared with clap would apply to both forms.
 #[derive(Debug)]
 pub(crate) struct EndpointsFlag(pub(crate) bool);
 

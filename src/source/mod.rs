@@ -58,7 +58,9 @@ pub(crate) enum Source {
     Dump(Arc<Dump>),
     Store {
         stored: Arc<Stored>,
-        /// Not shared with background tasks, so that an interrupted command removes it.
+        /// The temporary copy of a data directory, which is deleted on drop. It is not part of
+        /// `stored`, because a background task may still hold that when the command is interrupted,
+        /// and the copy would then stay on the disk.
         _scratch: Option<Scratch>,
     },
 }

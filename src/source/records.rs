@@ -1,4 +1,7 @@
 //! The stream of records from a source. A background task reads one batch ahead of the consumer.
+//!
+//! The task writes to a [`Sink`]: first the [`Head`], and then the batches. The consumer holds a
+//! [`Pending`] stream until the head has arrived, and reads the [`Records`] from then on.
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX};
 use crate::mvcc::keyspace;
@@ -71,7 +74,7 @@ pub(crate) struct Records {
     pub(crate) head: Head,
     batches: mpsc::Receiver<Vec<KeyValue>>,
     task: Option<JoinHandle<Result<()>>>,
-    /// The number of records until the limit.
+    /// How many more records the query's limit allows.
     until_limit: usize,
 }
 
@@ -96,7 +99,7 @@ impl Records {
     }
 }
 
-/// The end of a stream that a source writes to.
+/// The sending side of a stream, to which a source writes.
 pub(super) struct Sink {
     head: Option<oneshot::Sender<Head>>,
     batches: mpsc::Sender<Vec<KeyValue>>,

@@ -20,7 +20,8 @@ use tokio::sync::{Mutex, OnceCell};
 /// How long a lookup of leases waits without progress.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The largest database whose history etcd may send through a watch.
+/// The history of an etcd with a larger database is read from a snapshot instead of a watch. See
+/// `Server::history_snapshot`.
 const WATCHED_BYTES_MAX: i64 = 4 << 20;
 
 /// A cluster that is reached through its endpoints.
@@ -34,6 +35,16 @@ pub(crate) struct Server {
     denies_snapshots: OnceCell<()>,
     /// The URL of the endpoint that responded last.
     pub(super) url: parking_lot::Mutex<String>,
+}
+
+/// Where the history of a range ends.
+struct HistoryEnd {
+    /// The revision up to which the history is read.
+    revision: i64,
+    /// The revision of the latest change to a key that is live at `revision`. A server may report
+    /// that a watch has reached `revision` before it has sent all events, which would cut the
+    /// history short. So such a report counts only once this change has arrived.
+    newest_change: i64,
 }
 
 fn scan_request(query: &Query) -> ScanRequest {
@@ -102,15 +113,20 @@ impl Server {
         Ok(())
     }
 
-    /// Downloads a snapshot if a watch from the past would harm the server. etcd loads the remaining
-    /// history of all keys for every 1,000 revisions that it sends, and blocks writes meanwhile.
+    /// Downloads a snapshot from which to read the history, or returns `None` if a watch is to be
+    /// used instead.
+    ///
+    /// A watch from the first revision harms a large etcd: for every 1,000 revisions that it sends,
+    /// it loads the remaining history of all keys, and blocks writes meanwhile. So a watch is used
+    /// only for kvtool, for a small etcd, or if the user may not take snapshots.
     pub(super) async fn history_snapshot(&self) -> Result<Option<Snapshot>> {
         if self.denies_snapshots.initialized() {
             return Ok(None);
         }
 
         let mut client = self.connect().await?;
-        // After this linearizable read, the member's snapshot has every acknowledged write.
+        // Detecting kine includes a linearizable read. After that, the member's snapshot has every
+        // acknowledged write.
         let kine = Kine::detect(&mut client).await?;
         let size = client
             .status()
@@ -142,11 +158,16 @@ impl Server {
         Ok(None)
     }
 
+    /// Reads the history through a watch from revision 1. If the server has compacted that, the
+    /// watch starts later, and the keys at the compacted revision are read first.
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         if self.known_kind().await? == Some(ServerKind::Kine) {
             bail!(kine::no_history());
         }
-        let (revision, newest_change) = self.newest_change(query).await?;
+        let HistoryEnd {
+            revision,
+            newest_change,
+        } = self.history_end(query).await?;
         let client = self.connect().await?;
 
         let mut head = Head {
@@ -186,13 +207,13 @@ impl Server {
                 Step::Reached(_) => {}
             }
         }
+        // An empty history has not started the stream yet.
         sink.start(&head);
         Ok(())
     }
 
-    /// Returns the revision to read at, and that of the latest change to a live key. Without the
-    /// latter, a server that reports progress too early would cut the history short.
-    async fn newest_change(&self, query: &Query) -> Result<(i64, i64)> {
+    /// Scans the live keys of the range to find out where its history ends.
+    async fn history_end(&self, query: &Query) -> Result<HistoryEnd> {
         let request = ScanRequest {
             keys_only: true,
             limit: 0,
@@ -206,9 +227,13 @@ impl Server {
                 .map(|kv| kv.mod_revision)
                 .fold(newest, i64::max);
         }
-        Ok((scan.revision(), newest))
+        Ok(HistoryEnd {
+            revision: scan.revision(),
+            newest_change: newest,
+        })
     }
 
+    /// Returns the granted TTL of each lease, or `None` if the server rejects the lookups for good.
     pub(super) async fn lease_ttls(&self, ids: &[i64]) -> Result<Option<Vec<i64>>> {
         if self.known_kind().await? == Some(ServerKind::Kine) {
             return Ok(Some(ids.iter().copied().map(kine::ttl_of).collect()));

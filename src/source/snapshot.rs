@@ -149,9 +149,10 @@ impl Snapshot {
             let change = change?;
             let mut kv = change.kv;
             let change_revision = change.at.main;
-            if change_revision > compacted && change_revision <= revision && range.contains(&kv.key)
-            {
+            let is_wanted = change_revision > compacted && change_revision <= revision;
+            if is_wanted && range.contains(&kv.key) {
                 kv.mod_revision = change_revision;
+                // In a history, the version 0 marks a deletion, so a put must never have it.
                 kv.version = if change.is_deletion {
                     0
                 } else {
@@ -164,7 +165,8 @@ impl Snapshot {
             Ok(())
         });
 
-        // An error in the file's structure is converted, and any other is passed on as it is.
+        // `changes` passes on the errors of the closure as they are. An error in the file's
+        // structure becomes a domain error, as it does in the other reads.
         match walked.map_err(|error| error.downcast::<BoltError>()) {
             Ok(()) => sink.blocking_flush(),
             Err(Ok(error)) => Err(Error::from(error).into()),

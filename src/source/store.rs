@@ -72,7 +72,8 @@ impl OpenStore {
             scratch.path().display().to_string(),
             path.display().to_string(),
         );
-        let (local, table_bytes) = opened.map_err(|error| renamed(error.into(), &paths))?;
+        let (local, table_bytes) =
+            opened.map_err(|error| with_original_path(error.into(), &paths))?;
         Ok(Self {
             store: Store::Local(local),
             scratch: Some(scratch),
@@ -82,7 +83,7 @@ impl OpenStore {
 }
 
 /// Makes an error name the `original` data directory instead of its temporary `copy`.
-fn renamed(error: Error, (copy, original): &(String, String)) -> Error {
+fn with_original_path(error: Error, (copy, original): &(String, String)) -> Error {
     match error {
         Error::Store(StoreError::Fatal(text)) => {
             StoreError::Fatal(text.replace(copy, original).into()).into()
@@ -132,7 +133,7 @@ impl Stored {
     /// Adds the name of the source to the error of a read.
     pub(crate) fn explain(&self, error: anyhow::Error) -> anyhow::Error {
         let error: anyhow::Error = match (error.downcast::<Error>(), &self.paths) {
-            (Ok(error), Some(paths)) => renamed(error, paths).into(),
+            (Ok(error), Some(paths)) => with_original_path(error, paths).into(),
             (Ok(error), None) => error.into(),
             (Err(error), _) => error,
         };
@@ -149,6 +150,8 @@ impl Stored {
         while let Some(page) = cursor.next_page().await? {
             let mut page = page.into_iter();
             loop {
+                // Large values are stored separately. The cursor loads those of the next keys
+                // together, instead of one at a time.
                 if !matches!(query.values, Values::Omitted) {
                     cursor.load_ahead(page.as_mut_slice()).await?;
                 }
@@ -205,8 +208,10 @@ impl Stored {
 async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
     let name = wanted.unwrap_or(DEFAULT_INSTANCE);
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
-        // The other instances in FoundationDB usually belong to other clusters.
-        if wanted.is_none() && store.is_on_disk() {
+        // The other instances of a data directory are probably tenants that the user wants to know
+        // of. Those in FoundationDB usually belong to other clusters, and need no warning.
+        let is_data_directory = store.is_on_disk();
+        if wanted.is_none() && is_data_directory {
             warn_of_other_instances(store, name).await?;
         }
         return Ok((name.to_owned(), prefix));

@@ -275,8 +275,8 @@ async fn compare_once(
     let revision = state.revision;
     // etcd has no hash for the revision at which it has compacted.
     if !source.is_known_as(ServerKind::Kine) && state.compacted < revision {
-        // The request may go to a member of the source that lags. After this linearizable read, that
-        // member has the revision that is to be hashed.
+        // The request may go to a member of the source that lags. After this linearizable read,
+        // that member has the revision that is to be hashed.
         source.revision().await?;
         let source_hash = source
             .client

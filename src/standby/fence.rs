@@ -108,7 +108,8 @@ impl Facts {
             Cleanup::Nothing
         } else if self.is_in_doubt() {
             // The members that were lost before a recovery may have completed the very switch that
-            // this record shows as aborted. The source would then be outdated, and must stay fenced.
+            // this record shows as aborted. The source would then be outdated, and must stay
+            // fenced.
             Cleanup::Keep
         } else {
             Cleanup::Remove(alarms)

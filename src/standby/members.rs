@@ -1,5 +1,8 @@
-//! Follows the source's membership and the growth of its Raft log, and stores both for the members
-//! that start without the source.
+//! Follows the source's membership and the growth of its Raft log, and stores both in the keyspace.
+//!
+//! The stored URLs let a member of the standby find the source after the endpoints in `--follow`
+//! are gone. The stored *checkpoint* says how far the source's log had come, so that a member that
+//! has restarted still notices if the source is restored to an earlier state.
 
 use super::context::Standby;
 use crate::api::transport::listener::ListenAddress;
@@ -60,10 +63,12 @@ pub(super) async fn store(standby: &Standby<'_>, source: &Upstream<'_>) -> Resul
     Ok(instance.update(updates).await?)
 }
 
-/// Returns the members' client URLs that can safely replace the `used` one, which `is_given` if
-/// `--follow` names it.
+/// Returns the members' client URLs that can safely replace the `used` one, one on each line.
+/// `is_given` says whether `--follow` names the `used` URL.
 fn urls_of(members: &[Member], used: &str, is_given: bool) -> String {
-    // `--follow` may name a tunnel to a single member, whose own URL then leads elsewhere.
+    // `--follow` may name a tunnel to a source with a single member. The URL which that member
+    // advertises may then lead somewhere else from here, and there is no other member to fail over
+    // to.
     if members.len() == 1 && is_given {
         return String::new();
     }
@@ -93,7 +98,9 @@ pub(super) async fn survey(standby: &Standby<'_>) -> Survey {
     for (endpoint, response) in endpoints.into_iter().zip(responses) {
         match response {
             Ok(server) => match survey.reached.get(&server.id.member) {
-                // A load balancer stands for a member only if no other URL leads to that member.
+                // Two endpoints have led to the same member, so one may be a load balancer, whose
+                // next request can go elsewhere. The first is kept if it is confirmed to lead
+                // there.
                 Some(first) if first.confirm().await.is_ok() => {}
                 _ => drop(survey.reached.insert(server.id.member, *server)),
             },

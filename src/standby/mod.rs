@@ -57,12 +57,12 @@ pub(crate) struct Options {
     pub(crate) args: ClientArgs,
     pub(crate) is_proxy: bool,
 }
+
 /// Connects `instance` to the source, and returns the work that the server must drive.
 ///
 /// Fails if an unpromoted standby is started without `--follow`. It also fails if a keyspace that
 /// has never been a standby is started with that flag, unless it is fenced or its own standby has
 /// been promoted. Such a keyspace is served as fenced, until `kvtool resync` replaces it.
-/// standby has no `options`, or a keyspace that no standby has replaced has some.
 pub(crate) async fn start<'a>(
     options: Option<&'a Options>,
     instance: &Instance,

@@ -64,6 +64,9 @@ impl Reason {
 }
 
 /// Returns the message of an error, with the flags and remedies of a standby.
+///
+/// The client's errors are written for commands, and name flags such as `--cacert`. On a standby
+/// that flag is `--follow-cacert`, and there is no `--command-timeout`.
 pub(crate) fn describe(error: &SourceError) -> String {
     let message = error.message().replace("; see --command-timeout", "");
     let words = message.split(' ').map(|word| {

@@ -117,7 +117,8 @@ impl Task {
                 standby.link.succeeded(self);
 
                 // Polling the leases is expensive if the source has many, so that task slows down.
-                // A step of 0.3 s is followed by a pause of 3 s. The others always pause for `POLL`.
+                // A step of 0.3 s is followed by a pause of 3 s. The others always pause for
+                // `POLL`.
                 let pause_max = if self == Self::Leases { POLL_MAX } else { POLL };
                 sleep((IDLE_FACTOR * started_at.elapsed()).clamp(POLL, pause_max)).await;
             }

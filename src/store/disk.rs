@@ -19,6 +19,8 @@ fn free_bytes(disk: &StatVfs) -> u64 {
     disk.f_bavail * disk.f_frsize
 }
 
+/// Returns the free space below which the disk is nearly full: 1 GiB, or 500 MiB on a disk of
+/// 2,000 MiB, for example.
 fn nearly_full_bytes(disk: &StatVfs) -> u64 {
     (disk.f_blocks * disk.f_frsize / 4).clamp(1, NEARLY_FULL_BYTES)
 }
@@ -28,15 +30,18 @@ pub fn spare_bytes(disk: &StatVfs) -> Option<u64> {
     (disk.f_blocks > 0).then(|| free_bytes(disk).saturating_sub(nearly_full_bytes(disk)))
 }
 
-/// Returns whether the remaining space should be reserved for the store's compactions and logs. The
-/// threshold has hysteresis, because each compaction uses space temporarily.
+/// Returns whether the remaining space should be reserved for the store's compactions and logs.
+///
+/// Each compaction takes space and then frees it, so the result could flip back and forth near the
+/// threshold. A disk that was full therefore needs a quarter more: if it became full below 1 GiB
+/// of free space, it stays so until 1.25 GiB are free.
 fn is_nearly_full(disk: &StatVfs, table_bytes: u64, was_full: bool) -> bool {
     let threshold = nearly_full_bytes(disk).max(table_bytes.min(MERGED_BYTES_MAX));
     let margin = if was_full { threshold / 4 } else { 0 };
     disk.f_blocks > 0 && free_bytes(disk) < threshold + margin
 }
 
-/// Checks that `bytes` can be written with the disk staying well above the nearly-full threshold.
+/// Checks that 1.5 times the nearly-full threshold stays free after `bytes` have been written.
 /// Always passes if the file system reports no size.
 ///
 /// # Errors
@@ -47,6 +52,7 @@ pub fn check_room(disk: &StatVfs, bytes: u64) -> io::Result<()> {
 }
 
 /// Like [`check_room`], for a file that the operator wants on this disk even if it is nearly full.
+/// Only a sixteenth of the threshold must stay free.
 pub(crate) fn check_fit(disk: &StatVfs, bytes: u64) -> io::Result<()> {
     check_free(disk, bytes, nearly_full_bytes(disk) / 16)
 }
@@ -92,10 +98,8 @@ impl Disk {
     /// Checks the free space unless it was checked recently.
     /// `table_bytes` returns the size of the store's tables.
     pub(super) fn refresh(&mut self, table_bytes: impl FnOnce() -> u64) {
-        if self
-            .checked_at
-            .is_some_and(|at| at.elapsed() < CHECK_INTERVAL)
-        {
+        let is_recent = |checked_at: Instant| checked_at.elapsed() < CHECK_INTERVAL;
+        if self.checked_at.is_some_and(is_recent) {
             return;
         }
 

@@ -14,7 +14,7 @@ struct Document {
     revision: Option<i64>,
 }
 
-/// Where [`Scanner::object`] has stopped.
+/// Where [`Scanner::read_object`] has stopped.
 #[derive(PartialEq, Eq)]
 enum Stop {
     /// At the end of the object, or of the input.
@@ -27,7 +27,7 @@ struct Scanner<R> {
     input: R,
     /// The line of the next byte.
     line: u64,
-    /// The line on which the last object or bracket ended.
+    /// The line on which the last object or bracket ended. The error for a truncated list names it.
     last_line: u64,
 }
 
@@ -41,28 +41,28 @@ pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>
 
     let mut json = Vec::new();
     let mut revision = None;
-    while let Some(first) = scanner.peek()? {
+    while let Some(first) = scanner.peek_after_space()? {
         let line = scanner.line;
         json.clear();
         match first {
             b'{' => {
-                if scanner.object(&mut json, 0)? == Stop::End {
+                if scanner.read_object(&mut json, 0)? == Stop::End {
                     visit(line, &json)?;
                     continue;
                 }
 
                 // The object is a document. Its records are visited one by one, and the rest is
                 // parsed with an empty list in their place.
-                scanner.array(visit)?;
+                scanner.visit_array(visit)?;
                 json.push(b']');
-                scanner.object(&mut json, 1)?;
+                scanner.read_object(&mut json, 1)?;
                 let document: Document = serde_json::from_slice(&json)
                     .map_err(|_| invalid(scanner.line, "the dump is truncated or malformed"))?;
                 revision = document.revision;
             }
             b'[' => {
                 scanner.input.consume(1);
-                scanner.array(visit)?;
+                scanner.visit_array(visit)?;
             }
             // The YAML of a dump begins with its field `revision`.
             b'r' => return yaml::parse(scanner.input, line, visit).map(Some),
@@ -74,12 +74,13 @@ pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>
 
 impl<R: BufRead> Scanner<R> {
     /// Skips white space, and returns the next byte without consuming it.
-    fn peek(&mut self) -> Result<Option<u8>> {
+    fn peek_after_space(&mut self) -> Result<Option<u8>> {
         loop {
             let buffer = self.input.fill_buf();
             match buffer.map_err(|error| invalid(self.line, error))?.first() {
                 Some(b'\n') => self.line += 1,
-                // Concatenated files have a byte-order mark at the start of each part.
+                // The last three are the bytes of a UTF-8 byte-order mark. If dumps were
+                // concatenated, each part may begin with one.
                 Some(b' ' | b'\t' | b'\r' | 0xef | 0xbb | 0xbf) => {}
                 next => return Ok(next.copied()),
             }
@@ -88,15 +89,15 @@ impl<R: BufRead> Scanner<R> {
     }
 
     /// Visits the records of an array whose opening bracket was consumed.
-    fn array(&mut self, visit: Visit<'_>) -> Result<()> {
+    fn visit_array(&mut self, visit: Visit<'_>) -> Result<()> {
         let mut json = Vec::new();
         self.last_line = self.line;
         loop {
-            match self.peek()? {
+            match self.peek_after_space()? {
                 Some(b'{') => {
                     let line = self.line;
                     json.clear();
-                    self.object(&mut json, 0)?;
+                    self.read_object(&mut json, 0)?;
                     visit(line, &json)?;
                 }
                 Some(b',') => self.input.consume(1),
@@ -113,9 +114,12 @@ impl<R: BufRead> Scanner<R> {
         }
     }
 
-    /// Appends the rest of an object to `json`, in which `depth` brackets are open. It also stops
-    /// at the end of the input, which leaves `json` truncated.
-    fn object(&mut self, json: &mut Vec<u8>, mut depth: usize) -> Result<Stop> {
+    /// Appends the rest of an object to `json`, in which `depth` brackets are open.
+    ///
+    /// This only tracks strings and brackets to find the end, and leaves validation to the parser
+    /// of the record. It stops early at the list `records` of a document, which may be too large
+    /// for memory. It also stops at the end of the input, which leaves `json` truncated.
+    fn read_object(&mut self, json: &mut Vec<u8>, mut depth: usize) -> Result<Stop> {
         let start_line = self.line;
         let mut is_quoted = false;
         let mut is_escaped = false;
@@ -126,6 +130,7 @@ impl<R: BufRead> Scanner<R> {
             let length_before = json.len();
             for byte in buffer {
                 match byte {
+                    // A JSON string cannot contain a line break, so the line was cut off.
                     b'\n' if is_quoted => {
                         return Err(invalid(start_line, "the record is truncated"));
                     }

@@ -63,7 +63,9 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
     // The fields of the current record as JSON, and the line on which that record starts.
     let mut json = Vec::new();
     let mut start_line = 0;
-    // Whether the current record is complete, or the dump has said that it has no records.
+    // YAML has no closing bracket, so a dump that is cut off between two lines still looks valid.
+    // To notice that, this tracks whether the current record is complete, or the dump has said that
+    // it has no records.
     let mut may_end_here = false;
     loop {
         let has_line = lines.advance()?;
@@ -106,7 +108,8 @@ pub(super) fn parse(input: impl BufRead, line: u64, visit: Visit<'_>) -> Result<
             start_line = lines.number;
             may_end_here = false;
         }
-        // Every record has a version, and only its lease follows.
+        // Every record has a version, and only its optional lease comes later. So a record that has
+        // reached its version counts as complete.
         if name == b"version" {
             may_end_here = true;
         }

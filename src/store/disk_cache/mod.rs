@@ -1,9 +1,10 @@
 //! A write-through cache of values on a local disk, for a store that is remote (ADR 11).
 //!
 //! The cache holds the chunks of blobs. A chunk never changes under its key, so no write has to
-//! invalidate an entry. Only a restore can reuse a key. The cache therefore starts empty, and an
-//! instance gets a new *epoch* each time it is opened. The epoch replaces the instance's prefix in
-//! the keys of its entries.
+//! invalidate an entry. The exception is a restore, after which a key can be reused for another
+//! value. The cache therefore starts empty, and an instance gets a new random number, its *epoch*,
+//! each time it is opened. The epoch replaces the instance's prefix in the keys of its entries, so
+//! the entries from before a restore can no longer be found.
 //!
 //! foyer stores the entries, verifies their checksums and evicts the oldest. No method of an open
 //! cache fails: the store serves whatever the cache cannot.
@@ -35,7 +36,8 @@ use writer::Queue;
 pub(crate) const CAPACITY_BYTES_MIN: usize = 128 << 20;
 /// The byte after the instance prefix that marks the chunks of blobs.
 const BLOB_SUBSPACE: u8 = b'b';
-/// The time after which a read turns to the store. It leaves most of a view's lifetime for that.
+/// The time after which a read gives up on the disk and asks the store. The view of the store
+/// expires after a few seconds, so most of that time must be left for the second read.
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The place and the size of a disk cache.
@@ -97,6 +99,7 @@ impl DiskCache {
         let lock = directory::claim(&options.directory, options.capacity_bytes as u64)?;
         let directory = options.directory.clone();
         let started = writer::start(options).await;
+        // Dropping a `Removal` deletes the file, which would otherwise keep its reserved space.
         let (disk, queue) = started.inspect_err(|_| drop(Removal::of(&directory)))?;
         Ok(Self {
             disk,
@@ -196,8 +199,11 @@ impl Disk {
         }
     }
 
-    /// Awaits `load` for at most [`READ_TIMEOUT`]. No further read starts while one is overdue, so
-    /// a disk that hangs delays only the first requests and does not collect their buffers.
+    /// Awaits `load` for at most [`READ_TIMEOUT`], and otherwise reports a miss.
+    ///
+    /// A read that has timed out goes on in the background, and is *overdue* until it ends. If the
+    /// disk hangs, each further read would also wait for the timeout and leave a buffer behind. So
+    /// no read starts while one is overdue.
     async fn in_time(
         self: &Arc<Self>,
         load: impl Future<Output = Option<Bytes>> + Send + 'static,

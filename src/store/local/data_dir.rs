@@ -387,8 +387,8 @@ impl DataDir {
     }
 
     /// Replaces the engine's directory with its subdirectory `part`, which must hold all data. This
-    /// is how a journal is dropped. `part` is installed like a Raft snapshot, so that the next start
-    /// finishes the work after a crash.
+    /// is how a journal is dropped. `part` is installed like a Raft snapshot, so that the next
+    /// start finishes the work after a crash.
     pub(super) fn adopt(&self, part: &Path) -> Result<(), StoreError> {
         let fatal = fatal(&self.path, "removing its journal");
         restrict(part);
@@ -431,8 +431,9 @@ impl DataDir {
     fn move_data_to_old(&self) -> io::Result<()> {
         let old = self.path.join(DATA_OLD);
         if remove_tree(&old).is_err() {
-            // An earlier snapshot has left a `data.old`. On NFS, that cannot be removed while a view
-            // has its files open. It is moved into `data` to free the name, and removed with that.
+            // An earlier snapshot has left a `data.old`. On NFS, that cannot be removed while a
+            // view has its files open. It is moved into `data` to free the name, and removed with
+            // that.
             fs::rename(&old, self.data().join(DATA_OLD))?;
         }
 
@@ -578,9 +579,9 @@ fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
 /// Fails if the directory cannot be listed.
 pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
     let fatal = fatal(path, "listing it");
-    // Before a store is moved out, kvtool's messages advise saving a snapshot or a copy, which lands
-    // in the working directory. In the container image, that is the data directory. Such a file
-    // must not keep the server from creating its new store there.
+    // Before a store is moved out, kvtool's messages advise saving a snapshot or a copy, which
+    // lands in the working directory. In the container image, that is the data directory. Such a
+    // file must not keep the server from creating its new store there.
     let is_saved_copy = |name: &str| {
         (name.starts_with("snapshot.") || name.starts_with("copy."))
             && !aside::kept(path).is_empty()

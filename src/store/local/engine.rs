@@ -199,9 +199,9 @@ impl Engine {
 
     /// Rejects a state whose two trees were left at different log positions by a crash.
     ///
-    /// A member keeps the history in a tree of its own, which is flushed before the main tree. After
-    /// a crash between the two flushes, the history is ahead of the other keys. Only replaying the
-    /// Raft log repairs that, and a read-only open cannot do so.
+    /// A member keeps the history in a tree of its own, which is flushed before the main tree.
+    /// After a crash between the two flushes, the history is ahead of the other keys. Only
+    /// replaying the Raft log repairs that, and a read-only open cannot do so.
     pub(super) fn check_trees_aligned(&self) -> Result<(), StoreError> {
         let read = || Ok((self.watermark()?, self.record(POINT_KEY)?));
         let (watermark, point) =
@@ -236,7 +236,8 @@ impl Engine {
     pub(in crate::store) fn store_error(&self, doing: &str, error: &fjall::Error) -> StoreError {
         let converted = errors::engine(self.dir.path(), doing, error);
         // A journaled tree whose background thread has failed reports only `Poisoned`, without the
-        // cause. If the disk is not full, a corrupt file may be that cause, so the files are searched.
+        // cause. If the disk is not full, a corrupt file may be that cause, so the files are
+        // searched.
         let may_be_corrupt = matches!(converted, StoreError::Unreadable(_))
             || (matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1));
         if !may_be_corrupt {

@@ -3,6 +3,11 @@
 //! The engine's errors do not say which file they concern. A failed read therefore only raises a
 //! suspicion, and the scrub then searches for the file. The store counts as corrupt from the failed
 //! read on, until the engine has deleted all corrupt files.
+//!
+//! If the engine's own checksums catch the damage, only the reads of that part fail, and the rest
+//! of the store stays usable. Otherwise, as when a file was replaced by another valid one, the
+//! engine would return wrong data without an error. The whole store is then refused, unless the
+//! operator has accepted that risk.
 
 use super::file::{DataFile, Fault};
 use super::start::Checked;
@@ -86,7 +91,7 @@ impl Corruption {
         };
 
         for file in self.files() {
-            if self.has_faults() || self.verify(&file, &mut check_limit).is_err() {
+            if self.has_faults() || self.verify_and_record(&file, &mut check_limit).is_err() {
                 break;
             }
         }
@@ -130,8 +135,9 @@ impl Corruption {
         files
     }
 
-    /// Verifies a file, and records it if it is corrupt.
-    pub(super) fn verify(
+    /// Verifies a file. If it is corrupt, this logs and saves that, and makes the store refuse all
+    /// further reads if the file may return wrong data.
+    pub(super) fn verify_and_record(
         &self,
         file: &DataFile,
         report: &mut dyn FnMut(u64) -> io::Result<()>,
@@ -139,7 +145,8 @@ impl Corruption {
         let Some(fault) = file.verify(report)? else {
             return Ok(());
         };
-        // A merge may have deleted the file in the meantime.
+        // A merge may have deleted the file since it was listed. It then looks missing, but the
+        // engine no longer needs it.
         if !self.files().contains(file) {
             return Ok(());
         }
@@ -160,7 +167,7 @@ impl Corruption {
     }
 
     /// Logs and saves the corrupt files that were found before the engine opened.
-    pub(super) fn announce(&self) {
+    pub(super) fn log_and_save(&self) {
         let faults = self.faults.lock();
         for fault in faults.iter() {
             tracing::error!("{}", errors::corrupted(&self.directory, fault));

@@ -1,7 +1,12 @@
 //! Verifies a table or a blob file against the checksum in its table list.
 //!
-//! The engine verifies each block and each blob when it reads them, but never a whole file. It
-//! would therefore use another file with the same name, and the few fields outside those checksums.
+//! The engine verifies each block and each blob when it reads them, but never a whole file. So it
+//! would not notice if a file were replaced by another valid one, or if one of the few fields
+//! outside those checksums were damaged, and would return wrong data.
+//!
+//! If a file's checksum is wrong, its blocks or blobs are therefore verified one by one. If one of
+//! them is corrupt, the engine notices that too, and the fault is *contained*. A blob has this
+//! form:
 //!
 //! ```text
 //! blob   "BLOB", checksum of key and value u128, sequence number u64, key length u16,

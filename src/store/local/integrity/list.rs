@@ -34,7 +34,7 @@ pub(super) struct TableList {
     tree: PathBuf,
     number: u64,
     checksum: u128,
-    /// Whether `current` still names the previous list.
+    /// Whether `current` names another list, and must be rewritten before the engine opens.
     is_ahead: bool,
     pub(super) files: Vec<DataFile>,
 }
@@ -64,8 +64,9 @@ impl TableList {
             return Ok(Err(Fault::new(&path, problem)));
         };
 
-        // A crash can leave one list after the current one. If there are more, `current` is
-        // outdated.
+        // The engine writes list N + 1 and then updates `current`, so a crash can leave one list
+        // after the current one, but never two. With more, `current` itself is an old version, and
+        // the engine would delete the tables that only the newer lists name.
         Ok(match newest_number(tree)?.saturating_sub(number) {
             0 => Ok(list),
             1 => Ok(list.next()?.unwrap_or(list)),
@@ -83,14 +84,16 @@ impl TableList {
             return Ok(None);
         };
 
-        // No checksum of this list is known. A sector that was not written reads as zeros.
+        // Only `current` holds a list's checksum, so this list cannot be verified by one. But a
+        // sector that a crash has kept from being written reads as zeros, which shows a torn list.
         let mut sectors = bytes.chunks_exact(SECTOR_BYTES);
         if sectors.any(|sector| sector.iter().all(|byte| *byte == 0)) {
             return Ok(None);
         }
 
         let list = Self::parse(&self.tree, number, &file, &bytes)?;
-        // A start of an earlier release may have begun to delete the list and its new files.
+        // Earlier releases opened the list in `current` after such a crash, and the engine then
+        // deleted the files that only this list names. If that has begun, this list is unusable.
         let list = list.filter(|list| list.files.iter().all(|file| file.path.exists()));
         Ok(list.map(|list| Self {
             is_ahead: true,
@@ -205,7 +208,8 @@ pub(in crate::store::local) fn intact_tables(tree: &Path) -> io::Result<Option<V
 pub(in crate::store::local) fn use_newest_list(tree: &Path) -> io::Result<()> {
     let number = newest_number(tree)?;
 
-    // The checksum of the list in use is known, and must not be replaced by that of a corrupt list.
+    // Rewriting `current` computes the checksum from the list as it is now. If `current` already
+    // names this list, that would replace the true checksum and hide any corruption of the list.
     if current_number(tree)? == Some(number) {
         return Ok(());
     }
@@ -215,7 +219,8 @@ pub(in crate::store::local) fn use_newest_list(tree: &Path) -> io::Result<()> {
 /// Gives the list in use a higher number than any other list has.
 pub(in crate::store::local) fn renumber_list(tree: &Path) -> io::Result<()> {
     let current = current_number(tree)?.ok_or(ErrorKind::InvalidData)?;
-    // One number is left out, so that the list never looks like the next one after a crash.
+    // A start takes list N + 1 for the successor of list N that a crash has left (see
+    // `TableList::next`). One number is skipped, so that this list is never taken for that.
     let number = newest_number(tree)? + 2;
 
     let contents = fs::read(list_path(tree, current))?;

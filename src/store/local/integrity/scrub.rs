@@ -29,7 +29,7 @@ impl Scrub {
         corruption: Arc<Corruption>,
         checked: Checked,
     ) -> io::Result<Self> {
-        corruption.announce();
+        corruption.log_and_save();
 
         let is_stopped = Arc::<AtomicBool>::default();
         let scrubber = Scrubber {
@@ -60,8 +60,9 @@ impl Drop for Scrub {
 struct Scrubber {
     corruption: Arc<Corruption>,
     is_stopped: Arc<AtomicBool>,
-    /// Whether the current suspicion has had its search. Otherwise a client that repeats a failing
-    /// read would keep the disk busy.
+    /// Whether all files have been searched in vain since a read failed. Without this, a client
+    /// that repeats the failing read would start one search after another, at the disk's full
+    /// speed.
     has_searched: bool,
 }
 
@@ -114,7 +115,7 @@ impl Scrubber {
     }
 
     fn verify(&self, file: &DataFile) {
-        let verified = self.corruption.verify(file, &mut |bytes| {
+        let verified = self.corruption.verify_and_record(file, &mut |bytes| {
             // Pausing after each read limits the rate, except during a search.
             if !self.must_search() {
                 thread::park_timeout(Duration::from_secs_f64(bytes as f64 / BYTES_PER_SECOND));

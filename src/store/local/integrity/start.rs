@@ -1,5 +1,8 @@
 //! Verifies the engine's directory before the engine opens it. The engine deletes every file that
 //! its table lists do not name, so nothing may be opened until all lists are known to be right.
+//!
+//! The check covers the marker files, the table lists, the end of each listed file, and then the
+//! full contents of as many files as a start can wait for. The scrub reads the others later.
 
 use super::file::{DataFile, Fault};
 use super::list::TableList;
@@ -22,7 +25,7 @@ pub(in crate::store::local) struct Checked {
     pub(super) data: PathBuf,
     /// The lists of all trees. The last one is that of the main tree.
     lists: Vec<TableList>,
-    /// The files that are corrupt.
+    /// The files that are corrupt, but with which the store may still be used.
     pub(super) faults: Vec<Fault>,
     /// The files of which only the end was verified.
     pub(super) unread: Vec<DataFile>,
@@ -44,15 +47,8 @@ impl Checked {
     fn check(directory: &Path, data: &Path) -> io::Result<Result<Self, Fault>> {
         let data = std::path::absolute(data)?;
         let layout = Layout::of(&data)?;
-        for (path, contents) in &layout.markers {
-            if !path.try_exists()? {
-                return Ok(Err(Fault::missing(path)));
-            }
-            if let Some(contents) = contents
-                && (path.metadata()?.len() != contents.len() as u64 || fs::read(path)? != *contents)
-            {
-                return Ok(Err(Fault::new(path, "has unknown contents")));
-            }
+        if let Some(fault) = first_bad_marker(&layout)? {
+            return Ok(Err(fault));
         }
 
         let mut lists = Vec::new();
@@ -81,7 +77,8 @@ impl Checked {
         };
 
         let known_corrupt = known_files(&checked.data);
-        // The engine panics if it cannot read its settings.
+        // The engine keeps its settings in a tree of their own, and panics if it cannot read them.
+        // So those files are always verified now, and no fault in them is tolerated.
         let is_setting = |path: &Path| layout.settings.iter().any(|tree| path.starts_with(tree));
         // Tables come first, because they refer to the blob files.
         files.sort_by_key(|(file, bytes)| (!file.is_table, *bytes));
@@ -136,6 +133,22 @@ impl Checked {
             None => converted,
         }
     }
+}
+
+/// Returns the fault of the first marker file that is missing or has unexpected contents.
+fn first_bad_marker(layout: &Layout) -> io::Result<Option<Fault>> {
+    for (path, contents) in &layout.markers {
+        if !path.try_exists()? {
+            return Ok(Some(Fault::missing(path)));
+        }
+        // The length is compared first, so that a huge file is not read into memory.
+        if let Some(contents) = contents
+            && (path.metadata()?.len() != contents.len() as u64 || fs::read(path)? != *contents)
+        {
+            return Ok(Some(Fault::new(path, "has unknown contents")));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the files that were corrupt during the last run. The list only sets the order of the
