@@ -1,7 +1,9 @@
 //! Checks that the source is still the one that a copy was made from.
 //!
-//! A restored etcd keeps its cluster ID and may pass the copy's revision again, but its Raft log
-//! starts again. `changes` and `verify` compare the history and the keys in addition.
+//! Suppose that a copy has reached revision 500, and the source is restored from a backup at 400.
+//! The source keeps its cluster ID and soon passes 500 again, with other writes, so neither the ID
+//! nor the revision reveals the restore. Its Raft log starts again, however, so the checks here
+//! follow the Raft index. `changes` and `verify` compare the history and the keys in addition.
 
 use super::{Result, SourceError, Upstream, if_supported, logged_in, newest};
 use crate::client::ServerKind;
@@ -41,7 +43,8 @@ pub(crate) fn check_not_ahead(copy_revision: i64, source_revision: i64) -> Resul
     Ok(())
 }
 
-/// Fails if one of the alarms is a CORRUPT alarm.
+/// Fails if one of the alarms is a CORRUPT alarm. A source with that alarm is *fenced*: it accepts
+/// no more writes.
 pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
     match alarms
         .iter()
@@ -55,6 +58,7 @@ pub(crate) fn check_not_fenced(alarms: &[AlarmMember]) -> Result<()> {
 impl Upstream<'_> {
     /// Fails if the source's Raft log is shorter than it was, and advances [`seen`](Self::seen).
     pub(crate) async fn check_log(&mut self) -> Result<()> {
+        // kine stores its data in SQL, and has no Raft log.
         if self.is_known_as(ServerKind::Kine) {
             return Ok(());
         }
@@ -95,7 +99,10 @@ impl Upstream<'_> {
     }
 
     /// Fails if the source has gained more revisions since `earlier` than its Raft log can explain.
-    /// That distinguishes a restore with a revision bump from a compaction.
+    ///
+    /// A source that no longer has the next revision of the copy may have been compacted, or
+    /// restored with a revision bump. Only the bump adds revisions without log entries: an etcd
+    /// that has gained 1,000,000 revisions in 50 entries cannot have got them from writes.
     pub(crate) async fn check_not_bumped(&mut self, earlier: Checkpoint) -> Result<()> {
         /// kvtool puts a batch of writes in one entry, whereas an entry of etcd has one write.
         const KVTOOL_REVISIONS_PER_ENTRY: u64 = 1 << 16;

@@ -510,7 +510,7 @@ impl<L: Log> Node<L> {
     /// applied.
     pub fn lost(&mut self) -> Vec<Token> {
         let NodeStatus { leader, term, .. } = self.status();
-        self.proposals.lost(leader.map(|_| term))
+        self.proposals.take_lost(leader.map(|_| term))
     }
 
     /// Prepares a committed entry for the caller to apply. This also resolves its proposal, and
@@ -526,7 +526,7 @@ impl<L: Log> Node<L> {
         Committed {
             index: entry.index,
             term: entry.term,
-            token: self.proposals.committed(entry.context),
+            token: self.proposals.take_committed(entry.context),
             payload,
         }
     }
@@ -566,7 +566,7 @@ impl<L: Log> Node<L> {
 
     /// Takes the reads that can be served from the current state or any later one.
     pub fn safe_reads(&mut self) -> Vec<Token> {
-        self.reads.safe(self.raw.store().point.index)
+        self.reads.take_servable(self.raw.store().point.index)
     }
 
     /// Returns the member's role, leader and term.

@@ -1,4 +1,9 @@
 //! Tracks this member's pending proposals and deduplicates forwarded ones.
+//!
+//! Each proposed entry carries an ID, by which the member finds the waiting caller when the entry
+//! is committed. The ID consists of an *incarnation*, which identifies one run of one member, and a
+//! sequence number. A proposal is *lost* when the member stops waiting for it. It may still be
+//! committed, so its caller is told that the outcome is unknown.
 
 use crate::store::raft::Token;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -87,7 +92,7 @@ impl Proposals {
     }
 
     /// Removes the proposal with this ID and returns its token, if this member made it.
-    pub(in crate::store::raft) fn committed(&mut self, mut id: Bytes) -> Option<Token> {
+    pub(in crate::store::raft) fn take_committed(&mut self, mut id: Bytes) -> Option<Token> {
         let incarnation = id.try_get_u64().ok()?;
         let number = id.try_get_u64().ok()?;
         if incarnation != self.incarnation {
@@ -98,18 +103,23 @@ impl Proposals {
 
     /// Takes the proposals whose outcome is unknown. `term` is the term of the current leader, if
     /// there is one.
-    pub(in crate::store::raft) fn lost(&mut self, term: Option<u64>) -> Vec<Token> {
+    pub(in crate::store::raft) fn take_lost(&mut self, term: Option<u64>) -> Vec<Token> {
         self.expire_unless_term(term);
         std::mem::take(&mut self.lost)
     }
 
-    /// Marks all pending proposals as lost, unless they were made in `term`. `None` marks them in
-    /// any case.
-    pub(in crate::store::raft) fn expire_unless_term(&mut self, term: Option<u64>) {
+    /// Marks all pending proposals as lost, unless the leader that got them is still in office.
+    /// `term` is the term of the current leader, if there is one.
+    fn expire_unless_term(&mut self, term: Option<u64>) {
         if term != Some(self.term) {
-            let pending = std::mem::take(&mut self.pending).into_values();
-            self.lost.extend(pending.map(|proposal| proposal.token));
+            self.expire_all();
         }
+    }
+
+    /// Marks all pending proposals as lost.
+    pub(in crate::store::raft) fn expire_all(&mut self) {
+        let pending = std::mem::take(&mut self.pending).into_values();
+        self.lost.extend(pending.map(|proposal| proposal.token));
     }
 }
 

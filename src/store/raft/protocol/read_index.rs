@@ -144,7 +144,7 @@ impl Reads {
     }
 
     /// Takes the reads that can be served once the log is applied up to `applied`.
-    pub(in crate::store::raft) fn safe(&mut self, applied: u64) -> Vec<Token> {
+    pub(in crate::store::raft) fn take_servable(&mut self, applied: u64) -> Vec<Token> {
         let later = self.confirmed.split_off(&(applied + 1));
         let safe = std::mem::replace(&mut self.confirmed, later);
         safe.into_values().flatten().collect()
@@ -171,12 +171,12 @@ mod tests {
         let second = reads.next_round(0).expect("two reads are waiting");
         assert_ne!(first, second);
         reads.confirm(&first, 10);
-        assert_eq!(reads.safe(u64::MAX - 1), [1]);
+        assert_eq!(reads.take_servable(u64::MAX - 1), [1]);
         reads.confirm(&first, 10);
-        assert_eq!(reads.safe(u64::MAX - 1), [0; 0]);
+        assert_eq!(reads.take_servable(u64::MAX - 1), [0; 0]);
         reads.confirm(&second, 12);
-        assert_eq!(reads.safe(11), [0; 0]);
-        assert_eq!(reads.safe(12), [2]);
+        assert_eq!(reads.take_servable(11), [0; 0]);
+        assert_eq!(reads.take_servable(12), [2]);
         // Another incarnation uses different IDs.
         let mut again = Reads::new(1, 8);
         again.add(1);
@@ -198,7 +198,7 @@ mod tests {
         assert_eq!(reads.rounds.len(), ROUNDS_MAX);
         // The earlier rounds were lost, but their reads were waiting when the last one started.
         reads.confirm(&last, 10);
-        let mut safe = reads.safe(10);
+        let mut safe = reads.take_servable(10);
         safe.sort_unstable();
         assert!(safe.into_iter().eq(0..ROUNDS));
         assert_eq!(reads.next_round(0), None);
@@ -214,9 +214,9 @@ mod tests {
         [2, 3].into_iter().for_each(|token| reads.add(token));
         let second = reads.next_round(0).expect("the first round is slow");
         reads.confirm(&first, 10);
-        assert_eq!(reads.safe(10), [1]);
+        assert_eq!(reads.take_servable(10), [1]);
         reads.confirm(&second, 10);
-        assert_eq!(reads.safe(10), [2, 3]);
+        assert_eq!(reads.take_servable(10), [2, 3]);
     }
 
     #[test]

@@ -41,16 +41,16 @@ impl Attempts {
         };
     }
 
-    /// Records time in which a leader could have sent a snapshot.
-    pub(in crate::store::raft) fn wait(&mut self, time: Duration) {
+    /// Records time in which a leader could have sent a snapshot. Ends the attempt if it times out.
+    pub(in crate::store::raft) fn record_wait(&mut self, time: Duration) {
         self.waited += time;
         if self.waited >= ATTEMPT_TIMEOUT {
             self.end();
         }
     }
 
-    /// Records time in which the state was intact.
-    pub(in crate::store::raft) fn rest(&mut self, time: Duration) {
+    /// Records time in which the state was intact. After long enough, all attempts are restored.
+    pub(in crate::store::raft) fn record_intact_time(&mut self, time: Duration) {
         self.intact += time;
         if self.intact >= FORGET_AFTER {
             *self = Self::default();
@@ -121,12 +121,12 @@ mod tests {
         let mut attempts = Attempts::default();
         for _ in 0..ATTEMPTS_MAX {
             assert!(attempts.are_left());
-            attempts.rest(FORGET_AFTER / 2);
+            attempts.record_intact_time(FORGET_AFTER / 2);
             attempts.end();
         }
-        attempts.rest(FORGET_AFTER / 2);
+        attempts.record_intact_time(FORGET_AFTER / 2);
         assert!(!attempts.are_left());
-        attempts.rest(FORGET_AFTER / 2);
+        attempts.record_intact_time(FORGET_AFTER / 2);
         assert!(attempts.are_left());
     }
 }

@@ -12,7 +12,8 @@
 use crate::store::raft::quorum;
 use std::cmp::Reverse;
 
-/// A follower is nearer to a quorum if its round trip is shorter by this factor and this time.
+/// A follower is nearer to a quorum if the leader's round trip is at least the follower's times
+/// this factor, plus `NEARER_MS`. A follower at 10 ms replaces a leader at 80 ms or more.
 const NEARER_FACTOR: u32 = 3;
 const NEARER_MS: u32 = 50;
 /// How often a wait doubles at most.
@@ -131,16 +132,14 @@ impl Reason {
 ///    on the leader, a higher priority, and a much shorter round trip to a quorum.
 pub(in crate::store::raft) fn advantage(leader: Condition, follower: Condition) -> Option<Reason> {
     let is_healthier = follower.health < leader.health;
-    let follower_ms = follower.round_trip_ms;
-    let too_far_ms = follower_ms
-        .saturating_mul(NEARER_FACTOR)
-        .saturating_add(NEARER_MS);
+    let is_nearer = is_much_nearer(leader, follower);
     // Reaching more voters overrides the priorities. Reaching only more learners does not.
     let may_gain_reach = follower.voters > leader.voters || follower.priority >= leader.priority;
     match leader.health {
         Health::Stalled if is_healthier => Some(Reason::Stalled),
         Health::Corrupt if is_healthier => Some(Reason::Corrupt),
-        // Any other leader still serves, and its successor would leave a voter behind.
+        // From here on, the leader is still able to serve. It does not yield to a follower that
+        // reaches fewer voters, because some voter would then be left without a leader.
         _ if follower.voters < leader.voters => None,
         Health::Full if is_healthier => Some(Reason::Full),
         _ if follower.health != Health::Sound => None,
@@ -148,11 +147,21 @@ pub(in crate::store::raft) fn advantage(leader: Condition, follower: Condition) 
         Health::Slow => Some(Reason::Slow),
         _ if follower.reach < leader.reach => None,
         Health::Sound if follower.priority > leader.priority => Some(Reason::Priority),
-        Health::Sound if follower.priority == leader.priority && follower_ms > 0 => {
-            (leader.round_trip_ms >= too_far_ms).then_some(Reason::Distance)
+        Health::Sound if follower.priority == leader.priority && is_nearer => {
+            Some(Reason::Distance)
         }
         _ => None,
     }
+}
+
+/// Returns whether `follower` is known to have a much shorter round trip to a quorum than `leader`.
+fn is_much_nearer(leader: Condition, follower: Condition) -> bool {
+    let is_known = follower.round_trip_ms > 0;
+    let too_far_ms = follower
+        .round_trip_ms
+        .saturating_mul(NEARER_FACTOR)
+        .saturating_add(NEARER_MS);
+    is_known && leader.round_trip_ms >= too_far_ms
 }
 
 /// The work that can make a healthy leader look sick.
@@ -183,7 +192,8 @@ pub(in crate::store::raft) struct Leader {
     pub(in crate::store::raft) ignores_preferences: bool,
     /// The cluster's recent transfers for reasons that [may recur](Reason::may_recur).
     pub(in crate::store::raft) recurrences: u32,
-    /// Whether its log is late: with the test entry, or with any entry before the test.
+    /// Whether one of its own writes is late, as `slow_disk` defines it. During a test, only the
+    /// writes from the test entry on count.
     pub(in crate::store::raft) is_late: bool,
     /// The age of the test, if one has begun.
     pub(in crate::store::raft) test_age: Option<u64>,
@@ -243,7 +253,8 @@ pub(in crate::store::raft) fn decide(leader: &Leader, followers: &[Follower]) ->
         return Decision::Test;
     };
 
-    // A better successor gets the first half of a timeout to pass the test.
+    // A better successor may be just about to pass the test. It gets half an election timeout for
+    // that, before the leader settles for this one.
     let has_better = due
         .iter()
         .any(|(other, _)| rank(other.condition) > rank(successor.condition));
@@ -312,7 +323,8 @@ fn is_postponed(reason: Reason, leader: &Leader) -> bool {
         }
         // A snapshot can crowd out the other connection to its receiver for seconds.
         Reason::Reach => work.misses_receiver,
-        // These gain too little to make a snapshot start again.
+        // These are mere preferences. A new leader would have to send a snapshot again from the
+        // start, which costs more than the transfer gains.
         Reason::Priority | Reason::Distance => leader.ignores_preferences || work.sends_snapshot,
         // Whatever the cause, such a leader cannot go on or may have to stop soon.
         Reason::Corrupt | Reason::Full => false,
@@ -331,13 +343,16 @@ fn required_wait(
     let timeout = leader.election_timeout;
     // Returns `timeouts` election timeouts in ticks, doubled `times` times.
     let doubled = |timeouts: u64, times: u32| (timeouts * timeout) << times.min(DOUBLINGS_MAX);
-    // A disk that is still bad after these few timeouts has more than a short pause.
+    // If earlier leaders had the same trouble, the cause is probably the load or the platform, and
+    // the next leader would have it too. Each such transfer lets the disk pause for one more
+    // election timeout, up to three.
     let tolerated_pause = timeout * u64::from(leader.recurrences.min(3));
 
     match reason {
         Reason::Slow => tolerated_pause,
         Reason::Stalled => timeout / 2 + tolerated_pause,
-        // The members notice a lost peer up to one ping apart.
+        // When a member goes down, the others notice it up to one ping apart. Until then, a follower
+        // seems to reach more members than the leader.
         Reason::Reach => doubled(2, follower.attempts.min(3)),
         Reason::Priority => {
             // A member with a still higher priority goes first, which saves a second transfer.
@@ -347,7 +362,8 @@ fn required_wait(
             doubled(5, follower.attempts + u32::from(is_outranked))
         }
         Reason::Distance => doubled(8, leader.recurrences.saturating_mul(2)),
-        // The follower may be about to report the same fault.
+        // The leader is corrupt or full. The follower gets a moment to report the same fault, in
+        // which case a transfer would gain nothing.
         _ => doubled(1, follower.attempts) / 2,
     }
 }
@@ -355,7 +371,8 @@ fn required_wait(
 /// Returns whether the test shows that `successor` would get enough votes before its election ends.
 ///
 /// The successor must have passed the test. The voters that it reaches must still be a quorum
-/// without those whose votes are in doubt.
+/// without those whose votes are in doubt. For example, a successor that reaches all of three
+/// voters needs two votes, so one vote may be in doubt, such as that of a stalled leader.
 fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -> bool {
     let Some(successor_sync) = successor.passed_after else {
         return false;
@@ -379,6 +396,7 @@ fn is_electable(successor: &Follower, leader: &Leader, followers: &[Follower]) -
 struct Election<'a> {
     leader: &'a Leader,
     successor: &'a Follower,
+    /// The ticks that the successor has taken to sync the test entry.
     successor_sync: u64,
 }
 
@@ -411,8 +429,10 @@ impl Election<'_> {
         self.is_in_time(sync, self.leader.election_timeout)
     }
 
-    /// Returns whether the successor's sync and a voter's fit into `limit`. The measured times include
-    /// the wait for earlier entries, so they must not keep a busy cluster from following a request.
+    /// Returns whether the successor's sync and a voter's together take less than `limit` ticks.
+    ///
+    /// The measured times include the wait for earlier entries, so on a busy cluster they are too
+    /// pessimistic. That may delay an automatic transfer, but must not block a requested one.
     fn is_in_time(&self, voter_sync: u64, limit: u64) -> bool {
         self.leader.request.is_some() || self.successor_sync + voter_sync < limit
     }
@@ -428,8 +448,9 @@ impl Election<'_> {
             timeout + timeout / 2
         };
 
-        // Both measured times include the leader's round trip, whereas the election needs only one
-        // round trip of the successor.
+        // The leader has measured both syncs from afar, so each time includes its round trip,
+        // whereas the election needs only one round trip of the successor. The difference is added
+        // to the limit: with a leader at 200 ms and a successor at 10 ms, 2 * 200 - 10 = 390 ms.
         let measured_ms = 2 * u64::from(self.leader.latest_round_trip_ms);
         let detour_ms = measured_ms.saturating_sub(self.successor.condition.round_trip_ms.into());
         election + detour_ms / self.leader.tick_ms.max(1)

@@ -1,9 +1,11 @@
 //! Lets a member whose disk lags use the state of another member, so that its clients do not wait.
 //!
-//! All members pass through the same states, so a view of another member is as good as one of this
-//! member if it is not older than any view before it. The member therefore remembers the highest log
-//! index that it has seen elsewhere, and every later view waits for that index, wherever it is opened.
-//! Only a caller that asks for another [`Replica`] can get older data.
+//! All members pass through the same states, so any member's view will do, as long as time does not
+//! go backwards for the clients. Suppose that this member has applied entry 90, and has served a
+//! read from another member at entry 100. Its *own copy* of the state must then not serve a read
+//! until it has reached 100 too. The member therefore remembers the highest log index that it has
+//! *seen* elsewhere, and every later view waits for that index, wherever it is opened. Only a
+//! caller that asks for another [`Replica`] can get older data.
 
 use super::wal::decode_point;
 use crate::store::local::{LocalView, POINT_KEY, Waiting};
@@ -26,7 +28,8 @@ const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
 /// How long a view of [`Replica::Available`] waits for another member.
 const PEER_WAIT: Duration = Duration::from_secs(2);
-/// A member that opens a view in less than this time is as quick to read as the own disk.
+/// Another member counts as distant if it takes at least this long to open a view. A nearer one is
+/// as quick to read as this member's own disk.
 const DISTANT: Duration = Duration::from_millis(5);
 /// A large read waits for this member's disk for this many round trips to another member, but at
 /// most for [`PEER_WAIT`].
@@ -55,12 +58,14 @@ pub(crate) trait RemoteStore: Send + Sync {
 
 /// What a member needs to use another member's state, and to offer its own.
 pub(in crate::store::raft) struct Remote {
+    /// The other member's store, while this member uses one.
     store: watch::Sender<Option<Arc<dyn RemoteStore>>>,
     /// The highest index in the results of other members.
     seen: AtomicU64,
     /// The index that this member's own copy must reach before a pending deletion is announced to
     /// it, or 0 if no deletion is pending.
     deleted_at: AtomicU64,
+    /// The keys that this member has changed, for the members that use its state.
     changes: broadcast::Sender<ChangedKeys>,
     /// Whether committed entries wait for this member's disk.
     pub(in crate::store::raft) is_lagging: watch::Sender<bool>,
@@ -97,7 +102,8 @@ impl Remote {
     /// Reports applied changes to the members that use this member's state.
     pub(in crate::store::raft) fn report(&self, keys: Option<&[Bytes]>) {
         if self.changes.receiver_count() > 0 {
-            // A slice would keep its whole log entry in memory.
+            // A key is a slice of its log entry, and would keep that whole entry in memory while it
+            // waits in the channel.
             let copy_keys = |keys: &[Bytes]| keys.iter().map(|key| key.to_vec().into()).collect();
             let _ = self.changes.send(keys.map(copy_keys));
         }
@@ -165,7 +171,10 @@ impl Raft {
         self.announce_applied_deletion();
     }
 
-    /// Announces a deletion to the own copy. One that was seen elsewhere must be applied first.
+    /// Tells the own copy that data has been deleted.
+    ///
+    /// The deletion may have gone through another member, so that the own copy does not have it
+    /// yet. The announcement then stays pending until that copy has applied all that was seen.
     pub(in crate::store) fn announce_deletion(&self) {
         // The index is at least 1, because 0 means that no deletion is pending.
         let index = self.remote().seen().max(1);
@@ -261,7 +270,8 @@ impl Raft {
             }
         }
 
-        // Start again whenever this member switches to another store, or back to its own.
+        // The member uses another store, or has just begun to. A view that is being opened may hang
+        // on the store that was given up, so each switch starts a new attempt.
         let attempts = async {
             loop {
                 let store = store_changes.borrow_and_update().clone();
@@ -283,40 +293,45 @@ impl Raft {
         store: Option<Arc<dyn RemoteStore>>,
         consistency: Consistency,
     ) -> Result<LocalView, StoreError> {
+        let Some(store) = store else {
+            return self.view(consistency).await;
+        };
+
         // This is Tokio's clock, like that of the timeouts, so that a simulation can pause it.
         let started = tokio::time::Instant::now();
-        if let Some(store) = store
-            && let Some((view, index)) = store.view(consistency, self.required_index()).await
-        {
-            // A nearby member is as quick to read as the own disk, so its round trip counts as 0.
-            let round_trip = Some(started.elapsed()).filter(|time| *time >= DISTANT);
-            let round_trip = round_trip.unwrap_or_default().min(PEER_WAIT);
-            let large_read_wait = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
-            let limit = match self.replica {
-                Replica::Near => large_read_wait,
-                _ => round_trip,
-            };
-            if self.can_serve_within(index, limit).await {
-                return self.own_view();
-            }
+        let Some((view, index)) = store.view(consistency, self.required_index()).await else {
+            return self.view(consistency).await;
+        };
 
-            let view = self.remote().note_index((view, index));
-            if self.replica == Replica::Lasting {
-                view.outlast_hung_reads();
-            }
-            return Ok(LocalView::of_remote(
-                self.local.shared(),
-                view,
-                large_read_wait,
-            ));
+        // Each read of the other member's view costs a round trip, so it pays to wait about that
+        // long for the own copy, and longer for a large read. With a round trip of 30 ms, the waits
+        // are 30 ms and 300 ms. For a nearby member, they are 0.
+        let round_trip = Some(started.elapsed()).filter(|time| *time >= DISTANT);
+        let round_trip = round_trip.unwrap_or_default().min(PEER_WAIT);
+        let large_read_wait = (round_trip * LARGE_READ_ROUND_TRIPS).min(PEER_WAIT);
+        let limit = match self.replica {
+            Replica::Near => large_read_wait,
+            _ => round_trip,
+        };
+        if self.wait_for_own_copy(index, limit).await {
+            return self.own_view();
         }
 
-        self.view(consistency).await
+        let view = self.remote().note_index((view, index));
+        if self.replica == Replica::Lasting {
+            view.outlast_hung_reads();
+        }
+        Ok(LocalView::of_remote(
+            self.local.shared(),
+            view,
+            large_read_wait,
+        ))
     }
 
-    /// Waits until the own copy includes the entry `index`, unless the disk evidently takes longer
-    /// than `limit`. That copy is then as good as the other member's, and needs no more round trips.
-    async fn can_serve_within(&self, index: u64, limit: Duration) -> bool {
+    /// Waits up to `limit` for the own copy to include the entry `index`, and returns whether it
+    /// does. Returns `false` at once if the log's current write has already taken that long, or if
+    /// the disk does not read well.
+    async fn wait_for_own_copy(&self, index: u64, limit: Duration) -> bool {
         self.driver.status.writer.busy_for() < limit
             && self.local.shared().reads_well()
             && timeout(limit, self.wait_until_applied(index)).await == Ok(Ok(()))
@@ -326,7 +341,8 @@ impl Raft {
     pub(in crate::store) async fn any_apply(&self, batch: Batch) -> Result<(), ApplyError> {
         let mut store_changes = self.remote().store.subscribe();
         let store = store_changes.borrow().clone();
-        // A leader either recovers in a moment or transfers its leadership.
+        // A leader keeps proposing through its own log even while it lags, because it either
+        // recovers in a moment or transfers its leadership.
         if let Some(store) = store.filter(|_| !self.driver.leadership.borrow().is_leader) {
             self.limits().check(&batch)?;
             return self.remote().note_index(store.apply(encode(&batch)).await);

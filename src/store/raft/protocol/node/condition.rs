@@ -1,4 +1,8 @@
 //! Derives a member's own [`Condition`] from what its host observes.
+//!
+//! The node does no I/O. Its *host*, which is the driver or a simulation, measures the disk and the
+//! connections and reports them at each tick. Followers send the resulting condition to the leader,
+//! which compares it with its own to decide whether another member should lead.
 
 use super::Node;
 use crate::store::raft::protocol::log::Log;
@@ -16,10 +20,13 @@ const READ_STALL: Duration = Duration::from_secs(2);
 pub(in crate::store::raft) const APPLY_STALL: Duration = Duration::from_secs(10);
 /// A member counts as slow if it applies no committed entry for this long.
 const APPLY_SLOW: Duration = Duration::from_secs(1);
-/// A member that comes back is connected to all others within this time.
+/// A connection counts as steady at this age. A member that restarts connects to the others one by
+/// one, so for a moment a follower may reach it while the leader does not. That is no reason to
+/// move the leadership, and is over within this time.
 const STEADY_AFTER: Duration = Duration::from_secs(3);
-/// A disk is busy while it delivers more bytes a second than this. Even a throttled volume does, and
-/// the reads of ordinary requests come mostly from caches.
+/// A disk counts as busy while this process reads more bytes a second from it than this. The rate
+/// is low enough for a throttled volume to reach it. Ordinary requests stay below it, because they
+/// are served mostly from caches.
 const BUSY_READ_RATE: u64 = 2 << 20;
 /// A disk still counts as busy for at most this many seconds after its reads have ended.
 const BUSY_SECONDS_MAX: u64 = 2;
@@ -74,8 +81,12 @@ impl Observations {
         self.excess_read_bytes > 0
     }
 
-    /// Notices heavy reads within one tick, because they make the disk look slow within three. An
-    /// average over a longer time would be too late. The excess is kept to bridge short gaps.
+    /// Updates the excess of the recent reads over [`BUSY_READ_RATE`].
+    ///
+    /// Heavy reads, as for a backup, make a healthy disk look slow within three ticks. They must be
+    /// noticed before that, which rules out an average over a longer time. Instead, each tick adds
+    /// the bytes that were read and subtracts the allowed ones. With ticks of 100 ms, about 0.2 MiB
+    /// are allowed, so a read of 1 MiB makes the disk busy at once and for about half a second.
     fn note_disk_reads(&mut self, observed: &Observed) {
         let total = observed.disk_read_bytes;
         let earlier_total = self.disk_read_bytes.unwrap_or(total);
@@ -105,6 +116,9 @@ impl Observations {
 
 /// Returns the round trip to the nearest quorum of `voter_count` voters, given the round trips to the
 /// connected ones. The result is 0 if it is unknown, and otherwise at least 1.
+///
+/// For example, a quorum of five voters is this member and the two nearest others. With round trips
+/// of 2, 30, 80 and 90 ms, that takes 30 ms. The result is 31, because 1 is added to keep 0 free.
 fn quorum_round_trip_ms(
     to_voters: impl Iterator<Item = Option<Duration>>,
     voter_count: usize,

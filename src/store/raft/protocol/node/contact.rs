@@ -1,7 +1,14 @@
 //! Notices that this member is cut off from its cluster, and remembers why a leader was replaced.
 //!
 //! Knowing a leader does not prove contact. A link that loses only large packets breaks and returns
-//! every few seconds, and each time delivers heartbeats but no large entry.
+//! every few seconds, and each time delivers heartbeats but no large entry. A member is therefore
+//! *cut off* when it has had none of these signs of *progress* for several election timeouts:
+//!
+//! - It can serve reads at a higher index than before.
+//! - It sees a heartbeat or a new term, and is not known to lack any committed entry.
+//! - The leader's messages are *steady*: they have arrived for several election timeouts without a
+//!   *gap*, which is a silence of one election timeout or more.
+//! - It is the leader, and receives messages.
 
 use super::Node;
 use crate::store::raft::protocol::fork;
@@ -13,14 +20,22 @@ use raft::eraftpb::{Message, MessageType};
 /// quorum waits for one more, because an election may be about to succeed.
 const CUT_OFF_TIMEOUTS: u64 = 3;
 
+/// How far a member has got. Neither number rises without a quorum.
+#[derive(Clone, Copy, Default)]
+struct Position {
+    term: u64,
+    /// The highest index that the member can serve reads at.
+    readable_index: u64,
+}
+
 /// When a member last had evidence that it is part of a working cluster. Times are in ticks.
 #[derive(Default)]
 pub(super) struct Contact {
     ticks: u64,
     /// The tick of the last such evidence.
     progressed_at: u64,
-    /// The term and the highest readable index at the last tick. Neither rises without a quorum.
-    position: (u64, u64),
+    /// The position at the last tick.
+    position: Position,
     /// The highest index that this member has read from a peer.
     read_from_peer: u64,
     /// The arrival of the first of a leader's messages since the last long gap.
@@ -33,11 +48,34 @@ pub(super) struct Contact {
     pre_vote_term: u64,
 }
 
+impl Contact {
+    /// Records that a message from the leader has arrived, and returns whether such messages are
+    /// steady. `timeout` is the election timeout.
+    ///
+    /// While a large entry or a snapshot is on its way, a healthy member gets nothing but regular
+    /// keepalives, which must count as progress. A single gap is no fault either, so the first
+    /// message after a gap is judged by the messages before that gap. Only a link that keeps
+    /// breaking is never steady.
+    fn record_leader_message(&mut self, timeout: u64) -> bool {
+        let now = self.ticks;
+        let has_gap = now >= self.heard_at + timeout;
+        let steady_until = if has_gap { self.heard_at } else { now };
+        let is_steady = steady_until >= self.steady_since + CUT_OFF_TIMEOUTS * timeout;
+
+        if has_gap {
+            self.steady_since = now;
+        }
+        self.heard_at = now;
+        is_steady
+    }
+}
+
 impl<L: Log> Node<L> {
-    /// Returns the term, and the highest index that this member can serve reads at.
-    fn position(&self) -> (u64, u64) {
-        let readable = self.committed_index().max(self.contact.read_from_peer);
-        (self.raw.raft.term, readable)
+    fn position(&self) -> Position {
+        Position {
+            term: self.raw.raft.term,
+            readable_index: self.committed_index().max(self.contact.read_from_peer),
+        }
     }
 
     /// Returns whether the cluster is known to have committed more than this member has.
@@ -48,9 +86,10 @@ impl<L: Log> Node<L> {
     /// Returns whether the member has got newer data, or has seen an election, since the last tick.
     /// Elections need no large packets, so they prove nothing to a member that lacks entries.
     fn has_advanced(&self) -> bool {
-        let (last_term, last_index) = self.contact.position;
-        let (term, index) = self.position();
-        index > last_index || (term > last_term && !self.lacks_entries())
+        let last = self.contact.position;
+        let current = self.position();
+        current.readable_index > last.readable_index
+            || (current.term > last.term && !self.lacks_entries())
     }
 
     /// Records the highest index that this member has read from a peer.
@@ -87,17 +126,7 @@ impl<L: Log> Node<L> {
             // receives messages is in contact.
             _ if is_leader => contact.progressed_at = now,
             kind if fork::is_from_leader(message) => {
-                // Keepalives arrive steadily while a large entry or a snapshot is on its way, so
-                // steady messages count as progress. Only repeated gaps show a fault, so the first
-                // message after a gap counts too if the messages before the gap were steady.
-                let has_gap = now >= contact.heard_at + timeout;
-                let steady_until = if has_gap { contact.heard_at } else { now };
-                let is_steady = steady_until >= contact.steady_since + CUT_OFF_TIMEOUTS * timeout;
-
-                if has_gap {
-                    contact.steady_since = now;
-                }
-                contact.heard_at = now;
+                let is_steady = contact.record_leader_message(timeout);
                 if is_steady || (kind == MsgHeartbeat && !lacks_entries) {
                     contact.progressed_at = now;
                 }
@@ -119,10 +148,12 @@ impl<L: Log> Node<L> {
     /// Returns why the current term has begun, if this member knows.
     pub(in crate::store::raft) fn election_reason(&self) -> Option<String> {
         let raft = &self.raw.raft;
-        if let Some((term, to, reason)) = self.transfers.last
-            && (term + 1, to) == (raft.term, raft.leader_id)
+        // The previous leader knows the exact reason if its own transfer has led to this term.
+        if let Some(transfer) = self.transfers.last
+            && transfer.term + 1 == raft.term
+            && transfer.to == raft.leader_id
         {
-            return Some(reason.to_string());
+            return Some(transfer.reason.to_string());
         }
 
         let follows_dead_leader = self

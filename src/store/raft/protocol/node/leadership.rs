@@ -1,6 +1,10 @@
 //! Collects the facts for the [decision about leadership](transfer), and carries it out.
 //!
-//! Members exchange them in fields that raft-rs does not use:
+//! A leader learns the [`Condition`] of each follower from its heartbeat responses. Before any
+//! transfer it runs a *test*: it appends an empty entry, and measures how long each member takes
+//! to sync it. All times are in ticks.
+//!
+//! Members exchange these facts in message fields that raft-rs does not use:
 //!
 //! | Message | Field | Meaning |
 //! |---|---|---|
@@ -24,9 +28,9 @@ const FORGET_TIMEOUTS: u64 = 1800;
 const CHOSEN_TIMEOUTS: u64 = 300;
 /// For how many election timeouts a test, or a request for a transfer, is valid.
 const TEST_TIMEOUTS: u64 = 3;
-/// The least ticks from one test to the next.
+/// The minimum number of ticks from the start of one test to the start of the next.
 const TEST_PAUSE: u64 = 3;
-/// The election timeouts from a transfer that fails to the next automatic one.
+/// For how many election timeouts after a failed transfer no automatic one begins.
 const RETRY_TIMEOUTS: u64 = 5;
 
 /// The last heartbeat response of a follower.
@@ -37,8 +41,24 @@ struct Report {
     waits_for_disk: bool,
     /// Whether the follower has all that was committed half an election timeout ago.
     keeps_up: bool,
-    /// Its advantage over the leader, and the tick since which it has had that.
-    advantage: Option<(Reason, u64)>,
+    advantage: Option<Advantage>,
+}
+
+/// Why a follower would be a better leader than this member.
+#[derive(Clone, Copy)]
+struct Advantage {
+    reason: Reason,
+    /// The tick since which the follower has had an advantage without interruption.
+    since: u64,
+}
+
+/// A transfer that this member has begun as the leader.
+#[derive(Clone, Copy)]
+pub(super) struct BegunTransfer {
+    /// The term in which this member was the leader.
+    pub(super) term: u64,
+    pub(super) to: u64,
+    pub(super) reason: Reason,
 }
 
 /// A number of transfers, and the tick of the last one.
@@ -87,10 +107,13 @@ impl Leading {
                 // An advantage counts only while the follower keeps up with the log.
                 _ if !report.keeps_up => None,
                 (None, _) => None,
-                (Some(reason), Some((earlier, since))) if reason.continues(earlier) => {
-                    Some((reason, since))
+                (Some(reason), Some(earlier)) if reason.continues(earlier.reason) => {
+                    Some(Advantage {
+                        reason,
+                        since: earlier.since,
+                    })
                 }
-                (Some(reason), _) => Some((reason, now)),
+                (Some(reason), _) => Some(Advantage { reason, since: now }),
             };
         }
     }
@@ -119,8 +142,7 @@ pub(super) struct Transfers {
     /// See [`Leader::recurrences`].
     recurrences: Recent,
     chosen: Chosen,
-    /// The term in which this member has last begun a transfer, its target and the reason.
-    pub(super) last: Option<(u64, u64, Reason)>,
+    pub(super) last: Option<BegunTransfer>,
 }
 
 impl Transfers {
@@ -141,7 +163,7 @@ impl Transfers {
         report.keeps_up.then_some(report.condition)
     }
 
-    /// Adds this member's part to an outgoing message.
+    /// Fills in the fields of an outgoing message that the table at the top of this file lists.
     pub(super) fn describe(&self, message: &mut Message) {
         match (message.get_msg_type(), self.own) {
             (MessageType::MsgHeartbeatResponse, Some(own)) => {
@@ -152,8 +174,11 @@ impl Transfers {
                 }
             }
             (MessageType::MsgTimeoutNow, _) => {
-                let is_chosen =
-                    matches!(self.last, Some((.., Reason::Requested | Reason::Leaving)));
+                // An operator has picked the successor, or has removed this leader. The successor
+                // is told not to pass the leadership straight on to a member of higher priority.
+                let is_chosen = self
+                    .last
+                    .is_some_and(|last| matches!(last.reason, Reason::Requested | Reason::Leaving));
                 message.index = is_chosen.into();
                 message.reject_hint = self.recurrences.count.into();
             }
@@ -161,7 +186,7 @@ impl Transfers {
         }
     }
 
-    /// Advances the clock. `committed` is the commit index of a leader.
+    /// Advances the clock. `committed` is this member's commit index, or `None` unless it leads.
     pub(super) fn tick(&mut self, committed: Option<u64>) {
         self.ticks += 1;
         self.is_due = true;
@@ -249,8 +274,10 @@ impl Transfers {
         has_ticked || self.leading.test.is_some() || self.own().health == Health::Slow
     }
 
-    /// Returns what is assumed of a member of an earlier release, or of one that has not reported.
-    /// Such a member reports its reach if it is sound, and otherwise 0.
+    /// Returns the condition that is assumed of a follower which has not sent one.
+    ///
+    /// Releases before 0.7.0 send only a priority and a `reach`, which is 0 unless the member is
+    /// sound. A follower that has not responded at all is treated like one that has sent zeros.
     fn assumed_condition(&self, reach: u64, priority: i64) -> Condition {
         let own = self.own();
         let Ok(reach @ 1..) = u8::try_from(reach) else {
@@ -263,7 +290,9 @@ impl Transfers {
             };
         };
 
-        // If it reaches fewer members than the leader, it is assumed to lack the learners first.
+        // The follower does not say how many of the members that it reaches are voters, so the
+        // missing ones are assumed to be learners first. If the leader reaches 3 voters and 1
+        // learner, a reach of 3 counts as 3 voters, and a reach of 2 as 2 voters.
         let learners = own.reach - own.voters;
         Condition {
             health: Health::Sound,
@@ -292,7 +321,7 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Reads a peer's part of a message.
+    /// Reads the fields of an incoming message that the table at the top of this file lists.
     pub(super) fn step_transfers(&mut self, message: &Message) {
         let raft = &self.raw.raft;
         if message.term != raft.term {
@@ -318,7 +347,8 @@ impl<L: Log> Node<L> {
             return;
         };
 
-        // A slow disk is noticed between ticks, and clients wait until the leader acts on it.
+        // The condition is observed only once a tick, but the disk can turn slow in between. Clients
+        // wait until the leader acts on that, so it does not wait for the next observation.
         if self.disk.is_slow() {
             own.health = own.health.max(Health::Slow);
         }
@@ -333,7 +363,7 @@ impl<L: Log> Node<L> {
 
         let leader = self.as_leader();
         match transfer::decide(&leader, &self.followers()) {
-            Decision::Stay => self.end_test(),
+            Decision::Stay => self.drop_test_if_finished(),
             Decision::Test => self.begin_test(),
             Decision::Transfer(to, reason) => self.begin_transfer(to, reason),
         }
@@ -366,7 +396,7 @@ impl<L: Log> Node<L> {
 
     /// Drops a test that is no longer needed. It is kept until the leader has synced its entry,
     /// because that sync may yet turn out to be late.
-    fn end_test(&mut self) {
+    fn drop_test_if_finished(&mut self) {
         let own_id = self.raw.raft.id;
         let now = self.transfers.ticks;
         self.transfers.leading.test.take_if(|test| {
@@ -374,11 +404,13 @@ impl<L: Log> Node<L> {
         });
     }
 
+    /// Returns how many ticks a member has taken to sync the test entry, if it has done so.
     fn passed_after(&self, id: u64) -> Option<u64> {
         let test = self.transfers.leading.test.as_ref()?;
         test.passed_after.get(&id).copied()
     }
 
+    /// Returns the facts about this member that the decision needs.
     fn as_leader(&self) -> Leader {
         let transfers = &self.transfers;
         let test = transfers.leading.test.as_ref();
@@ -413,6 +445,7 @@ impl<L: Log> Node<L> {
         }
     }
 
+    /// Returns the facts about the other voters that the decision needs.
     fn followers(&self) -> Vec<Follower> {
         let transfers = &self.transfers;
         let follower = |id: &u64| {
@@ -422,10 +455,12 @@ impl<L: Log> Node<L> {
                 id: *id,
                 condition: report
                     .map_or(transfers.assumed_condition(0, 0), |report| report.condition),
-                advantage: advantage.map(|(reason, since)| (reason, transfers.ticks - since)),
+                advantage: advantage
+                    .map(|Advantage { reason, since }| (reason, transfers.ticks - since)),
                 attempts: transfers.attempts.get(id).map_or(0, |recent| recent.count),
                 is_reached: report.is_some() || self.observations.connected.contains(id),
-                // A member that cannot sync this leader's term is silent.
+                // A follower sends no heartbeat response until it has synced this leader's term, so
+                // one without a report may be waiting for its disk too.
                 waits_for_disk: report.is_none_or(|report| report.waits_for_disk),
                 passed_after: self.passed_after(*id),
             }
@@ -456,11 +491,16 @@ impl<L: Log> Node<L> {
             transfers.recurrences.add(now);
         }
 
+        // A successful transfer ends this member's term, so the pause matters only after a failure.
         transfers.leading = Leading {
             paused_until: now + RETRY_TIMEOUTS * transfers.election_ticks,
             ..Leading::default()
         };
-        transfers.last = Some((self.raw.raft.term, to, reason));
+        transfers.last = Some(BegunTransfer {
+            term: self.raw.raft.term,
+            to,
+            reason,
+        });
         self.transfer(to);
     }
 }

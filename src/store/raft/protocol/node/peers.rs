@@ -1,4 +1,9 @@
 //! Tracks which peers are active, and derives their health and how much of the log they need.
+//!
+//! A peer is *active* if it has sent a message within the last election timeout. It is *restoring*
+//! from the start of a snapshot until it has caught up with the entries that were written
+//! meanwhile. If the leader compacted those entries, the peer would need another snapshot, and
+//! under a steady load it might never catch up. The log is therefore kept longer for such a peer.
 
 use super::Node;
 use crate::store::raft::protocol::conf_change::PeerHealth;

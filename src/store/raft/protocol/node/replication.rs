@@ -85,7 +85,12 @@ impl<L: Log> Node<L> {
         false
     }
 
-    /// Sets the in-flight message limit of a peer whose log matches up to `matched`.
+    /// Sets the *window*, the limit on in-flight messages, of a peer whose log matches up to
+    /// `matched`.
+    ///
+    /// A peer that is up to date gets the large window. One whose next entries may have to be read
+    /// from disk gets the small one, so that they do not overflow its send queue. In between, the
+    /// peer keeps the window that it has.
     pub(super) fn fit_window(&mut self, id: u64, matched: u64) {
         let progress = self.raw.raft.prs().get(id);
         let needs_disk = progress.is_some_and(|progress| {
@@ -98,7 +103,8 @@ impl<L: Log> Node<L> {
         } else if needs_disk {
             CATCH_UP_MESSAGES_MAX
         } else {
-            // Entries in memory cost little, and a distant peer needs the large window.
+            // The peer's acknowledgements are far behind, but what remains to be sent is in memory.
+            // That is normal for a distant peer, which needs its large window to keep up.
             return;
         };
 
@@ -113,8 +119,10 @@ impl<L: Log> Node<L> {
         raft.adjust_max_inflight_msgs(id, window);
     }
 
-    /// Sends a snapshot to a peer that has asked for one, unless one is on its way. raft-rs does not
-    /// learn of it, and so keeps sending entries.
+    /// Sends a snapshot to a peer that has asked for one, unless one is on its way.
+    ///
+    /// The peer's state is corrupt, but its log is intact and still counts towards the quorum.
+    /// raft-rs sends no entries to a peer that waits for a snapshot, so this message bypasses it.
     pub(super) fn send_for_repair(&mut self, to: u64) {
         let raft = &self.raw.raft;
         let progress = raft.prs().get(to);
@@ -138,15 +146,17 @@ impl<L: Log> Node<L> {
     /// Reports that messages to a peer were dropped.
     pub fn unreachable(&mut self, id: u64) {
         self.raw.report_unreachable(id);
-        // Forwarded proposals may be among them, and other writes would wait for their timeout.
+        // Messages to the leader may have held this member's proposals. Their outcome is reported
+        // as unknown at once, because later writes would otherwise wait until they time out.
         if id == self.raw.raft.leader_id {
-            self.proposals.expire_unless_term(None);
+            self.proposals.expire_all();
         }
     }
 
     /// Reports whether a snapshot sent to a peer in `term` was delivered.
     pub fn snapshot_sent(&mut self, id: u64, term: u64, has_arrived: bool) {
-        // raft-rs would attribute the report to the snapshot of the current term.
+        // This member may have been elected again since, and be sending the peer another snapshot.
+        // raft-rs would take the late report for the outcome of that one.
         if term != self.raw.raft.term {
             return;
         }

@@ -1,5 +1,14 @@
 //! Lets the node run while its log is being written: tracks the writes that are not durable yet, and
 //! holds back the messages that depend on them.
+//!
+//! A vote or an append response promises that something is on disk. If it were sent earlier, a
+//! crash could make the member break that promise. Each `Ready` therefore takes three steps:
+//!
+//! 1. `submit` numbers its write, and holds back the messages that must wait for the disk.
+//! 2. `end_unsynced` lets raft-rs go on, although the write may not be durable yet.
+//! 3. `persisted` learns that the write is durable, tells raft-rs, and releases the messages.
+//!
+//! The assertions name the durability rules of ADR 13.
 
 use super::Node;
 use crate::store::raft::protocol::log::{Log, Point};
@@ -40,7 +49,7 @@ pub(super) struct Unsynced {
     /// The number of the last durable write.
     durable: u64,
     /// The number of the last write that has changed the term or the vote.
-    voted: u64,
+    last_vote_write: u64,
     /// The term and the vote as of the last write.
     term_and_vote: (u64, u64),
     /// The commit index in the last write that had one.
@@ -66,24 +75,10 @@ impl Unsynced {
         self.submitted += 1;
         if self.term_and_vote != term_and_vote {
             self.term_and_vote = term_and_vote;
-            self.voted = self.submitted;
+            self.last_vote_write = self.submitted;
         }
 
-        // A snapshot replaces all earlier entries, and other writes replace those from their first
-        // index on. A replaced entry must not be reported as persisted.
-        let first_replaced = if write.install.is_some() {
-            Some(0)
-        } else {
-            write.entries.first().map(|entry| entry.index)
-        };
-        if let Some(first) = first_replaced {
-            for pending in self.writes.iter_mut().rev() {
-                if pending.last.is_some_and(|(index, _)| index < first) {
-                    break;
-                }
-                pending.last = None;
-            }
-        }
+        self.forget_entries_replaced_by(write);
 
         let sizes = write
             .entries
@@ -98,14 +93,38 @@ impl Unsynced {
         });
     }
 
+    /// Keeps the entries that `write` replaces from being reported as persisted.
+    ///
+    /// Suppose that a pending write ends at entry 12, and a new leader overwrites the log from
+    /// entry 11 on. When the first write becomes durable, the disk has an entry 12, but not the one
+    /// that is in the log now. A snapshot replaces all earlier entries in the same way.
+    fn forget_entries_replaced_by(&mut self, write: &Write) {
+        let first_replaced = if write.install.is_some() {
+            Some(0)
+        } else {
+            write.entries.first().map(|entry| entry.index)
+        };
+        let Some(first) = first_replaced else {
+            return;
+        };
+
+        for pending in self.writes.iter_mut().rev() {
+            if pending.last.is_some_and(|(index, _)| index < first) {
+                break;
+            }
+            pending.last = None;
+        }
+    }
+
     /// Returns whether a message promises nothing that a crash could still undo.
     fn may_send(&self, message: &Message) -> bool {
         use MessageType::*;
         let required_write = match message.get_msg_type() {
+            // These are requests to the leader, and promise nothing.
             MsgPropose | MsgReadIndex => 0,
             // These state the sender's term, but not what its disk holds.
             MsgAppend | MsgHeartbeat | MsgHeartbeatResponse | MsgReadIndexResp | MsgSnapshot
-            | MsgTimeoutNow => self.voted,
+            | MsgTimeoutNow => self.last_vote_write,
             _ => self.submitted,
         };
         required_write <= self.durable
@@ -136,9 +155,12 @@ impl Unsynced {
 }
 
 impl<L: Log> Node<L> {
-    /// Returns the number of the batch's write, and the messages that need not wait for the disk.
+    /// Registers the batch's write as pending, and takes the batch's messages. Returns the number
+    /// of the last write that needs a sync, and the messages that need not wait for the disk.
     pub(in crate::store::raft) fn submit(&mut self, batch: &mut ReadyBatch) -> (u64, Vec<Message>) {
         let raft = &self.raw.raft;
+        // A slow disk shows that it has recovered only by finishing writes in time. While the
+        // cluster is idle, the hard state is written again as a probe.
         let is_probe = !batch.write.must_sync && self.disk.is_probe_due();
         if is_probe {
             batch.write.hard_state = Some(raft.hard_state());
@@ -231,19 +253,25 @@ impl<L: Log> Node<L> {
 
         self.raw.advance_append_async(ready);
 
-        // raft-rs keeps a record of each `Ready` until it is persisted, without a limit. The record
-        // must therefore be dropped now, although its entries may not be durable yet. raft-rs
-        // ignores the entries of a record below its persisted index, so that index is raised for
-        // the duration of the call. `persisted` reports the entries once they are durable.
-        let persisted = std::mem::replace(&mut self.raw.raft.raft_log.persisted, u64::MAX);
-        self.raw.on_persist_ready(number);
-        self.raw.raft.raft_log.persisted = persisted;
+        self.drop_ready_record(number);
 
         if let Some(point) = snapshot {
             self.raw.raft.on_persist_snap(point.index);
             self.applied(point);
         }
         self.finish_ready(entries)
+    }
+
+    /// Makes raft-rs forget the `Ready` with this number, without counting its entries as durable.
+    ///
+    /// raft-rs keeps a record of each `Ready` until `on_persist_ready` is called, so the records
+    /// would grow without a limit while the disk hangs. But that call also marks the record's
+    /// entries as persisted, unless they are below the persisted index. That index is therefore
+    /// raised for the duration of the call. `persisted` reports the entries once they are durable.
+    fn drop_ready_record(&mut self, number: u64) {
+        let persisted = std::mem::replace(&mut self.raw.raft.raft_log.persisted, u64::MAX);
+        self.raw.on_persist_ready(number);
+        self.raw.raft.raft_log.persisted = persisted;
     }
 
     /// Reports that the writes up to `number` are durable. Returns the messages that waited for them.
@@ -304,8 +332,10 @@ impl<L: Log> Node<L> {
         }
     }
 
-    /// Returns whether an election would make this member the leader before its log is durable, on
-    /// which raft-rs panics. Only a sole voter wins without sending a request that waits for the disk.
+    /// Returns whether an election would make this member the leader before its log is durable.
+    ///
+    /// raft-rs panics in that case. Usually it cannot happen, because a candidate's vote requests
+    /// are held back until its writes are durable. A sole voter sends no request, and wins at once.
     pub(super) fn would_lead_unsynced(&self) -> bool {
         let raft = &self.raw.raft;
         !self.is_leader()
@@ -313,8 +343,12 @@ impl<L: Log> Node<L> {
             && (raft.prs().conf().voters().ids().iter()).all(|id| id == raft.id)
     }
 
-    /// Gives a message to raft-rs. On a heartbeat response, raft-rs resends unacknowledged entries, so
-    /// replication is paused for this step if the follower only waits for its disk.
+    /// Gives a message to raft-rs.
+    ///
+    /// When a follower responds to a heartbeat without having acknowledged all entries, raft-rs
+    /// assumes that they were lost and sends them again. A follower that marks its response with
+    /// [`WAITS_FOR_DISK`] would only be burdened by that, so replication to it is paused for this
+    /// one step.
     pub(super) fn step_raft(&mut self, message: Message) {
         let from = message.from;
         let raft = &mut self.raw.raft;

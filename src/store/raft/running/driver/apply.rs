@@ -1,4 +1,8 @@
 //! Applies committed entries to the state machine, and queues them during a write stall.
+//!
+//! In a *write stall*, the engine has no capacity for another memtable until a flush or a merge
+//! finishes. Waiting for that would block the driver's thread, which also sends the heartbeats, so
+//! the entries wait in a queue instead.
 
 use super::Driver;
 use super::compaction::LOG_MEMTABLES;
@@ -99,7 +103,8 @@ impl Driver {
     /// Queues committed entries and applies them as soon as the state machine can accept them.
     pub(super) fn queue_committed(&mut self, committed: Vec<Committed>) -> Result<(), Failure> {
         let is_change = |entry: &Committed| matches!(entry.payload, Payload::Members(..));
-        // The node already uses the new membership, so outgoing snapshots must include it.
+        // The node switches to a new membership as soon as it is committed. A snapshot is made from
+        // the state, and would have the old membership as long as the change waits in the queue.
         let is_urgent = committed.iter().any(is_change);
         self.unapplied.push(committed);
 
@@ -135,6 +140,8 @@ impl Driver {
 
     /// Applies the entries of one `Ready` in a single write, and responds to their callers.
     fn apply(&mut self, engine: &Engine, mut committed: Vec<Committed>) -> Result<(), Failure> {
+        // A member that has started without its corrupt state has an empty placeholder until the
+        // repair. It follows the log, but has no data to evaluate a batch against.
         if engine.is_placeholder {
             for token in skip_batches(&mut committed) {
                 self.waiters.respond(token, Err(ApplyError::Unknown));
@@ -163,6 +170,8 @@ impl Driver {
         })?;
         self.node.record_guards(&outcome.guards);
 
+        // The applied position goes into the same write as the data, so that no crash separates
+        // them.
         let members = outcome.changes.get(MEMBERS_KEY).cloned().flatten();
         let members = members.map(decode_members).transpose()?;
         let record = Bytes::from(encode_point(&outcome.point));

@@ -1,5 +1,9 @@
-//! Decides how much of the log is kept. The log can be cut only at an entry whose memtable has
-//! been flushed, so its length is measured in memtables.
+//! Decides how much of the log is kept, and *cuts* it, which removes the entries up to an index.
+//!
+//! Applied entries go into a memtable, which is *sealed* when it is full and then *flushed* to
+//! disk. Until that flush, a crash loses the memtable, and only the log can restore it. The log can
+//! therefore be cut only at the last entry of a flushed memtable, and its length is measured in
+//! memtables.
 
 use super::Driver;
 use crate::store::StoreError;
@@ -102,6 +106,9 @@ impl Flushes {
     /// Drops the oldest flushes until no more than `flushes_to_keep` are left. That function gets
     /// the index of the oldest remaining flush. Returns the last flush that was dropped, up to
     /// which the log can be compacted.
+    ///
+    /// For example, with flushes at the indexes 100, 200, 300 and 400, and two to keep, the result
+    /// is 200. The log then still has the entries of the last two flushed memtables.
     fn trim(&mut self, flushes_to_keep: impl Fn(u64) -> usize) -> Option<Position> {
         let mut cut = None;
         while let Some(oldest) = self.durable.front()
@@ -197,10 +204,12 @@ impl Driver {
             if index <= needed_after {
                 memtables
             } else if self.node.keeps_log(index) && free_memtables >= LOG_MEMTABLES_MAX {
+                // A member is catching up after a snapshot, and a cut would force another one.
                 usize::MAX
             } else if free_memtables >= SPARE_MEMTABLES_MIN {
                 LOG_MEMTABLES_MAX
             } else {
+                // The disk is nearly full, so a lagging member will have to take a snapshot.
                 LOG_MEMTABLES
             }
         };
@@ -229,8 +238,9 @@ impl Driver {
             "durability rule 4: the log may be truncated only behind durable state"
         );
 
-        // A start without the state needs a saved position that the log still covers. The log's
-        // thread runs its tasks in order, so the position is saved before the entries are removed.
+        // If the state turns out to be corrupt, the member restarts from the saved position, which
+        // the log must still cover. The log's thread runs its tasks in order, so the new position
+        // is saved before the entries are removed.
         self.save_position();
         self.node.log_mut().set_cut((index, term));
         self.writer

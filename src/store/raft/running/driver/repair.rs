@@ -33,13 +33,13 @@ impl Driver {
         let is_corrupt = self.shared.corruption().is_some();
         let was_repairing = self.node.wants_state();
         if !is_corrupt {
-            attempts.rest(self.tick);
+            attempts.record_intact_time(self.tick);
         } else if was_repairing
             && self.node.status().leader.is_some()
             // The lock is held while a snapshot arrives.
             && self.snapshots.staged.try_lock().is_ok()
         {
-            attempts.wait(self.tick);
+            attempts.record_wait(self.tick);
         }
 
         let voters = &self.node.point().members.voters;

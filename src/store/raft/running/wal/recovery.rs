@@ -12,6 +12,10 @@
 //!
 //! That value is called the file's *signature* here. The engine has two *queues* of files: one to
 //! which it appends, and one to which it has rewritten live entries from old files.
+//!
+//! The `ACKNOWLEDGED` file in the data directory records the *synced end*: the file number and the
+//! offset up to which the append queue is known to have been durable. Damage before that point is
+//! corruption, and never a torn tail, because this member may have acknowledged those entries.
 
 use super::extent::LogExtent;
 use super::synced_end::SyncedEnd;
@@ -37,6 +41,9 @@ const BATCH_HEADER_BYTES: usize = 16;
 const SEARCHED_FOOTER_BYTES_MAX: usize = 16 << 10;
 /// The smallest unit that a disk writes.
 const SECTOR_BYTES: usize = 512;
+/// The synced end of a queue of which nothing is known to be durable. `ACKNOWLEDGED` covers only
+/// the append queue, so this always applies to the rewrite queue.
+const NOTHING_SYNCED: (u64, u64) = (0, 0);
 
 fn failed(error: io::Error) -> StoreError {
     store_error("being opened", &error.into())
@@ -63,7 +70,7 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
 
     // Nothing is cut until all files have been checked.
     let newest_files = [
-        check(&rewrite_files, (0, 0))?,
+        check(&rewrite_files, NOTHING_SYNCED)?,
         check(&append_files, acknowledged.log_end())?,
     ];
     for newest in newest_files.into_iter().flatten() {
@@ -75,7 +82,7 @@ pub(super) fn recover(directory: &Path) -> Result<SyncedEnd, StoreError> {
 
 /// Fails if the open log in `directory` is corrupt, and changes nothing.
 pub(super) fn verify(directory: &Path, synced: &SyncedEnd) -> Result<(), StoreError> {
-    check(&live_files(directory, LogQueue::Rewrite)?, (0, 0))?;
+    check(&live_files(directory, LogQueue::Rewrite)?, NOTHING_SYNCED)?;
     let appended = live_files(directory, LogQueue::Append)?;
     check(&appended, synced.acknowledged.log_end()).map(drop)
 }
@@ -118,7 +125,7 @@ pub(in crate::store::raft) struct LogSurvey {
 /// Reads the log in `directory`, a subdirectory of the data directory, and changes nothing.
 pub(in crate::store::raft) fn survey(directory: &Path) -> io::Result<LogSurvey> {
     let acknowledged = Acknowledged::inspect(directory.parent().unwrap_or(directory));
-    let synced = acknowledged.map_or((0, 0), |acknowledged| acknowledged.log_end());
+    let synced = acknowledged.map_or(NOTHING_SYNCED, |acknowledged| acknowledged.log_end());
     let (synced_file, _) = synced;
     let is_acknowledged = synced_file > 0;
 
@@ -139,7 +146,9 @@ pub(in crate::store::raft) fn survey(directory: &Path) -> io::Result<LogSurvey> 
         let file = LogFile::read(path)?;
         let end = add_batches(&mut extent, id.seq, &file.bytes);
 
-        // An older copy of a file ends cleanly, and a crash tears only what was not synced.
+        // A crash can tear only the newest file, and only after the synced end. Unreadable bytes
+        // anywhere else are corruption. A file that was replaced by an older copy of itself has no
+        // such bytes, and shows up as a gap in the entries instead.
         let is_newest = live.last().is_some_and(|(newest, _)| newest == id);
         let may_be_torn = is_newest && (id.seq, end as u64) >= synced;
         if !may_be_torn && !file.is_blank_from(end) {
@@ -280,27 +289,39 @@ fn check_newest(
         return Err(corrupt(path, end, "acknowledged entries are missing"));
     }
 
-    // A header lies within one sector, so it is either written or not. Only the first file
-    // gets batches before its header is synced.
-    if end == 0 && file.bytes.len() >= MAGIC.len() + VERSION_2.len() && !file.is_blank_from(0) {
-        let has_header = file.bytes.iter().take(SECTOR_BYTES).any(|byte| *byte != 0);
-        if has_header || id.seq > 1 {
-            return Err(corrupt(path, 0, "its header is invalid"));
-        }
+    if end == 0 && is_header_corrupt(id, file) {
+        return Err(corrupt(path, 0, "its header is invalid"));
     }
 
+    // The bytes after `end` are a torn tail only if the crash came before their sync. Intact batches
+    // further on can prove that the log went on after that sync, and then the damage is corruption.
     let frame = |at| {
         let (entries, end) = parse(&file.bytes, at, signature, SEARCHED_FOOTER_BYTES_MAX)?;
         let is_synced = !entries.is_empty();
         Some(Frame { end, is_synced })
     };
-    // The engine syncs a rewrite only after its last batch. It does not reuse those files, so a
-    // sector that was not written reads as zeros.
+    // That proof does not hold for a rewrite, which the engine syncs only after its last batch. A
+    // crash can then leave later batches on disk without earlier ones. Rewrite files are not
+    // reused, so the sectors that were not written read as zeros.
     let may_be_torn = id.queue == LogQueue::Rewrite && has_hole(&file.bytes, end);
     if !may_be_torn && file.was_synced_after(end, frame) {
         return Err(corrupt(path, end, "later entries follow"));
     }
     Ok(end)
+}
+
+/// Returns whether a crash cannot explain why the newest file has no valid header.
+fn is_header_corrupt(id: FileId, file: &LogFile<'_>) -> bool {
+    // The crash may have come right after the file was created.
+    if file.bytes.len() < MAGIC.len() + VERSION_2.len() || file.is_blank_from(0) {
+        return false;
+    }
+
+    // A header lies within one sector, so a crash leaves it either complete or blank. Data after a
+    // blank header is possible only in the first file, because all others have their header synced
+    // before they get any batch.
+    let has_header = file.bytes.iter().take(SECTOR_BYTES).any(|byte| *byte != 0);
+    has_header || id.seq > 1
 }
 
 /// Returns whether a sector is blank from the offset `at` on, and a later one is not.
