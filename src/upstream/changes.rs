@@ -1,4 +1,12 @@
-//! Reads whole revisions from the source. A deletion is a key with the version 0.
+//! Turns a watch on the source into batches of whole revisions.
+//!
+//! A *change* is the key-value pair of an event, in which a deletion has the version 0. The source
+//! may split a large revision into *fragments*, so changes are buffered until their revision is
+//! known to be complete.
+//!
+//! The watch starts a little before the end of the copy. The changes in this *overlap* are not
+//! applied again. The caller can compare them with the copy, to see if the source still has the
+//! same history.
 
 use super::{Result, SourceError, Upstream};
 use crate::client::watch::{RangeWatch, Step};
@@ -13,17 +21,24 @@ use std::cell::Cell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-/// A batch takes no further revision at this size. One response of etcd can have 1,000 revisions.
+/// A batch ends once it has reached this size. It cannot simply end with the watch response,
+/// because one response of etcd can have 1,000 revisions.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// How many times its size a response with many small events takes once it is decoded.
 const DECODED_FACTOR: usize = 8;
 
+/// One result of the watch.
+struct WatchItem {
+    step: anyhow::Result<Step>,
+    /// Whether more events of the step's last revision may follow.
+    is_fragment: bool,
+}
+
 /// A watch on the source that continues where a copy ends. Its methods lose nothing if they are
 /// cancelled.
 pub struct Changes {
-    /// Each step, and whether more events of its last revision may follow.
-    steps: LocalBoxStream<'static, (anyhow::Result<Step>, bool)>,
+    steps: LocalBoxStream<'static, WatchItem>,
     /// Whether more events of the last received revision may follow.
     is_fragment: bool,
     source_kind: Option<ServerKind>,
@@ -34,7 +49,8 @@ pub struct Changes {
     /// The memory of the changes that are waiting for the rest of their revision, and its limit.
     partial_bytes: usize,
     partial_bytes_max: usize,
-    /// An error that follows the last batch.
+    /// An error that occurred while a batch was being filled. The batch is returned first, and the
+    /// next call returns the error.
     error: Option<SourceError>,
     /// The number of responses with events. It also grows while a large revision is arriving.
     pub responses: Rc<Cell<u64>>,
@@ -42,8 +58,11 @@ pub struct Changes {
 
 impl Changes {
     /// Checks the source against a copy that has `revision` and `auth`, and watches from `overlap`
-    /// revisions before that. Even an overlap of 0 repeats the copy's last revision, because a
-    /// compaction at the next one may have dropped its deletions.
+    /// revisions before that.
+    ///
+    /// Even an overlap of 0 repeats the copy's last revision. Suppose that the copy is at 100 and
+    /// the source has been compacted at 101. A watch from 101 would be accepted, but might lack the
+    /// deletions of that revision. A watch from 100 is refused, which reveals the loss.
     pub async fn after(
         source: &mut Upstream<'_>,
         revision: i64,
@@ -74,7 +93,8 @@ impl Changes {
         }
         let steps = stream::unfold(watch, |mut watch| async move {
             let step = watch.next().await;
-            Some(((step, watch.is_fragment), watch))
+            let is_fragment = watch.is_fragment;
+            Some((WatchItem { step, is_fragment }, watch))
         });
         Ok(Self {
             steps: steps.boxed_local(),
@@ -92,7 +112,7 @@ impl Changes {
     /// Waits for the events of the revisions that the copy already has, and returns them. They show
     /// whether the source still has the same history.
     pub async fn repeated(&mut self) -> Result<Vec<KeyValue>> {
-        self.receive(self.revision).await?;
+        self.wait_for_whole_revision(self.revision).await?;
         let count = (self.received).partition_point(|kv| kv.mod_revision <= self.revision);
         Ok(self.received.drain(..count).collect())
     }
@@ -124,8 +144,10 @@ impl Changes {
 
     /// Moves one revision to `batch` unless the caller has it, and returns its size in memory.
     async fn take_revision(&mut self, batch: &mut Vec<KeyValue>) -> Result<usize> {
-        let revision = self.receive(0).await?;
-        // An old etcd can skip changes during a compaction.
+        let revision = self.wait_for_whole_revision(0).await?;
+
+        // An old etcd can skip changes during a compaction without reporting an error, which shows
+        // as a gap in the revisions. With kine, gaps are normal.
         if revision > self.revision + 1 && self.source_kind != Some(ServerKind::Kine) {
             return Err(SourceError::HistoryGone(self.revision));
         }
@@ -145,8 +167,11 @@ impl Changes {
         Ok(bytes)
     }
 
-    /// Makes room for another response. Fails if a new revision is too large. Changes that the copy
-    /// already has are dropped instead, because the later ones are enough for a comparison.
+    /// Enforces the memory limit before another response is read.
+    ///
+    /// A new revision must be buffered whole, so it is an error if it exceeds the limit. The
+    /// changes in the overlap are only for a comparison, for which the later ones are enough, so
+    /// those that have arrived are dropped instead.
     fn limit_memory(&mut self) -> Result<()> {
         if self.partial_bytes > self.partial_bytes_max
             && let Some(last) = self.received.back()
@@ -162,7 +187,7 @@ impl Changes {
 
     /// Waits until the first received revision from `min_revision` on is whole, and returns it. A
     /// revision is whole if a later one has begun, or if the last response was not a fragment.
-    async fn receive(&mut self, min_revision: i64) -> Result<i64> {
+    async fn wait_for_whole_revision(&mut self, min_revision: i64) -> Result<i64> {
         loop {
             let position = self
                 .received
@@ -174,30 +199,40 @@ impl Changes {
             }
 
             self.limit_memory()?;
-            let (step, is_fragment) = self.steps.next().await.context("the watch has ended")?;
+            let WatchItem { step, is_fragment } =
+                self.steps.next().await.context("the watch has ended")?;
             match step.map_err(|error| SourceError::WatchFailed(Box::new(error.into())))? {
                 Step::Events(events) => {
-                    let changes = events
-                        .into_iter()
-                        .filter_map(|event| change(event, self.source_kind));
-                    for kv in changes {
-                        let last_revision = self.received.back().map(|last| last.mod_revision);
-                        if last_revision != Some(kv.mod_revision) && kv.mod_revision > self.revision
-                        {
-                            self.partial_bytes = 0;
-                        }
-                        self.partial_bytes += held_bytes(&kv);
-                        self.received.push_back(kv);
+                    for event in events {
+                        self.buffer_event(event);
                     }
                     self.is_fragment = is_fragment;
                     self.responses.set(self.responses.get() + 1);
                 }
                 Step::Reached(_) => {}
-                // A compaction has only shortened the overlap.
+                // The source has been compacted, and the watch now begins at `start`. If the copy
+                // has that revision, only a part of the overlap is lost.
                 Step::StartsAt(start) if start <= self.revision => self.received.clear(),
                 Step::StartsAt(_) => return Err(SourceError::HistoryGone(self.revision)),
             }
         }
+    }
+
+    /// Adds the change of an event to `received`, and counts its memory.
+    fn buffer_event(&mut self, event: Event) {
+        let Some(kv) = change(event, self.source_kind) else {
+            return;
+        };
+
+        // The limit applies to each new revision by itself, and to the overlap as a whole.
+        let last_revision = self.received.back().map(|last| last.mod_revision);
+        let begins_revision = last_revision != Some(kv.mod_revision);
+        if begins_revision && kv.mod_revision > self.revision {
+            self.partial_bytes = 0;
+        }
+
+        self.partial_bytes += held_bytes(&kv);
+        self.received.push_back(kv);
     }
 }
 

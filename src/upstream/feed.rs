@@ -1,4 +1,9 @@
 //! Applies the source's changes to a copy.
+//!
+//! A feed first compares the last few revisions of the copy with the source's, and then appends
+//! the new ones. It also watches for *silence*: time in which the source is known to be ahead, but
+//! sends no events. A long silence is an error. With kine, it may instead mean that the missing
+//! revisions have no events, and the copy then skips them.
 
 use super::changes::Changes;
 use super::replica::Replica;
@@ -25,7 +30,8 @@ const WAIT: Duration = Duration::from_millis(500);
 /// A watch on the source that continues where the copy ends.
 pub struct Feed {
     changes: Changes,
-    /// The revision at which the watch began, until it has been compared with the source's.
+    /// The copy's revision when the feed was opened. It is `None` once the changes up to that
+    /// revision have been compared with the copy.
     unchecked: Option<i64>,
     /// How long the source has been ahead without sending events.
     silence: Duration,
@@ -51,7 +57,7 @@ impl Feed {
         let Ok(repeated) = timeout(WAIT, self.changes.repeated()).await else {
             return Ok(false);
         };
-        check(source, replica, repeated?).await?;
+        check_overlap(source, replica, repeated?).await?;
         self.unchecked = None;
         Ok(true)
     }
@@ -87,6 +93,8 @@ impl Feed {
         self.kine_silence = KINE_SILENCE;
     }
 
+    /// Fails if the silence has lasted too long. With a kine source, moves the copy to the revision
+    /// `wanted` if it already has the same keys.
     async fn handle_silence(
         &mut self,
         source: &Upstream<'_>,
@@ -119,7 +127,7 @@ impl Feed {
 }
 
 /// Checks that the source's changes up to the copy's revision match the copy.
-async fn check(
+async fn check_overlap(
     source: &Upstream<'_>,
     replica: &impl Replica,
     changes: Vec<KeyValue>,
@@ -145,7 +153,8 @@ async fn check(
     Ok(())
 }
 
-/// Copies changes, and first the TTLs of their leases: the source may be lost at any time.
+/// Appends changes to the copy. The TTLs of their leases are copied first, because the source may
+/// be lost at any time, and the copy would then have keys without knowing when they expire.
 async fn apply(
     source: &mut Upstream<'_>,
     replica: &mut impl Replica,

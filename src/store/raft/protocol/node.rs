@@ -526,7 +526,7 @@ impl<L: Log> Node<L> {
         Committed {
             index: entry.index,
             term: entry.term,
-            token: self.proposals.take_committed(entry.context),
+            token: self.proposals.remove(entry.context),
             payload,
         }
     }

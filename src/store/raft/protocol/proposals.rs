@@ -92,7 +92,7 @@ impl Proposals {
     }
 
     /// Removes the proposal with this ID and returns its token, if this member made it.
-    pub(in crate::store::raft) fn take_committed(&mut self, mut id: Bytes) -> Option<Token> {
+    pub(in crate::store::raft) fn remove(&mut self, mut id: Bytes) -> Option<Token> {
         let incarnation = id.try_get_u64().ok()?;
         let number = id.try_get_u64().ok()?;
         if incarnation != self.incarnation {

@@ -351,8 +351,8 @@ fn required_wait(
     match reason {
         Reason::Slow => tolerated_pause,
         Reason::Stalled => timeout / 2 + tolerated_pause,
-        // When a member goes down, the others notice it up to one ping apart. Until then, a follower
-        // seems to reach more members than the leader.
+        // When a member goes down, the others notice it up to one ping apart. Until then, a
+        // follower seems to reach more members than the leader.
         Reason::Reach => doubled(2, follower.attempts.min(3)),
         Reason::Priority => {
             // A member with a still higher priority goes first, which saves a second transfer.

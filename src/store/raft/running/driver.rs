@@ -305,14 +305,8 @@ impl Driver {
             while self.process_ready()? {}
 
             if let Some(reply) = deferred.snapshot_reply {
-                if self.snapshots.arrived.is_none() {
-                    // The node has installed the snapshot.
-                    self.save_position();
-                    self.writer.wait()?;
-                }
-                self.repair()?;
-                // The snapshot is still here if the node ignored it as stale.
-                let _ = reply.send(self.snapshots.arrived.take());
+                let unused_snapshot = self.finish_received_snapshot()?;
+                let _ = reply.send(unused_snapshot);
             }
 
             if self.stop_deadline.is_some() {
@@ -322,13 +316,34 @@ impl Driver {
                 self.held.clear();
                 self.closing = close_reply.or(self.closing.take());
             } else if close_reply.is_some() {
-                // Callers may be waiting for committed entries.
-                self.writer.wait()?;
-                while self.process_ready()? {}
-                self.apply_committed(Stall::Wait)?;
+                self.finish_pending_work()?;
                 return Ok(close_reply);
             }
         }
+    }
+
+    /// Completes the handling of the snapshot that has arrived in this iteration. Returns that
+    /// snapshot if it was not used.
+    ///
+    /// The node installs a snapshot only if its log needs it. A member with a corrupt state has an
+    /// intact log, so the node ignores the snapshot, and the driver uses it for the repair instead.
+    fn finish_received_snapshot(&mut self) -> Result<Option<Incoming>, Failure> {
+        let is_installed = self.snapshots.arrived.is_none();
+        if is_installed {
+            self.save_position();
+            self.writer.wait()?;
+        }
+
+        self.repair()?;
+        Ok(self.snapshots.arrived.take())
+    }
+
+    /// Finishes the log's writes and applies all that is committed, so that the callers that wait
+    /// for those entries get their responses before the store closes.
+    fn finish_pending_work(&mut self) -> Result<(), Failure> {
+        self.writer.wait()?;
+        while self.process_ready()? {}
+        self.apply_committed(Stall::Wait)
     }
 
     /// Waits for the first input of an iteration. Returns `None` once all handles are dropped.

@@ -25,8 +25,10 @@ pub(crate) struct Liveness {
     started_ms: i64,
     /// The last request or response of each member ID.
     contacts: BTreeMap<u64, i64>,
-    /// The first and the last time at which the latest quorum confirmed a read of this member.
-    quorum_ms: (i64, i64),
+    /// Since when a quorum has confirmed this member's reads without an outage.
+    quorum_since_ms: i64,
+    /// When a quorum has last confirmed a read of this member.
+    last_quorum_ms: i64,
     /// When the member last had a quorum that [counts as serving](Self::note_quorum), or 0.
     pub(crate) served_ms: i64,
     /// The time of the archive's latest state, at which the backup's source had a quorum.
@@ -44,15 +46,19 @@ impl Liveness {
         }
     }
 
-    /// Records that a quorum has confirmed a read. After an outage, it counts as serving only once it
-    /// has had the time to meet a member that was forced during that outage.
+    /// Records that a quorum has confirmed a read.
+    ///
+    /// During an outage, an operator may have forced one member into a new cluster. When the old
+    /// quorum returns, it works until it meets that member, which can take [`CONTACT_TIME`]. After
+    /// an outage, a quorum therefore counts as serving only once it has lasted that long.
     pub(crate) fn note_quorum(&mut self, now_ms: i64) {
         let is_recent = |at_ms: i64| now_ms - at_ms < ELECTION_MS;
-        let (first_ms, last_ms) = self.quorum_ms;
-        let first_ms = if is_recent(last_ms) { first_ms } else { now_ms };
-        self.quorum_ms = (first_ms, now_ms);
+        if !is_recent(self.last_quorum_ms) {
+            self.quorum_since_ms = now_ms;
+        }
+        self.last_quorum_ms = now_ms;
 
-        let has_lasted = now_ms - first_ms >= CONTACT_TIME.as_millis() as i64;
+        let has_lasted = now_ms - self.quorum_since_ms >= CONTACT_TIME.as_millis() as i64;
         if self.served_ms == 0 || is_recent(self.served_ms) || has_lasted {
             self.served_ms = now_ms;
         }
@@ -64,7 +70,8 @@ impl Liveness {
         }
     }
 
-    /// Returns the member IDs that have been in contact within [`CONTACT_TIME`].
+    /// Returns the member IDs that have been in contact within [`CONTACT_TIME`], and forgets the
+    /// others.
     pub(crate) fn contacts(&mut self, now_ms: i64) -> Vec<u64> {
         let is_recent = |at: i64| Duration::from_millis(at.abs_diff(now_ms)) < CONTACT_TIME;
         self.contacts.retain(|_, at| is_recent(*at));
@@ -73,10 +80,9 @@ impl Liveness {
 
     /// Returns whether a backup has recently reached a quorum that this server could not reach.
     pub(crate) fn is_archive_written(&self, now_ms: i64) -> bool {
-        let (_, last_quorum_ms) = self.quorum_ms;
         let cut_off_ms = self
             .started_ms
-            .max(last_quorum_ms)
+            .max(self.last_quorum_ms)
             .saturating_add(BACKUP_LAG_MS);
         self.archived_ms > cut_off_ms.max(now_ms - BACKUP_INTERVAL_MS)
     }

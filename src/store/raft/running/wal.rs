@@ -1,4 +1,12 @@
 //! The write-ahead log. All Raft groups of a process share one set of files and one fsync.
+//!
+//! [`Wal`] opens the files through raft-engine. A group's log then has two halves, so that the
+//! driver does not wait for a write. [`GroupLog`] is what the node reads: it shows new entries at
+//! once, and keeps them in memory until the files have them. [`LogFiles`] writes the files, usually
+//! on the log's thread.
+//!
+//! The *cut*, or compaction point, is the last entry that has been removed. The log begins after
+//! it.
 
 mod extent;
 mod recovery;
@@ -28,7 +36,8 @@ use synced_end::{Overwritten, SyncedEnd};
 const FILE_BYTES: u64 = if cfg!(test) { 4 << 20 } else { 32 << 20 };
 /// Obsolete log files are kept for reuse while the log is about this size or smaller.
 const REUSE_BYTES: u64 = if cfg!(test) { 16 << 20 } else { 256 << 20 };
-/// A log is oversized if its files take more than two files' worth plus 1/N of the live data.
+/// A log is oversized if it takes more than two full files plus the live data divided by this
+/// number. With 800 MiB of live data, the limit is 2 * 32 + 100 = 164 MiB.
 const LIVE_DATA_DIVISOR: u64 = 8;
 
 /// The key of the compaction point: its index and term.
@@ -70,6 +79,12 @@ impl Drop for Wal {
     }
 }
 
+/// A write whose entries have yet to reach the files.
+struct PendingAppend {
+    number: u64,
+    first_index: u64,
+}
+
 /// The log of one Raft group.
 pub(in crate::store::raft) struct GroupLog {
     wal: Wal,
@@ -82,8 +97,8 @@ pub(in crate::store::raft) struct GroupLog {
     cut: (u64, u64),
     last_index: u64,
     recent: EntryCache,
-    /// The number and the first index of each write that has yet to reach the files. Both ascend.
-    unwritten: VecDeque<(u64, u64)>,
+    /// The writes that have yet to reach the files. Their numbers and their indexes both ascend.
+    unwritten: VecDeque<PendingAppend>,
     /// The error of the first read that has failed.
     failure: OnceLock<StoreError>,
     /// The latencies of synced writes.
@@ -229,7 +244,8 @@ impl Wal {
         })
     }
 
-    /// Durably moves a stopped member to `term`, as a message of that term would, unless it is there.
+    /// Durably raises a stopped member's term to `term` and clears its vote, as a message of that
+    /// term would. Does nothing if the member has already reached that term.
     pub(in crate::store::raft) fn raise_term(
         &self,
         group: u64,
@@ -286,7 +302,7 @@ impl GroupLog {
         let failure = self.failure.get_or_init(|| {
             let named = recovery::verify(Path::new(self.wal.engine.path()), &self.wal.synced).err();
             let failure = named.unwrap_or_else(|| store_error("being read", error));
-            // raft-rs may end the process with a panic that has no cause.
+            // raft-rs may panic on this error without saying why, so the cause is logged here.
             tracing::error!("{failure}");
             failure
         });
@@ -348,11 +364,16 @@ impl GroupLog {
                 self.cut.0 < first.index && first.index <= self.last_index + 1,
                 "an append must neither leave a gap nor replace a compacted entry"
             );
+            // A new leader can overwrite the end of the log. Pending writes that begin within the
+            // overwritten part no longer need to keep any entry in memory.
             let kept = self
                 .unwritten
-                .partition_point(|(_, index)| *index < first.index);
+                .partition_point(|pending| pending.first_index < first.index);
             self.unwritten.truncate(kept);
-            self.unwritten.push_back((number, first.index));
+            self.unwritten.push_back(PendingAppend {
+                number,
+                first_index: first.index,
+            });
             self.last_index = last.index;
             self.recent.write(&write.entries);
         }
@@ -362,15 +383,18 @@ impl GroupLog {
     pub(in crate::store::raft) fn written(&mut self, number: u64) {
         let written = self
             .unwritten
-            .partition_point(|(write, _)| *write <= number);
+            .partition_point(|pending| pending.number <= number);
         self.unwritten.drain(..written);
-        let first_unwritten = self.unwritten.front().map_or(u64::MAX, |(_, index)| *index);
+        let first_unwritten = self
+            .unwritten
+            .front()
+            .map_or(u64::MAX, |pending| pending.first_index);
         self.recent.evict(first_unwritten);
 
         debug_assert!(
             self.unwritten
                 .front()
-                .is_none_or(|(_, first)| self.is_recent(*first)),
+                .is_none_or(|pending| self.is_recent(pending.first_index)),
             "an entry must stay in memory until the files have it"
         );
     }
@@ -450,7 +474,8 @@ impl LogFiles {
         batch.add_command(self.group, Command::Compact { index: index + 1 });
         put_cut(&mut batch, self.group, (index, term)).map_err(compact_error)?;
 
-        // Rewrite these keys, which would otherwise keep an old file alive.
+        // The engine keeps a file for as long as it has the latest value of any key. These keys
+        // may not have changed for a long time, so they are written again to release the old files.
         for key in [OWNER_KEY, HARD_STATE_KEY, FORCED_KEY] {
             if let Some(value) = engine.get(self.group, key) {
                 batch

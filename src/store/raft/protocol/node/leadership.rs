@@ -347,8 +347,8 @@ impl<L: Log> Node<L> {
             return;
         };
 
-        // The condition is observed only once a tick, but the disk can turn slow in between. Clients
-        // wait until the leader acts on that, so it does not wait for the next observation.
+        // The condition is observed only once a tick, but the disk can turn slow in between.
+        // Clients wait until the leader acts on that, so it does not wait for the next observation.
         if self.disk.is_slow() {
             own.health = own.health.max(Health::Slow);
         }

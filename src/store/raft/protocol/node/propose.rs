@@ -128,8 +128,7 @@ impl<L: Log> Node<L> {
     pub(super) fn handle_forwarded(&mut self, message: Message) {
         if message.reject {
             for entry in message.entries {
-                // `committed` only removes the pending proposal and returns its token.
-                if let Some(token) = self.proposals.take_committed(entry.context) {
+                if let Some(token) = self.proposals.remove(entry.context) {
                     let reason = message.reject_hint;
                     self.forwarding.refused.push((token, reason));
                 }

@@ -115,6 +115,7 @@ impl Driver {
             .retain(|id, _| member_ids.contains(id));
 
         let others = member_ids.into_iter().filter(|id| *id != self.id);
+        // A member that is not connected has an age of zero, and is left out below.
         let connections = others.map(|member| Connection {
             member,
             age: self.transport.connected_for(member),
@@ -140,7 +141,7 @@ impl Driver {
         self.node.note_read_from_peer(status.remote.seen());
     }
 
-    /// Checks whether a quorum has free disk space.
+    /// Checks whether a quorum has free disk space, and publishes the result.
     pub(super) fn watch_disks(&self) {
         let is_full = self.shared.was_nearly_full();
         // This returns `None` for a member that has not reported recently.
@@ -155,8 +156,9 @@ impl Driver {
 
         let is_cluster_full = {
             let members = self.members();
-            // An unreachable member accepts no writes either, which matters once another member is
-            // full.
+            // With three voters of which one is full and one is unreachable, every write needs the
+            // full one, so the cluster counts as full. Unreachable voters alone are an outage, and
+            // must not be reported as a lack of space.
             members
                 .voters()
                 .any(|voter| reported_space(voter.id) == Some(false))

@@ -17,12 +17,15 @@ impl Driver {
             return Ok(());
         }
 
+        // A snapshot replaces the whole state. If its history has forked from this member's,
+        // installing it would silently discard writes that this member has committed.
         let from = message.from;
         if let Some((own_history, leader_history)) =
             self.history.as_ref().zip(self.history_in(&message))
             && leader_history.compare(own_history) == Relation::Forked
         {
-            // After force-new-cluster, the sender may lead what is left of the old cluster.
+            // After force-new-cluster, the sender may lead what is left of the old cluster. This
+            // member's generation has replaced that one, so it ignores the snapshot and goes on.
             if own_history
                 .generation
                 .ancestors
@@ -58,7 +61,11 @@ impl Driver {
     }
 
     /// Returns whether a message helps to elect a member that lacks an entry which another server is
-    /// known to have committed. Only votes from old copies of directories can elect such a member.
+    /// known to have committed.
+    ///
+    /// Raft rules that out as long as no member loses its log. But if a quorum has been started
+    /// from old copies of its data directories, those members could elect one of themselves, and
+    /// the later writes would be lost.
     fn would_elect_outdated_log(&self, message: &Message) -> bool {
         use MessageType::*;
         // The term and the index of the candidate's last entry. If the message grants a vote, the
@@ -83,7 +90,7 @@ impl Driver {
         match (self.node.fork(), refusal) {
             (Some(fork), _) => Err(self.stop_forked(from, fork)),
             (None, Refusal::LogLost) => {
-                let reason = self.mark(from, marker::ROLLED_BACK, refusal.to_string());
+                let reason = self.block_restart(from, marker::ROLLED_BACK, refusal.to_string());
                 Err(StoreError::Fatal(reason).into())
             }
             (None, _) => {
@@ -94,11 +101,11 @@ impl Driver {
     }
 
     fn stop_forked(&self, from: u64, fork: Fork) -> Failure {
-        Failure::Forked(self.mark(from, marker::FORKED, marker::forked(fork)))
+        Failure::Forked(self.block_restart(from, marker::FORKED, marker::forked(fork)))
     }
 
     /// Logs `reason`, and writes it to the file that keeps the member from starting.
-    fn mark(&self, leader: u64, file: &str, reason: String) -> Arc<str> {
+    fn block_restart(&self, leader: u64, file: &str, reason: String) -> Arc<str> {
         tracing::error!(leader = format!("{leader:x}"), "{reason}");
         marker::write(&self.path, file, &reason);
         reason.into()

@@ -19,6 +19,7 @@ impl Driver {
     /// Processes one `Ready`. Returns whether there was one.
     pub(super) fn process_ready(&mut self) -> Result<bool, Failure> {
         let members = &self.node.point().members;
+        // The only member of a cluster writes its log on this thread, which saves thread switches.
         self.writer.is_inline = members.voters == [self.id] && members.learners.is_empty();
 
         let had_ready = pipeline::advance(self)?;
@@ -95,7 +96,8 @@ impl Host for Driver {
     }
 
     fn install(&mut self, point: &Point) -> Result<(), Failure> {
-        // No view may be ahead of the published commit index.
+        // Views show the snapshot as soon as it is installed, and no view may be ahead of the
+        // published commit index. That index is therefore published first.
         self.publish_progress();
         self.install_snapshot(point)
     }

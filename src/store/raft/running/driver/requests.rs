@@ -75,6 +75,7 @@ impl Driver {
                 let _ = reply.send(transferee);
             }
             DriverRequest::Successor(preferred, reply) => {
+                // The preferred member is passed over only if it is unfit and another one is fit.
                 let is_better = |id| self.node.is_eligible(id) && !self.node.is_eligible(preferred);
                 let _ = reply.send(self.node.transferee(is_better).unwrap_or(preferred));
             }
@@ -101,6 +102,8 @@ impl Driver {
         Ok(None)
     }
 
+    /// Proposes a batch, or holds it back if the cluster cannot accept it now. A batch that has
+    /// waited too long for a leader fails instead.
     fn propose(&mut self, held: Held) {
         // Preserve the order of proposals.
         if !self.held.is_empty() {
@@ -163,7 +166,8 @@ impl Driver {
         let active = health.active.iter().copied();
         health.steady = active.filter(is_steady).collect();
 
-        // A learner does not count against the quorum, and may be what replaces a dead member.
+        // With managed membership, a learner may be added in order to replace a dead member, which
+        // the strict checks would refuse. That is safe, because a learner is no part of the quorum.
         let is_managed = self.publisher.status.management.get().is_some();
         let skips_strict_checks =
             is_managed && matches!(&change, Change::Add(member) if member.is_learner);

@@ -147,8 +147,8 @@ pub(in crate::store::raft) fn survey(directory: &Path) -> io::Result<LogSurvey> 
         let end = add_batches(&mut extent, id.seq, &file.bytes);
 
         // A crash can tear only the newest file, and only after the synced end. Unreadable bytes
-        // anywhere else are corruption. A file that was replaced by an older copy of itself has no
-        // such bytes, and shows up as a gap in the entries instead.
+        // anywhere else are corruption. A file that was replaced by an older copy of itself ends
+        // cleanly, so it does not count as corrupt here.
         let is_newest = live.last().is_some_and(|(newest, _)| newest == id);
         let may_be_torn = is_newest && (id.seq, end as u64) >= synced;
         if !may_be_torn && !file.is_blank_from(end) {
@@ -293,8 +293,9 @@ fn check_newest(
         return Err(corrupt(path, 0, "its header is invalid"));
     }
 
-    // The bytes after `end` are a torn tail only if the crash came before their sync. Intact batches
-    // further on can prove that the log went on after that sync, and then the damage is corruption.
+    // The bytes after `end` are a torn tail only if the crash came before their sync. Intact
+    // batches further on can prove that the log went on after that sync, and then the damage is
+    // corruption.
     let frame = |at| {
         let (entries, end) = parse(&file.bytes, at, signature, SEARCHED_FOOTER_BYTES_MAX)?;
         let is_synced = !entries.is_empty();

@@ -1,5 +1,10 @@
 //! Records in `ACKNOWLEDGED` how far the log is durable, and notices if another process overwrites
 //! that file or the log.
+//!
+//! An operator may copy a backup over the data directory of a member that is still running. If the
+//! member went on writing, it would damage the copy and lose its own writes. So it remembers what
+//! it has last put in `ACKNOWLEDGED`, and the checksum of its last synced batch. It verifies both
+//! before each write, and again after each sync.
 
 use crate::store::local::Acknowledged;
 use parking_lot::Mutex;
@@ -12,6 +17,7 @@ use std::path::{Path, PathBuf};
 /// A batch ends with a CRC of this length.
 const CHECKSUM_BYTES: usize = 4;
 
+/// Tracks the end of the log. Each position is a file number and an offset in that file.
 pub(super) struct SyncedEnd {
     directory: PathBuf,
     pub(super) acknowledged: Acknowledged,
@@ -59,8 +65,7 @@ impl SyncedEnd {
         }
     }
 
-    /// Fails if files are being copied over the directory. A write would then damage the copy, and
-    /// would be lost itself.
+    /// Fails if files are being copied over the directory.
     pub(super) fn check(&self) -> Result<(), Overwritten> {
         let recorded = self.recorded.lock();
         let last_synced = self.last_synced.lock();
@@ -77,13 +82,15 @@ impl SyncedEnd {
         self.check()?;
         let written = *self.written.lock();
 
-        // A failure leaves the record too low, as a power loss can.
+        // If this write fails, `ACKNOWLEDGED` keeps an earlier position. That is safe, because
+        // recovery treats it as a lower limit, and a power loss can have the same effect.
         let mut recorded = self.recorded.lock();
         if self.acknowledged.set_log_end(written).is_ok() {
             *recorded = written;
         }
 
-        // The batch is durable even if it cannot be read back, for example for lack of descriptors.
+        // Reading the checksum back can fail, for example for lack of file descriptors. The batch
+        // is durable anyway, so the next check only has to do without that checksum.
         let mut last_synced = self.last_synced.lock();
         let previous_file = last_synced.take().map(|batch| batch.file);
         *last_synced = self.read_batch(written, previous_file).ok();
@@ -139,8 +146,10 @@ impl OpenFile {
         })
     }
 
-    /// The page has just been written and is in memory, so this avoids `pread`, by which the fault
-    /// tests recognize reads from the disk.
+    /// Reads the checksum of the batch that ends at the offset `end`.
+    ///
+    /// The fault tests treat each `pread` as a read from the disk. This page has just been written
+    /// and is still in memory, so it is read with `seek` and `read` instead.
     fn checksum_before(&self, end: u64) -> io::Result<[u8; CHECKSUM_BYTES]> {
         let mut file = &self.file;
         let mut checksum = [0; CHECKSUM_BYTES];

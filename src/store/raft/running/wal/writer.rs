@@ -1,6 +1,9 @@
 //! The thread that writes a member's log, so that the driver does not wait for the disk.
 //!
-//! All writes that arrive during a sync become one write. The driver limits their size.
+//! The driver adds writes and tasks to a queue. The thread takes all of them at once, so the writes
+//! that arrive during a sync become one write. The driver limits their size. Writes that need a
+//! sync are numbered, and the thread publishes the number of the last durable one in
+//! [`WriterStatus`].
 
 use super::LogFiles;
 use crate::store::StoreError;
@@ -76,7 +79,8 @@ impl WriterStatus {
 struct Shared {
     queue: Mutex<Queue>,
     due: Condvar,
-    /// It is locked before work is taken from the queue, which keeps the work in order.
+    /// Both the thread and the driver can do the queued work. Each locks the files before it takes
+    /// work from the queue, so that later work cannot overtake earlier work.
     files: Mutex<LogFiles>,
     status: Arc<WriterStatus>,
 }
@@ -113,7 +117,8 @@ impl LogWriter {
         })
     }
 
-    /// Queues a write. Without a `number`, nothing waits for it, and it goes with the next work.
+    /// Queues a write. A write without a `number` needs no sync and nothing waits for it, so it
+    /// stays in the queue until there is other work.
     pub(in crate::store::raft) fn write(&self, number: Option<u64>, write: Write) {
         {
             let work = &mut self.shared.queue.lock().work;
@@ -146,13 +151,13 @@ impl LogWriter {
 
     /// Blocks until all work is done.
     pub(in crate::store::raft) fn wait(&self) -> Result<(), StoreError> {
-        self.shared.work();
+        self.shared.do_queued_work();
         self.shared.status.durable().map(drop)
     }
 
     fn start_work(&self) {
         if self.is_inline {
-            self.shared.work();
+            self.shared.do_queued_work();
         } else {
             self.shared.queue.lock().is_due = true;
             self.shared.due.notify_one();
@@ -180,14 +185,16 @@ impl Shared {
                 queue.is_due = false;
                 is_closed = queue.is_closed;
             }
-            if self.work() {
+            let must_wake_driver = self.do_queued_work();
+            if must_wake_driver {
                 self.status.finished.notify_one();
             }
         }
     }
 
-    /// Does the work that waits. Returns whether the driver has to learn of the result.
-    fn work(&self) -> bool {
+    /// Does all queued work, or discards it if an earlier write has failed. Returns whether there
+    /// is news for the driver: a numbered write has become durable, or this work has failed.
+    fn do_queued_work(&self) -> bool {
         let status = &self.status;
         let mut files = self.files.lock();
         let work = std::mem::take(&mut self.queue.lock().work);
