@@ -62,7 +62,8 @@ pub struct Upstream<'a> {
 }
 
 impl<'a> Upstream<'a> {
-    /// Connects to the source. It fails on a learner, which serves snapshots but nothing else.
+    /// Connects to the source. This fails if the endpoint is a learner, because a learner does not
+    /// serve the read that identifies the cluster.
     pub async fn connect(dialer: &'a Dialer) -> Result<Self> {
         Self::over(dialer, dialer.connect().await?).await
     }
@@ -84,7 +85,8 @@ impl<'a> Upstream<'a> {
         Ok(source)
     }
 
-    /// Recognizes kine. Returns `None` for etcd and kvtool, which only a request would tell apart.
+    /// Returns the kind of server if the cluster ID reveals it, as it does for kine. Returns `None`
+    /// for etcd and kvtool, which only a further request would tell apart.
     pub(crate) fn known_kind(&self) -> Option<ServerKind> {
         ServerKind::from_cluster_id(self.cluster)
     }

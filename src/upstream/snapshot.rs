@@ -35,7 +35,8 @@ pub(crate) async fn download(
 
     // This is slow, so it runs on a blocking thread. An interrupt can then still remove the file.
     let check = crate::runtime::task::spawn_blocking(move || {
-        // An unnamed file cannot outlast a crash, and its sync would delay those of a local server.
+        // A temporary file without a name is gone after a crash, so it needs no sync. Syncing it
+        // would only delay the syncs of a server that uses the same disk.
         if downloaded.metadata()?.nlink() > 0 {
             downloaded.sync_all()?;
         }

@@ -105,8 +105,12 @@ impl Manifest {
         }
     }
 
-    /// Adds what the `old` manifest knows, which was still right at `old_ms`. The `reserved`
-    /// instances wait for a restore, so they are neither listed nor deleted.
+    /// Adds the creation and deletion times that follow from a comparison with the `old` manifest,
+    /// which was still right at `old_ms`.
+    ///
+    /// An instance that only this manifest has was created after `old_ms`. One that only the old
+    /// manifest has is marked as deleted at `now_ms`, unless it is `reserved`. Such an instance is
+    /// missing from the list only because it waits for a restore.
     #[cfg(feature = "backup")]
     pub(crate) fn continue_from(
         &mut self,
@@ -139,6 +143,7 @@ impl Manifest {
             format: u32,
         }
 
+        // Some editors put a byte order mark at the start of a file, which is not valid JSON.
         let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
         let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
         let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;

@@ -81,8 +81,11 @@ impl Raft {
         }
     }
 
-    /// Handles a peer's report that this member has started before. A member with no record of that
-    /// has lost its disk, including its acknowledged entries and its vote, so it is stopped.
+    /// Handles a peer's report that this member has started before.
+    ///
+    /// A member with no record of that has lost its disk, including its acknowledged entries and
+    /// its vote, so it is stopped. That is the case if it has bootstrapped a cluster of its own
+    /// that never had another member, or if it has applied nothing since it created its log.
     ///
     /// # Errors
     ///
@@ -192,7 +195,8 @@ impl Raft {
         let overdue = async {
             tokio::time::sleep(STEP_DOWN_TIMEOUT).await;
             let deadline = Instant::now() + self.election_timeout;
-            // The successor may have stopped too, and writes wait until the transfer ends.
+            // The extra wait ends as soon as any member is disconnected. That member may be the
+            // successor, and writes are blocked for as long as the transfer is pending.
             while Instant::now() < deadline && self.disconnected_member().is_none() {
                 tokio::time::sleep(STEP_DOWN_TIMEOUT / 10).await;
             }

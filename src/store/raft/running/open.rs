@@ -125,8 +125,8 @@ impl Raft {
             data_dir,
         )?;
 
-        // Catch up before exposing the membership, or a state in which some parts are ahead of
-        // others.
+        // A crash can lose the newest applied entries, and not equally in all parts of the state.
+        // They are applied again before any caller can see that state or its membership.
         driver.recover(committed)?;
         *handle.status.usage.lock() = local.usage().unwrap_or_default();
         local.start_reclaimer(path)?;

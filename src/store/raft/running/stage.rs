@@ -58,7 +58,8 @@ impl Raft {
     ///
     /// Fails if the store has stopped or the staging area cannot be created.
     pub fn stage(&self, message: &Message) -> Result<Option<Stage>, StoreError> {
-        // The node would ignore the message, and its snapshot must not replace a newer staged one.
+        // The message comes from a former leader, so the node would ignore it. Receiving its
+        // snapshot would only discard the data that the current leader may have sent so far.
         if message.term < self.driver.leadership.borrow().term {
             return Ok(None);
         }

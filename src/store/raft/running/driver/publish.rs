@@ -127,7 +127,8 @@ impl Driver {
         let is_alone = members.voters == [self.id]
             && members.voters_outgoing.is_empty()
             && members.learners.is_empty();
-        // An entry of the leader's own term comes after every entry that was committed earlier.
+        // A new leader may still have to apply entries of earlier terms, which could add a member.
+        // Once it has applied an entry of its own term, it has applied all of those.
         let is_established_leader = status.role == Role::Leader && status.term == *term;
 
         let was_alone_since = self.publisher.status.progress.load().alone_since;
