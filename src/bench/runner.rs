@@ -297,23 +297,43 @@ impl Prepared {
 
         // If a process has exited during the run, its usage cannot be read. The latencies are still
         // worth reporting, so the error is returned next to them instead of in their place.
-        let (after, usage_result) = match self.usages() {
-            Ok(usages) => (usages, Ok(())),
-            Err(error) => (Usages::default(), Err(error)),
+        let mut usage_result = Ok(());
+        let after = match self.usages() {
+            Ok(usages) => usages,
+            Err(error) => {
+                usage_result = Err(error);
+                Usages::default()
+            }
         };
 
         // A run that ends during the warm-up has no initial usage.
         let before = before.unwrap_or_default();
-        let names = self.others.iter().map(|(name, _)| name.clone());
-        let others = names.zip(before.others).zip(after.others);
         Ok(Measured {
             record: merged.context("no generator thread ran")?,
             usage: before.server.zip(after.server),
-            others: others
-                .map(|((name, before), after)| (name, before, after))
-                .collect(),
+            others: self.pair_other_usages(before.others, after.others),
             usage_result,
         })
+    }
+
+    /// Returns the name, the initial usage and the final usage of each process in `self.others`.
+    /// Both lists are in that order. If either was not measured, it is empty, and so is the result.
+    fn pair_other_usages(
+        &self,
+        before: Vec<Usage>,
+        after: Vec<Usage>,
+    ) -> Vec<(String, Usage, Usage)> {
+        let mut before = before.into_iter();
+        let mut after = after.into_iter();
+        let mut paired = Vec::new();
+        for (name, _pid) in &self.others {
+            if let Some(at_start) = before.next()
+                && let Some(at_end) = after.next()
+            {
+                paired.push((name.clone(), at_start, at_end));
+            }
+        }
+        paired
     }
 
     fn usages(&self) -> Result<Usages> {

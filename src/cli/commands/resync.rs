@@ -59,6 +59,12 @@ struct Report {
     keys: u64,
 }
 
+/// Whether the members have opened the new copy.
+enum NewCopy {
+    Open,
+    Pending { problem: String },
+}
+
 pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let mut members = Members::find(&dialer).await?;
@@ -108,21 +114,7 @@ async fn await_new_copy(dialer: &Dialer) -> Result<()> {
     let mut backoff = Backoff::for_command(OPEN_TIMEOUT);
     loop {
         backoff.pause().await;
-        let problem = match Members::find(dialer).await.map_err(SourceError::from) {
-            Ok(members) => {
-                let mut statuses = members.reached.into_iter().map(|member| member.status);
-                statuses.find_map(|status| match status.record {
-                    Some(record) if !record.is_promoted() && status.stopped.is_empty() => None,
-                    _ => Some(status.errors.join("; ")),
-                })
-            }
-            // The new copy has the source's users, who may differ from those of the old keyspace.
-            // The same login has just worked, so a refusal shows that the new copy is open.
-            Err(error) if error.status().is_some_and(is_refused_login) => None,
-            Err(error) => Some(error.message()),
-        };
-
-        let Some(problem) = problem else {
+        let NewCopy::Pending { problem } = check_new_copy(dialer).await else {
             return Ok(());
         };
         ensure!(
@@ -133,6 +125,31 @@ async fn await_new_copy(dialer: &Dialer) -> Result<()> {
             ))
         );
     }
+}
+
+/// Asks the members once whether they have opened the new copy.
+async fn check_new_copy(dialer: &Dialer) -> NewCopy {
+    let members = match Members::find(dialer).await.map_err(SourceError::from) {
+        Ok(members) => members,
+        // The new copy has the source's users, who may differ from those of the old keyspace.
+        // The same login has just worked, so a refusal shows that the new copy is open.
+        Err(error) if error.status().is_some_and(is_refused_login) => return NewCopy::Open,
+        Err(error) => {
+            let problem = error.message();
+            return NewCopy::Pending { problem };
+        }
+    };
+
+    for member in members.reached {
+        let status = member.status;
+        let is_standby = status.record.is_some_and(|record| !record.is_promoted());
+        let is_following = is_standby && status.stopped.is_empty();
+        if !is_following {
+            let problem = status.errors.join("; ");
+            return NewCopy::Pending { problem };
+        }
+    }
+    NewCopy::Open
 }
 
 fn is_refused_login(status: &Status) -> bool {

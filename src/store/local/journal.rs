@@ -15,6 +15,24 @@
 //! ```
 //!
 //! Integers are little-endian. Only zeros follow the last batch of a file.
+//!
+//! The check keeps track of several commit numbers. In this example, `5.jnl` was lost with commits
+//! 10 and 11, and `6.jnl` has just been read:
+//!
+//! ```text
+//! tables   ... 6  7
+//! 4.jnl        6  7  8  9
+//! 6.jnl                           12  13  (damaged)
+//!                 ^     ^  ^   ^      ^
+//!                 a     b  c   d      e
+//!
+//! a   7  Sequence::flushed           the tables end here
+//! b   9  PreviousFile::last_commit   the previous file ends here
+//! c  10  IntactPart::missing_commit  the first commit that is nowhere
+//! d  11  IntactPart::commit_before   this file continues from here
+//! e  13  IntactPart::last_commit     this file is intact up to here
+//!        Sequence::highest_commit    the greatest of a, b and e
+//! ```
 
 use super::data_dir::DataDir;
 use super::engine::COMMIT_KEY;
@@ -176,10 +194,17 @@ impl Sequence {
         // On replay, the engine skips each batch whose sequence number the tables have reached. If
         // the tables end with commit 7 at sequence number 20, and a flipped bit gives commit 8 the
         // number 5 instead of 21, that commit would be lost without an error.
-        let would_be_lost = self
-            .flushed
-            .is_some_and(|flushed| commit > Some(flushed.commit) && Some(seqno) <= flushed.seqno);
-        self.last_seqno < Some(seqno) && seqno < SEQNO_MAX && !would_be_lost
+        let would_be_lost = self.flushed.is_some_and(|flushed| {
+            // A batch without a commit number is not known to be new.
+            let is_new = commit.is_some_and(|commit| commit > flushed.commit);
+            // If there is no table, the engine skips nothing.
+            let is_skipped = flushed.seqno.is_some_and(|reached| seqno <= reached);
+            is_new && is_skipped
+        });
+
+        // The first batch has no predecessor to exceed.
+        let ascends = self.last_seqno.is_none_or(|last| last < seqno);
+        ascends && seqno < SEQNO_MAX && !would_be_lost
     }
 }
 
@@ -189,7 +214,11 @@ impl PreviousFile<'_> {
     /// the file numbers are not adjacent, a whole file may be missing, which the caller reports.
     fn check_is_continued_by(&self, number: u64, next: &IntactPart) -> Result<(), StoreError> {
         let is_adjacent = next.end > 0 && self.number + 1 == number;
-        if is_adjacent && next.commit_before > Some(self.last_commit) {
+        // If the next file does not begin with a commit number, it cannot show a gap.
+        let has_gap = next
+            .commit_before
+            .is_some_and(|before| before > self.last_commit);
+        if is_adjacent && has_gap {
             return Err(corrupt(self.path, self.end, "its last commits are missing"));
         }
         Ok(())

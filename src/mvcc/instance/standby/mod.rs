@@ -96,7 +96,7 @@ pub(super) struct Standby {
     read_at: Mutex<Instant>,
     /// The newest revision that this server has passed from the source to a client. Serializable
     /// reads wait briefly for the copy to reach it, so that the client sees its own write.
-    shown: AtomicI64,
+    acknowledged_revision: AtomicI64,
 }
 
 impl Standby {
@@ -105,7 +105,7 @@ impl Standby {
             is_promoted: record.is_promoted().into(),
             record: watch::Sender::new(record),
             read_at: Mutex::new(Instant::now()),
-            shown: AtomicI64::new(0),
+            acknowledged_revision: AtomicI64::new(0),
         }
     }
 

@@ -37,6 +37,22 @@ const RECORD_AGE_MAX: Duration = Duration::from_secs(2);
 const ALARM_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
+/// Whether a write is being repeated because the source seems to be fenced.
+#[derive(Clone, Copy)]
+enum WriteState {
+    /// No fence has rejected the write, or it has since waited for the end of the switch.
+    Ready,
+    /// The source has rejected the write as a fence would. `ALARM_TIMEOUT` runs from `since`.
+    Rejected { since: Instant },
+}
+
+/// The outcome of sending a write to the source once.
+struct Attempt {
+    response: Result<Response>,
+    /// Whether the response is an error that a fence causes. A real alarm causes the same error.
+    looks_fenced: bool,
+}
+
 impl Instance {
     /// Waits until a standby's copy is recent enough for a read. The caller must then read as usual:
     /// the source knows nothing of the writes after a promotion.
@@ -60,23 +76,26 @@ impl Instance {
             if is_serializable {
                 // A client that has written through this server expects to read its own write. If
                 // the copy takes too long to get there, a stale result is still allowed.
-                let shown = standby.shown.load(Ordering::Acquire);
-                let copied = self.wait_for_copy(standby, |state| state.revision >= shown);
+                let acknowledged = standby.acknowledged_revision.load(Ordering::Acquire);
+                let copied = self.wait_for_copy(standby, |state| state.revision >= acknowledged);
                 let _ = timeout(OWN_WRITES_TIMEOUT, copied).await;
                 return Ok(());
             }
 
             let is_proxied_client = is_proxy && self.caller != Caller::Server;
-            let limit = if is_proxied_client {
-                PROXY_READ_TIMEOUT
-            } else {
-                READ_TIMEOUT
-            };
-            match timeout(limit, self.synchronize(standby, self.access())).await {
+            if is_proxied_client {
+                let synchronized = self.synchronize(standby, self.access());
+                return match timeout(PROXY_READ_TIMEOUT, synchronized).await {
+                    Ok(Ok(())) => self.check_probe(),
+                    Ok(Err(error)) => Err(error),
+                    Err(_elapsed) => Err(Error::Timeout),
+                };
+            }
+
+            // Any other caller is told only that the copy is behind, whatever the cause.
+            match timeout(READ_TIMEOUT, self.synchronize(standby, self.access())).await {
                 Ok(Ok(())) => self.check_probe(),
-                _ if !is_proxied_client => Err(Error::StandbyBehind),
-                Ok(Err(error)) => Err(error),
-                Err(_elapsed) => Err(Error::Timeout),
+                Ok(Err(_)) | Err(_) => Err(Error::StandbyBehind),
             }
         })
     }
@@ -140,49 +159,26 @@ impl Instance {
     /// the switch and go to whichever cluster is then writable.
     async fn send_or_hold(&self, standby: &Standby, call: &Call) -> Result<Option<Response>> {
         let mut access = self.access();
-        // When the source first rejected the write in the way that a fence does.
-        let mut rejected_at = None;
+        let mut write_state = WriteState::Ready;
         loop {
-            let is_recent = standby.read_at.lock().elapsed() < RECORD_AGE_MAX;
-            let record = if is_recent && rejected_at.is_none() {
-                standby.record()
-            } else {
-                self.newest_record().await
-            };
-
-            // During a switch, a write waits if the fence has rejected it. It also waits if the
-            // fence would not stop it, because the source could then execute it after the last
-            // change was copied. That applies to changes to users, and to a source without a fence.
-            let passes_fence = !record.can_fence() || matches!(call.request, Request::Auth(_));
-            if record.is_switching() && (rejected_at.is_some() || passes_fence) {
-                // The switch explains the rejection, so it does not count towards `ALARM_TIMEOUT`.
-                rejected_at = None;
-                standby.wait_for(|newer| !newer.is_switching()).await;
-            } else if rejected_at.is_some() && !record.is_promoted() {
-                sleep(RETRY_PAUSE).await;
-            }
-
-            // With its own credentials, the standby acts for the client, so it must first authorize
-            // the client by the source's current rules. A compaction waits for the copy too,
-            // because it must not remove revisions that the copy lacks.
-            if access == Access::Own || matches!(call.request, Request::Compact(_)) {
-                self.synchronize(standby, access).await?;
-                self.authorize(call).await?;
-            }
+            write_state = self.wait_before_sending(standby, call, write_state).await;
+            self.synchronize_and_authorize(standby, call, access)
+                .await?;
             if self.standby().is_none() {
                 return Ok(None);
             }
 
-            let response = self.source()?.write(call.request.clone(), access).await;
-            let is_fenced = match response {
-                Err(Error::Corrupt) => true,
-                // The fence of etcd 3.5 begins with a NOSPACE alarm.
-                Err(Error::NoSpace) => self.newest_record().await.may_have_fenced(),
-                _ => false,
-            };
-            if is_fenced {
-                let first_rejected_at = rejected_at.get_or_insert_with(Instant::now);
-                if first_rejected_at.elapsed() < ALARM_TIMEOUT {
+            let Attempt {
+                response,
+                looks_fenced,
+            } = self.send_once(call, access).await?;
+            if looks_fenced {
+                let since = match write_state {
+                    WriteState::Ready => Instant::now(),
+                    WriteState::Rejected { since } => since,
+                };
+                write_state = WriteState::Rejected { since };
+                if since.elapsed() < ALARM_TIMEOUT {
                     continue;
                 }
             }
@@ -193,6 +189,71 @@ impl Instance {
                 response => return self.confirm_write(standby, call, response?).await,
             }
         }
+    }
+
+    /// Holds a write until a switch ends, or pauses before a retry, if either is needed. Returns
+    /// the state of the write after that.
+    async fn wait_before_sending(
+        &self,
+        standby: &Standby,
+        call: &Call,
+        write_state: WriteState,
+    ) -> WriteState {
+        let was_rejected = matches!(write_state, WriteState::Rejected { .. });
+        let is_recent = standby.read_at.lock().elapsed() < RECORD_AGE_MAX;
+        let record = if is_recent && !was_rejected {
+            standby.record()
+        } else {
+            self.newest_record().await
+        };
+
+        // During a switch, a write waits if the fence has rejected it. It also waits if no fence
+        // would stop it, because the source could then execute it after the last change was copied.
+        let source_lacks_fence = !record.can_fence();
+        let is_exempt_from_fence = matches!(call.request, Request::Auth(_));
+        if record.is_switching() && (was_rejected || source_lacks_fence || is_exempt_from_fence) {
+            standby.wait_for(|newer| !newer.is_switching()).await;
+            // The switch explains any rejection, so it does not count towards `ALARM_TIMEOUT`.
+            return WriteState::Ready;
+        }
+
+        if was_rejected && !record.is_promoted() {
+            sleep(RETRY_PAUSE).await;
+        }
+        write_state
+    }
+
+    /// Waits for the copy and checks the client's permissions in it, if the write needs that.
+    ///
+    /// With its own credentials, the standby acts for the client, so it must first authorize the
+    /// client by the source's current rules. A compaction waits for the copy too, because it must
+    /// not remove revisions that the copy lacks.
+    async fn synchronize_and_authorize(
+        &self,
+        standby: &Standby,
+        call: &Call,
+        access: Access,
+    ) -> Result<()> {
+        if access == Access::Own || matches!(call.request, Request::Compact(_)) {
+            self.synchronize(standby, access).await?;
+            self.authorize(call).await?;
+        }
+        Ok(())
+    }
+
+    /// Sends a write to the source, and judges whether a fence may have rejected it.
+    async fn send_once(&self, call: &Call, access: Access) -> Result<Attempt> {
+        let response = self.source()?.write(call.request.clone(), access).await;
+        let looks_fenced = match response {
+            Err(Error::Corrupt) => true,
+            // The fence of etcd 3.5 begins with a NOSPACE alarm.
+            Err(Error::NoSpace) => self.newest_record().await.may_have_fenced(),
+            _ => false,
+        };
+        Ok(Attempt {
+            response,
+            looks_fenced,
+        })
     }
 
     /// Returns the source's response, or `None` if a promotion has made the write ineffective.
@@ -207,7 +268,9 @@ impl Instance {
         response: Response,
     ) -> Result<Option<Response>> {
         let revision = revision_of(&response);
-        standby.shown.fetch_max(revision, Ordering::AcqRel);
+        standby
+            .acknowledged_revision
+            .fetch_max(revision, Ordering::AcqRel);
 
         let is_effective = match call.request {
             // The fence does not stop keep-alives. If the standby was promoted meanwhile, the lease
@@ -223,9 +286,12 @@ impl Instance {
                 }
                 true
             }
-            // Wait until the copy shows the compaction. That may never happen with a source without
-            // a fence, such as kine, which may ignore the request. Nor does it for a compaction at
-            // revision 1, which no read of the source reveals.
+            // The client expects its next read here to see the compaction, so wait until the copy
+            // has it. In two cases that wait might never end, so they are left out:
+            //
+            // - A source without a fence, such as kine, may ignore the request.
+            // - A compaction shows when a read of an earlier revision fails, but there is no
+            //   revision to read before revision 1.
             Request::Compact(compacted @ 2..) if standby.record().can_fence() => {
                 self.wait_for_copy(standby, |state| state.compacted >= compacted)
                     .await;

@@ -7,6 +7,10 @@
 //!
 //! While memory is tight, pages shrink, except for the *preferred* watchers: those of fast clients.
 //! They have a queue of their own.
+//!
+//! Each queue has a *sweep*: a series of reads, one at a time, that goes through the waiting
+//! watchers from the oldest revision to the newest, so that none of them starves. Any further reads
+//! serve the watchers that are closest to the latest revision.
 
 use super::{CATCH_UPS_AT_ONCE, Dispatcher, Phase, Watcher, compacted_response};
 use crate::error::HISTORY_CORRUPT;
@@ -24,6 +28,23 @@ use std::time::Duration;
 const TIGHT_PAGE_BYTES: usize = 8 << 10;
 /// How long a watcher waits if the server had no memory for its events.
 const MEMORY_PAUSE: Duration = Duration::from_millis(200);
+/// The revision in the header of a response that cancels a watcher as compacted. Such a response
+/// reports its revision in `compact_revision` instead.
+const NO_REVISION: i64 = 0;
+
+/// One of the dispatcher's two queues of unsynced watchers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum QueueKind {
+    Preferred,
+    Ordinary,
+}
+
+/// A catch-up read whose watchers have been taken from their queue.
+struct NextRead {
+    cohort: Cohort,
+    page_bytes: usize,
+    is_preferred: bool,
+}
 
 impl Dispatcher {
     /// Marks a watcher as unsynced, and has it catch up from revision `cursor`. It must not be in
@@ -216,38 +237,49 @@ impl Dispatcher {
             watcher.phase = Phase::Compacted;
         }
         let response = compacted_response(unsynced.watch_id, compacted, reason);
-        entry.outbox.push_control(0, response);
+        entry.outbox.push_control(NO_REVISION, response);
     }
 
     /// Starts catch-up reads for queued watchers.
     pub(super) fn start_catch_up_reads(&mut self) {
         while self.catch_ups < CATCH_UPS_AT_ONCE {
-            let newest = self.state.revision;
-            let page_revisions = self.limits.page_revisions;
-            let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
-            let revision_bytes = self.limits.revision_bytes.min(part_bytes);
-
-            // If the preferred queue always went first, it could occupy every read. So it goes
-            // first only while the other queue already has a read of its sweep in progress.
-            let preferred_goes_first = self.behind.is_sweeping;
-            let order = [preferred_goes_first, !preferred_goes_first];
-            let next = order.into_iter().find_map(|is_preferred| {
-                let page_bytes = self.page_bytes(is_preferred);
-                let cohort = self.queue(is_preferred).take_cohort(
-                    newest,
-                    page_revisions,
-                    page_bytes,
-                    revision_bytes,
-                )?;
-                Some((cohort, page_bytes, is_preferred))
-            });
-            let Some((cohort, page_bytes, is_preferred)) = next else {
+            let Some(read) = self.take_next_read() else {
                 return;
             };
-
-            let source = self.page_source(cohort.span.from, page_bytes);
-            self.spawn_catch_up_read(cohort, source, is_preferred);
+            let source = self.page_source(read.cohort.span.from, read.page_bytes);
+            self.spawn_catch_up_read(read.cohort, source, read.is_preferred);
         }
+    }
+
+    /// Takes the watchers for one read from the queue whose turn it is, or else from the other.
+    fn take_next_read(&mut self) -> Option<NextRead> {
+        let newest = self.state.revision;
+        let page_revisions = self.limits.page_revisions;
+        let part_bytes = self.resources.memory.buffer_bytes() / CATCH_UPS_AT_ONCE;
+        let revision_bytes = self.limits.revision_bytes.min(part_bytes);
+
+        // If the preferred queue always went first, it could occupy every read. So it goes first
+        // only while the ordinary queue already has a read of its sweep in progress.
+        let order = if self.behind.is_sweeping {
+            [QueueKind::Preferred, QueueKind::Ordinary]
+        } else {
+            [QueueKind::Ordinary, QueueKind::Preferred]
+        };
+
+        for kind in order {
+            let is_preferred = kind == QueueKind::Preferred;
+            let page_bytes = self.page_bytes(is_preferred);
+            let queue = self.queue(is_preferred);
+            let cohort = queue.take_cohort(newest, page_revisions, page_bytes, revision_bytes);
+            if let Some(cohort) = cohort {
+                return Some(NextRead {
+                    cohort,
+                    page_bytes,
+                    is_preferred,
+                });
+            }
+        }
+        None
     }
 
     /// Returns the page of commits that starts at revision `from` if it is in memory, and otherwise
@@ -280,8 +312,11 @@ impl Dispatcher {
         let memory = self.resources.memory.clone();
         threads.spawn(async move {
             let is_sweep = cohort.is_sweep;
-            let passed = |watchers| inbox.push(Message::Passed(watchers));
-            let (mut watchers, compacted) = cohort.advance(source, &memory, passed).await;
+            // Sends watchers back to be scheduled again, apart from the result of this read.
+            // `advance` does so early for those that match no key of a large revision, so that they
+            // need not wait for its values.
+            let reschedule = |watchers| inbox.push(Message::Passed(watchers));
+            let (mut watchers, compacted) = cohort.advance(source, &memory, reschedule).await;
 
             // An empty outbox refuses events if the server has no memory for them. Its watcher
             // would be scheduled again at once, repeat the same read, and hold back the others
@@ -302,7 +337,7 @@ impl Dispatcher {
             });
             if !starved.is_empty() {
                 tokio::time::sleep(MEMORY_PAUSE).await;
-                passed(starved);
+                reschedule(starved);
             }
         });
     }

@@ -140,7 +140,10 @@ impl GenerationRank {
 /// Orders two survivors, so that the one with the newer history is greater.
 fn compare_recency(survey: &Survey<'_>, one: Peer<'_>, other: Peer<'_>) -> Ordering {
     if one.has_generation_of(other) {
-        return one.last().cmp(&other.last());
+        // As in a Raft election, the term of the last entry decides, and then its index.
+        let (one_term, one_index) = one.last();
+        let (other_term, other_index) = other.last();
+        return one_term.cmp(&other_term).then(one_index.cmp(&other_index));
     }
     GenerationRank::of(survey, one).cmp(&GenerationRank::of(survey, other))
 }
@@ -173,6 +176,14 @@ pub(super) fn lacks(keeper: Peer<'_>, other: Peer<'_>) -> bool {
 /// members that were started from old copies of their disks can elect a leader without them. The
 /// entries are certain to be there only if the log ends in a term that both members have recorded.
 pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
+    if keeper.compare(other) != Relation::Behind {
+        return false;
+    }
+    // No doubt is left if the entries are known to be missing, or the operator has given them up.
+    if lacks(keeper, other) || keeper.abandons(other) {
+        return false;
+    }
+
     let (keeper_last_term, _) = keeper.last();
     let (other_committed_term, _) = other.committed();
     let ends_in_shared_term = keeper.report.history.as_ref().is_some_and(|history| {
@@ -180,8 +191,7 @@ pub(super) fn may_lack(keeper: Peer<'_>, other: Peer<'_>) -> bool {
             && keeper_last_term == history.term()
             && other_committed_term == history.term()
     });
-    keeper.compare(other) == Relation::Behind
-        && !(ends_in_shared_term || lacks(keeper, other) || keeper.abandons(other))
+    !ends_in_shared_term
 }
 
 /// Returns the survivors of the same cluster that have committed entries which `keeper` may lack.
@@ -201,12 +211,23 @@ pub(super) fn newest<'a>(survey: &Survey<'a>) -> Option<Peer<'a>> {
 /// Returns whether the server's member belongs to a cluster that has a quorum.
 pub(super) fn is_in_quorum(survey: &Survey<'_>) -> bool {
     let own = survey.own;
-    // A cluster that an earlier release has forced or restored has no generation of its own, so it
-    // seems to be on the side of the members that it has left behind. A peer that has a leader
-    // therefore counts only if its membership still lists this member.
-    let includes_own =
-        |peer: Peer<'_>| !peer.report.has_leader || peer.cluster.members.contains_key(&own.id());
-    !own.is_out() && (survey.working()).any(|peer| peer.is_on_side_of(own) && includes_own(peer))
+    if own.is_out() {
+        return false;
+    }
+
+    // Suppose that an earlier release has forced or restored a cluster without this member. That
+    // release began no new generation, so the new cluster still seems to be on this member's side.
+    // It has a leader, so this member would seem to be in a quorum, although it was left behind.
+    // The membership tells the difference: a peer with a leader must still list this member.
+    let includes_own = |peer: Peer<'_>| {
+        if peer.report.has_leader {
+            return peer.cluster.members.contains_key(&own.id());
+        }
+        true
+    };
+    survey
+        .working()
+        .any(|peer| peer.is_on_side_of(own) && includes_own(peer))
 }
 
 /// Returns whether any responding server is, or has just been, in contact with one that is silent.
@@ -283,6 +304,8 @@ pub(in crate::server) fn plan<'a>(
     archived: &'a Archived,
 ) -> Result<Plan, Refusal<'a>> {
     let own = survey.own;
+    // Only a survivor can be the newest, and a server without a state is none: it has no log with
+    // which the cluster could continue.
     if !own.has_state() {
         return Err(Refusal::NotNewest);
     }
@@ -407,7 +430,8 @@ fn abandon<'a>(survey: &Survey<'a>, peers: impl Iterator<Item = Peer<'a>>) -> Ve
             let members = peer.cluster.members.keys().copied().collect();
             (members, Abandoned::WHOLE)
         } else {
-            (vec![peer.id()], peer.committed().1)
+            let (_term, committed_index) = peer.committed();
+            (vec![peer.id()], committed_index)
         };
 
         for member in members {
