@@ -1,0 +1,379 @@
+//! `kvtool snapshot restore`.
+
+use crate::bolt::Database;
+use crate::cli::commands::restore_target::{Target, TargetArgs};
+use crate::error::{Error, UsageError};
+use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
+use crate::mvcc::keyspace::clock::now_ms;
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
+use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
+use crate::output::{OutputArgs, progress};
+use crate::server::member;
+use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
+use crate::server::takeover::{check_space_in, hold_stopped};
+use crate::store::raft::bootstrap_in_term;
+use crate::upstream::snapshot::open;
+use anyhow::{Context, Result};
+use aws_lc_rs::digest;
+use clap::Args;
+use serde::Serialize;
+use std::fs::File;
+use std::io::{Read, Seek};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The read buffer size.
+const CHUNK_BYTES: usize = 1 << 20;
+
+/// Restore a snapshot to a new keyspace
+///
+/// The target must be empty: a new data directory, or a new instance on FoundationDB. By default,
+/// the directory becomes a single-member cluster: start it with `kvtool serve` and add other
+/// members. To restore a whole cluster instead, list all members in --initial-cluster and restore
+/// the same file for each of them.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool snapshot restore backup.db --data-dir /var/lib/kvtool --name a \\
+      --bump-revision 1000000000 --mark-compacted \\
+      --initial-advertise-peer-urls http://10.0.0.5:2380 \\
+      --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
+  kvtool snapshot restore backup.db --store fdb --instance prod \\
+      --bump-revision 1000000000 --mark-compacted
+
+Only a move that loses no write, such as that of a stopped etcd, needs no bump:
+  kvtool snapshot restore /var/lib/etcd/member/snap/db --skip-hash-check --data-dir /var/lib/kvtool
+
+JSON and YAML fields:
+  revision, compacted (-1 if never), keys (live keys), changes, leases")]
+pub(super) struct RestoreArgs {
+    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
+    file: PathBuf,
+    /// Accept a file that has no integrity hash
+    ///
+    /// Use this to restore the database file of a stopped etcd.
+    #[arg(long)]
+    skip_hash_check: bool,
+    /// Raise the revision by at least this number
+    ///
+    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
+    /// recoveries. The first start reads that clock, so the printed revision is a minimum. 0 keeps the
+    /// revisions, which is safe only if no client has seen a later one. Requires --mark-compacted.
+    #[arg(long, value_name = "REVISIONS", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX), requires = "mark_compacted")]
+    bump_revision: i64,
+    /// Mark all earlier revisions as compacted
+    ///
+    /// This forces clients to reload their caches. Requires --bump-revision.
+    #[arg(long, requires = "bump_revision")]
+    mark_compacted: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    initial_members: InitialMembersArgs,
+}
+
+#[derive(Debug, Serialize)]
+struct Report {
+    revision: i64,
+    compacted: i64,
+    keys: usize,
+    changes: usize,
+    leases: usize,
+}
+
+/// The Raft cluster that `--initial-cluster` describes, and this member's data directory.
+struct NewCluster {
+    members: InitialMembers,
+    directory: PathBuf,
+}
+
+impl NewCluster {
+    /// Returns `None` without `--initial-cluster`.
+    fn from_flags(backend: &Backend, args: InitialMembersArgs) -> Result<Option<Self>> {
+        let Backend::Raft(directory) = backend else {
+            if args.are_flags() {
+                return Err(UsageError::new("--initial-cluster requires --store raft").into());
+            }
+            return Ok(None);
+        };
+
+        let members = InitialMembers::given(args)?;
+        Ok(members.map(|members| Self {
+            members,
+            directory: directory.clone(),
+        }))
+    }
+
+    /// Makes the restored directory a member. The cluster ID depends on `digest`, so members that
+    /// were restored from different data cannot join each other.
+    async fn bootstrap(self, digest: u64) -> Result<()> {
+        let Self { members, directory } = self;
+        let (id, cluster) = member::bootstrap_from_snapshot(&members, digest);
+
+        // Another restore of this file has the same cluster ID, and some clients ignore a server
+        // whose term is below one that they have seen. So a single member takes its term from the
+        // clock. Several members cannot do that, because they must agree on the term.
+        let term = if cluster.members.len() == 1 {
+            recovery_term()
+        } else {
+            0
+        };
+
+        let bootstrap =
+            move || bootstrap_in_term(&directory, id, cluster, term).map_err(Error::from);
+        let bootstrapped = crate::runtime::task::spawn_blocking(bootstrap).await?;
+        bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
+        Ok(())
+    }
+}
+
+/// Restores a file, unless `interruption` fails first. No signal handler is installed until there
+/// is something to clean up, so earlier signals kill the process.
+///
+/// These rules protect the data:
+///
+/// - A file in etcd's data directory is refused if that etcd is running, or has newer writes.
+/// - Nothing is written without enough space, because a server on the same disk would stop.
+/// - A member of `--initial-cluster` needs a new directory, so that all members start out equal.
+/// - If the copy fails or is interrupted, a store that this command has created is removed.
+/// - The directory is marked as restored only after all other steps have succeeded.
+pub(super) async fn restore_file(
+    args: RestoreArgs,
+    interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
+) -> Result<()> {
+    // The lock keeps the etcd that owns the file from starting until the restore ends.
+    let _etcd_lock = if args.skip_hash_check {
+        hold_stopped(&args.file)?
+    } else {
+        None
+    };
+    let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
+    let database = Arc::new(database);
+
+    let (backend, instance) = args.target.backend()?;
+    let cluster = NewCluster::from_flags(&backend, args.initial_members)?;
+    let target = open_target(backend, instance.clone(), &database, bytes).await?;
+    if let Some(cluster) = &cluster
+        && !target.is_new
+    {
+        return Err(UsageError::new(format!(
+            "{} is not empty, but all members of a cluster must start with the same data: \
+             use a new data directory",
+            cluster.directory.display()
+        ))
+        .into());
+    }
+
+    let bump = Bump {
+        by: args.bump_revision,
+        mark_compacted: args.mark_compacted,
+    };
+    let restore = async {
+        // This call discards any partial copy that an interrupted restore has left. That frees
+        // space, so an existing directory is checked only afterwards.
+        has_copy(&target.store, &instance).await?;
+        if let Some(path) = &target.directory {
+            check_space_in(path, &database, bytes).await?;
+        }
+
+        let restored = target.restore(database.clone(), bump).await?;
+        let digest = if cluster.is_some() {
+            Some(digest_of(file, bump, instance).await?)
+        } else {
+            None
+        };
+        anyhow::Ok((restored, digest))
+    };
+    let restored = tokio::select! {
+        biased;
+        result = interruption => result,
+        restored = restore => restored.context("nothing was restored"),
+    };
+
+    // The store is closed in any case, but an error of the restore is reported first.
+    let closed = target.close(restored.is_ok()).await;
+    let (restored, digest) = restored?;
+    closed?;
+
+    if let Some((cluster, digest)) = cluster.zip(digest) {
+        cluster.bootstrap(digest).await?;
+    }
+    target.mark_restored()?;
+
+    print_restored(&args.output, &restored, bump)
+}
+
+/// Opens the target. A new directory is created only if its disk has space for `database`.
+async fn open_target(
+    backend: Backend,
+    instance: String,
+    database: &Arc<Database>,
+    file_bytes: u64,
+) -> Result<Target> {
+    if let Some(path) = backend.directory()
+        && !path.exists()
+    {
+        let space = check_space_in(path, database, file_bytes).await;
+        space.context("nothing was restored")?;
+    }
+    Target::open(backend, instance).await
+}
+
+fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Result<()> {
+    if bump.by > 0
+        && let Some(warning) = clock_warning(restored.revision, now_ms())
+    {
+        progress::warn(warning);
+    }
+
+    let report = Report {
+        revision: restored.revision,
+        compacted: restored.compacted,
+        keys: restored.keys,
+        changes: restored.changes,
+        leases: restored.leases,
+    };
+    let raised = match bump.by {
+        0 => "",
+        _ => ", which the first start may raise further",
+    };
+    output.print(&report, |report| {
+        format!(
+            "restored {} keys with {} changes and {} leases, up to revision {}{raised}",
+            report.keys, report.changes, report.leases, report.revision
+        )
+    })
+}
+
+/// Returns a digest of the file and the flags that affect the restored data. The file is read on a
+/// blocking thread, so that an interrupt does not wait for it.
+async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> {
+    let digest_task = crate::runtime::task::spawn_blocking(move || -> Result<u64> {
+        file.rewind()?;
+        let mut hash = digest::Context::new(&digest::SHA256);
+        let mut chunk = vec![0; CHUNK_BYTES];
+        loop {
+            match file.read(&mut chunk)? {
+                0 => break,
+                length => hash.update(&chunk[..length]),
+            }
+        }
+
+        hash.update(&bump.by.to_be_bytes());
+        // kvtool 0.4.0 stores no record of a bump, so it restores other data from the same file and
+        // flags. Its members must not join members that this release has restored. A bump therefore
+        // adds one to this byte, which changes the digest and with it the cluster ID.
+        hash.update(&[u8::from(bump.mark_compacted) + u8::from(bump.by > 0)]);
+        hash.update(instance.as_bytes());
+        // Releases that store values differently restore different records from the same file.
+        hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());
+        hash.update(&COMPRESSED_FORMAT.to_be_bytes());
+
+        let hash = hash.finish();
+        let first = hash.as_ref().iter().take(8);
+        Ok(first.fold(0, |number, byte| number << 8 | u64::from(*byte)))
+    });
+    digest_task.await?
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::bolt::Writer;
+    use crate::cli::commands::snapshot::SnapshotArgs;
+    use crate::error::Interrupted;
+    use clap::FromArgMatches;
+    use futures_util::FutureExt;
+    use std::fs;
+    use std::future::{pending, ready};
+    use std::sync::mpsc;
+
+    #[test]
+    fn a_bump_leaves_room_for_further_revisions() {
+        let restore = |by: i64| {
+            let bump = format!("--bump-revision={by}");
+            let command = SnapshotArgs::augment_args(clap::Command::new("snapshot"));
+            command.try_get_matches_from(["snapshot", "restore", "a", "--mark-compacted", &bump])
+        };
+        assert!(restore(1_000_000_000).is_ok());
+        assert!(restore(i64::MAX).is_err());
+    }
+
+    /// A failed or interrupted restore may have filled a server's disk.
+    #[tokio::test]
+    async fn failed_restore_removes_its_partial_data() {
+        let directory = tempfile::tempdir().unwrap();
+        let [file, data] = ["db", "data"].map(|name| directory.path().join(name));
+        let mut writer = Writer::new(File::create(&file).unwrap()).unwrap();
+        writer.bucket("key").unwrap();
+        writer.put(b"no revision".to_vec(), Vec::new()).unwrap();
+        writer.bucket("meta").unwrap();
+        writer.finish().unwrap();
+        for (interruption, expected) in [
+            (pending().boxed(), "invalid revision"),
+            (ready(Err(Interrupted.into())).boxed(), "interrupted"),
+            (pending().boxed(), "invalid revision"),
+        ] {
+            let command = RestoreArgs::augment_args(clap::Command::new("restore"));
+            let [file, path] = [&file, &data].map(|path| path.to_str().unwrap());
+            let args = ["restore", "--skip-hash-check", file, "--data-dir", path];
+            let matches = command.try_get_matches_from(args).unwrap();
+            let args = RestoreArgs::from_arg_matches(&matches).unwrap();
+            let restored = restore_file(args, interruption).await;
+            let message = format!("{:#}", restored.unwrap_err());
+            assert!(message.contains(expected), "{message}");
+            assert!(!data.join("data").exists());
+        }
+    }
+
+    /// Otherwise an interrupt would go unnoticed until the whole file is read.
+    #[test]
+    fn restore_can_be_interrupted_while_computing_the_digest() {
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let runtime = runtime.max_blocking_threads(1).build().unwrap();
+        let (done, waits) = mpsc::channel::<()>();
+        runtime.block_on(async move {
+            // Occupy the only blocking thread until `done` is dropped.
+            crate::runtime::task::spawn_blocking(move || waits.recv());
+            let file = tempfile::tempfile().unwrap();
+            let digest = digest_of(file, Bump::default(), "a".to_owned());
+            assert!(digest.now_or_never().is_none());
+            drop(done);
+        });
+    }
+
+    async fn digest(file: &File, instance: &str) -> u64 {
+        let file = file.try_clone().unwrap();
+        let digest = digest_of(file, Bump::default(), instance.to_owned());
+        digest.await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn digest_depends_on_the_instance_name() {
+        let file = tempfile::tempfile().unwrap();
+        let first = digest(&file, "a").await;
+        assert_eq!(digest(&file, "a").await, first);
+        assert_ne!(digest(&file, "b").await, first);
+    }
+
+    #[tokio::test]
+    async fn digest_uses_the_opened_file_even_if_the_path_is_replaced() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, new) = (directory.path().join("db"), directory.path().join("new"));
+        let save = |bucket| {
+            let mut writer = Writer::new(File::create(&new).unwrap()).unwrap();
+            writer.bucket(bucket).unwrap();
+            writer.finish().unwrap();
+            fs::rename(&new, &path).unwrap();
+            open(&path, true).unwrap().2
+        };
+        let restored = save("a");
+        let before = digest(&restored, "a").await;
+        let newer = save("b");
+        assert_eq!(digest(&restored, "a").await, before);
+        assert_ne!(digest(&newer, "a").await, before);
+    }
+}

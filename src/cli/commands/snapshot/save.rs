@@ -1,0 +1,294 @@
+//! `kvtool snapshot save`.
+
+use super::{create_output, etcd_quota, note_quota, stopped};
+use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
+use crate::client::endpoint::ClientArgs;
+use crate::client::{Client, Dialer, ServerKind, survey, tenant};
+use crate::error::UsageError;
+use crate::output::encoding::shell_word;
+use crate::output::{OutputArgs, progress};
+use crate::source::EndpointsFlag;
+use crate::upstream::snapshot::download;
+use crate::upstream::tenants::{MANIFEST, Manifest, list_available, path_of, warn_of_others};
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use serde::Serialize;
+use std::fs::{DirBuilder, File};
+use std::io::Write;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+/// Save a snapshot of a server or of its data directory
+///
+/// A member without a quorum gives its own copy of the data, with a warning.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool snapshot save backup.db
+  kvtool snapshot save backup.db.gz --endpoints http://10.0.0.5:2379
+  kvtool snapshot save backups/monday --all-tenants
+  kvtool snapshot save last.db --data-dir /var/lib/kvtool
+
+JSON and YAML fields:
+  file, total_size (bytes), etcd_quota_bytes (the least --quota-backend-bytes to give an etcd
+  that is restored from it), warning (only if the snapshot may lack the latest writes)
+  With --all-tenants: tenants (each with name, error and the fields above)")]
+pub(super) struct SaveArgs {
+    /// Output file, created only when the snapshot is complete
+    ///
+    /// A name that ends in .gz or .zst gets a compressed file, which etcdutl cannot read directly.
+    /// With --all-tenants, this is a directory. It gets a snapshot of each instance, and their limits.
+    file: PathBuf,
+    /// Read the data directory of a stopped kvtool
+    ///
+    /// The snapshot includes the committed writes that are only in the log. The directory is not
+    /// modified. Its logs are copied to TMPDIR while they are read.
+    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, conflicts_with = "all_tenants")]
+    data_dir: Option<PathBuf>,
+    /// Instance to read in --data-dir [default: `default`, or the only one]
+    #[arg(long, value_name = "NAME", requires = "data_dir")]
+    instance: Option<String>,
+    #[command(flatten)]
+    endpoints_flag: EndpointsFlag,
+    #[command(flatten)]
+    all: AllTenantsArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+#[derive(Debug, Serialize)]
+struct Saved {
+    file: String,
+    total_size: u64,
+    etcd_quota_bytes: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
+}
+
+fn draw_saved(saved: &Saved) -> String {
+    format!("saved {}", saved.file)
+}
+
+pub(super) async fn save(args: &SaveArgs) -> Result<()> {
+    if let Some(directory) = &args.data_dir {
+        return save_data_dir(args, directory).await;
+    }
+    if args.all.is_set()? {
+        return save_all_tenants(args).await;
+    }
+
+    let saved = save_from_server(&args.file, &args.client).await?;
+    args.output.print(&saved, draw_saved)
+}
+
+async fn save_data_dir(args: &SaveArgs, directory: &Path) -> Result<()> {
+    if args.endpoints_flag.0 || tenant::selected().is_some() {
+        bail!(UsageError::new(
+            "--data-dir conflicts with --endpoints and --tenant: give one source"
+        ));
+    }
+
+    let write = async |file| {
+        stopped::save(directory, args.instance.as_deref(), file)
+            .await
+            .with_context(|| format!("{} was not saved", args.file.display()))
+    };
+    let saved = save_with(&args.file, write).await?;
+
+    note_quota(saved.etcd_quota_bytes);
+    args.output.print(&saved, draw_saved)
+}
+
+/// Saves a manifest, and a snapshot of each instance that it lists.
+///
+/// The directory must be new or empty, so that the snapshots of two runs do not get mixed.
+async fn save_all_tenants(args: &SaveArgs) -> Result<()> {
+    let manifest = Manifest::of(&list_available(&Client::connect(&args.client).await?).await?);
+
+    let directory = &args.file;
+    let shown = directory.display();
+    if directory.exists() && !is_empty_directory(directory) {
+        bail!(UsageError::new(format!(
+            "{shown} is not a new or empty directory: choose another one"
+        )));
+    }
+    write_manifest(directory, &manifest).with_context(|| format!("cannot write {shown}"))?;
+
+    let save_one = async |name: &str| {
+        let file = directory.join(path_of(name) + ".db");
+        let saved = save_from_server(&file, &args.client).await?;
+        Ok((saved, Ok(())))
+    };
+    all_tenants::each(&manifest, &args.output, draw_saved, save_one).await
+}
+
+fn is_empty_directory(path: &Path) -> bool {
+    path.read_dir()
+        .is_ok_and(|mut entries| entries.next().is_none())
+}
+
+/// Creates the directories for the snapshots of all tenants, and writes the manifest.
+fn write_manifest(directory: &Path, manifest: &Manifest) -> Result<()> {
+    DirBuilder::new()
+        .recursive(true)
+        .mode(0o700)
+        .create(directory.join(path_of("")))?;
+
+    let mut file = File::create(directory.join(MANIFEST))?;
+    file.write_all(manifest.encode()?.as_bytes())?;
+    Ok(file.sync_all()?)
+}
+
+async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
+    let shown = output.display();
+
+    // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
+    // So the dialer, which shows that prompt, is created before the file.
+    let dialer = Dialer::new(client)?;
+
+    let write = async |file: File| {
+        let client = dialer.connect().await?;
+        warn_of_others(&dialer, &client, true).await?;
+        let saved = download(&client, file.try_clone()?, crate::store::disk::check_fit).await;
+        let server_warning = saved.with_context(|| format!("{shown} was not saved"))?;
+
+        // The snapshot is complete, so it is kept even if the server no longer responds.
+        let Ok(server) = survey::Reached::over(client).await else {
+            return Ok(server_warning);
+        };
+
+        // This command often runs as a scheduled job, which should print no routine notes. So the
+        // quota is mentioned only if the snapshot of a kvtool server exceeds that server's quota,
+        // because an etcd with the same setting would then refuse writes after a restore.
+        let bytes = file.metadata()?.len();
+        let quota = server.status.db_size_quota;
+        let exceeds_quota = quota > 0 && quota < bytes as i64;
+        if exceeds_quota && !server.client.lacks_kvtool_services().await {
+            note_quota(etcd_quota(bytes));
+        }
+
+        Ok(warn_if_outdated(&dialer, &server, server_warning).await)
+    };
+    save_with(output, write).await
+}
+
+/// Returns the warning for a snapshot of `server` that may lack the latest writes.
+///
+/// The first of these that exists is chosen:
+///
+/// 1. A warning that names a member with newer data.
+/// 2. The warning that the server has sent with the snapshot, which is not printed again.
+/// 3. A reason from the server's status.
+async fn warn_if_outdated(
+    dialer: &Dialer,
+    server: &survey::Reached,
+    server_warning: Option<String>,
+) -> Option<String> {
+    if let Some(newer) = Box::pin(survey::newer_than(dialer, server)).await {
+        let warning = format!(
+            "the snapshot lacks the latest writes: another member has revision {}, so save one \
+             with --endpoints {}",
+            newer.revision(),
+            shell_word(newer.client.url())
+        );
+        progress::warn(&warning);
+        return Some(warning);
+    }
+
+    if server_warning.is_some() {
+        return server_warning;
+    }
+
+    let reason = why_outdated(server).await?;
+    let warning = format!("the snapshot may lack the latest writes, because {reason}");
+    progress::warn(&warning);
+    Some(warning)
+}
+
+/// Returns why the data of a server that has sent no warning may be old.
+async fn why_outdated(server: &survey::Reached) -> Option<&'static str> {
+    let needs_leader = ServerKind::from_cluster_id(server.id.cluster) != Some(ServerKind::Kine);
+    if needs_leader && server.role() == survey::Role::Leaderless {
+        return Some("the member has no leader");
+    }
+    if server.alarms().any(|alarm| alarm == "CORRUPT") {
+        return Some("the CORRUPT alarm is active, as it is after a switch to a standby");
+    }
+
+    let standby = server.client.standby_status().await.ok()??;
+    let is_failing = !standby.errors.is_empty() && !standby.record?.is_promoted();
+    is_failing.then_some("the standby has an error, which `kvtool status` shows")
+}
+
+/// Creates `output` from what `write` puts into a temporary file. `write` may return a warning.
+///
+/// An existing file is replaced only in the last step, so it survives a failure to write or to
+/// compress the new one.
+async fn save_with(
+    output: &Path,
+    write: impl AsyncFnOnce(File) -> Result<Option<String>>,
+) -> Result<Saved> {
+    let shown = output.display();
+    let (mut file, path) = create_output(output)?;
+    let warning = write(file.reopen()?).await?;
+    let etcd_quota_bytes = etcd_quota(file.as_file().metadata()?.len());
+
+    if let Some(compression) = Compression::for_file(output) {
+        let plain = file.reopen()?;
+        file = create_output(output)?.0;
+        let compressed = file.reopen()?;
+        let compress_task = crate::runtime::task::spawn_blocking(move || {
+            compress(&plain, &compressed, compression)
+        });
+        compress_task
+            .await?
+            .with_context(|| format!("cannot compress {shown}"))?;
+    }
+
+    file.persist(&path)
+        .with_context(|| format!("cannot write {shown}"))?;
+    Ok(Saved {
+        file: shown.to_string(),
+        total_size: path.metadata()?.len(),
+        etcd_quota_bytes,
+        warning,
+    })
+}
+
+#[derive(Clone, Copy)]
+enum Compression {
+    Gzip,
+    Zstd,
+}
+
+impl Compression {
+    /// Returns the compression that the name of a file asks for.
+    fn for_file(path: &Path) -> Option<Self> {
+        match path.extension()?.to_str()? {
+            "gz" => Some(Self::Gzip),
+            "zst" => Some(Self::Zstd),
+            _ => None,
+        }
+    }
+}
+
+/// Compresses a file. This blocks.
+fn compress(plain: &File, compressed: &File, compression: Compression) -> std::io::Result<()> {
+    let bar = progress::sized("compressing");
+    let bytes = plain.metadata()?.len();
+    crate::store::disk::check_fit(&rustix::fs::fstatvfs(compressed)?, bytes)?;
+    bar.set_length(bytes);
+
+    match compression {
+        Compression::Gzip => {
+            let mut encoder =
+                flate2::write::GzEncoder::new(compressed, flate2::Compression::default());
+            std::io::copy(&mut bar.wrap_read(plain), &mut encoder)?;
+            encoder.finish()?;
+        }
+        Compression::Zstd => zstd::stream::copy_encode(bar.wrap_read(plain), compressed, 0)?,
+    }
+    compressed.sync_all()
+}

@@ -1,0 +1,96 @@
+//! `kvtool snapshot status`.
+
+use super::{etcd_quota, note_quota};
+use crate::bolt::BoltError;
+use crate::error::Error;
+use crate::output::OutputArgs;
+use crate::pb::mvccpb::KeyValue;
+use crate::upstream::snapshot::open;
+use anyhow::Result;
+use clap::Args;
+use prost::Message;
+use serde::Serialize;
+use std::collections::HashSet;
+use std::path::PathBuf;
+
+/// Show the hash, revision and size of a snapshot
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool snapshot status backup.db -o json
+
+JSON and YAML fields:
+  hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
+  total_size (bytes), version (storage version), etcd_quota_bytes (the least
+  --quota-backend-bytes to give an etcd that is restored from it)")]
+pub(super) struct StatusArgs {
+    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
+    file: PathBuf,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Debug, Serialize)]
+struct Status {
+    hash: u32,
+    revision: i64,
+    total_keys: usize,
+    total_size: u64,
+    version: String,
+    etcd_quota_bytes: u64,
+}
+
+pub(super) fn status(args: &StatusArgs) -> Result<()> {
+    let (database, bytes, _) = open(&args.file, true)?;
+    let mut status = Status {
+        hash: 0,
+        revision: 0,
+        total_keys: 0,
+        total_size: bytes,
+        etcd_quota_bytes: etcd_quota(bytes),
+        version: String::new(),
+    };
+
+    // The bucket `key` is the history, sorted by revision. So its last record has the snapshot's
+    // revision, and replaying its puts and deletions leaves the live keys.
+    let mut live = HashSet::new();
+    for name in database.buckets().map_err(Error::from)? {
+        status.hash = crc32c::crc32c_append(status.hash, name.as_bytes());
+        let Some(bucket) = database.bucket(&name).map_err(Error::from)? else {
+            continue;
+        };
+
+        let walked = bucket.walk(|key, value, _| {
+            status.hash = crc32c::crc32c_append(status.hash, key);
+            status.hash = crc32c::crc32c_append(status.hash, value);
+            if name == "meta" && key == b"storageVersion" {
+                status.version = String::from_utf8_lossy(value).into_owned();
+            }
+            if name == "key" {
+                let main = key.first_chunk().ok_or(BoltError::Damaged("a revision"))?;
+                status.revision = i64::from_be_bytes(*main);
+
+                let stored = KeyValue::decode(value);
+                let stored = stored.map_err(|_| BoltError::Damaged("a key and its value"))?;
+                // etcd marks a deletion with a `t` after the 17 bytes of its revision.
+                let is_tombstone = key.ends_with(b"t") && key.len() == 18;
+                if is_tombstone {
+                    live.remove(&stored.key);
+                } else {
+                    live.insert(stored.key);
+                }
+            }
+            Ok::<_, BoltError>(())
+        });
+        walked.map_err(Error::from)?;
+    }
+    status.total_keys = live.len();
+
+    args.output.print(&status, |status| {
+        note_quota(status.etcd_quota_bytes);
+        format!(
+            "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}",
+            status.hash, status.revision, status.total_keys, status.total_size, status.version,
+        )
+    })
+}
