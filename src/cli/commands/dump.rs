@@ -5,7 +5,7 @@ use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX};
 use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
-use crate::output::encoding::Encoding;
+use crate::output::encoding::{Encoding, shell_bytes};
 use crate::output::objects::ObjectArgs;
 use crate::output::progress;
 use crate::output::records::{Printer, RecordFormat};
@@ -14,7 +14,9 @@ use crate::source::{HashCheck, Query, Source, SourceArgs, Values};
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
 use std::collections::{BTreeSet, HashMap};
+use std::ffi::OsString;
 use std::io::{self, BufWriter};
+use std::os::unix::ffi::OsStrExt;
 
 /// The size of the output buffer.
 const BUFFER_BYTES: usize = 256 << 10;
@@ -49,17 +51,17 @@ Record fields:
 revision and records. With --decode, -o yaml prints the objects themselves, as kubectl does.")]
 pub struct DumpArgs {
     /// Dump only this key
-    #[arg(value_name = "KEY", conflicts_with_all = ["prefix", "from", "to"])]
-    single_key: Option<String>,
-    /// Dump only keys with this prefix [default: all keys]
+    #[arg(value_name = "KEY", conflicts_with_all = ["from", "to"])]
+    single_key: Option<OsString>,
+    /// Dump only keys that begin with TEXT, or with KEY [default: all keys]
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["from", "to"])]
-    prefix: Option<String>,
+    prefix: Option<Option<OsString>>,
     /// Start of the range (inclusive)
     #[arg(long, value_name = "KEY")]
-    from: Option<String>,
+    from: Option<OsString>,
     /// End of the range (exclusive)
     #[arg(long, value_name = "KEY")]
-    to: Option<String>,
+    to: Option<OsString>,
     #[command(flatten)]
     namespace: NamespaceArgs,
     /// Revision to read [default: the current revision]
@@ -107,29 +109,35 @@ enum Decode {
 }
 
 impl DumpArgs {
-    fn range(&self) -> Result<KeyRange> {
-        if let Some(key) = &self.single_key {
-            if key.is_empty() {
-                return Err(UsageError::new("the key is empty: omit it to dump all keys").into());
+    fn range(&self) -> Result<KeyRange, UsageError> {
+        let problem = match (&self.single_key, &self.prefix) {
+            (None, None) => return self.range_between_flags(),
+            // The second form is that of `get`, as in `dump /app/ --prefix`.
+            (None, Some(Some(prefix))) | (Some(prefix), Some(None)) => {
+                return Ok(KeyRange::prefix(prefix.as_bytes()));
             }
-            return Ok(KeyRange::between(
-                key.as_bytes(),
-                &successor(key.as_bytes()),
-            ));
-        }
-        if let Some(prefix) = &self.prefix {
-            return Ok(KeyRange::prefix(prefix.as_bytes()));
-        }
+            (Some(key), None) if !key.is_empty() => {
+                let key = key.as_bytes();
+                return Ok(KeyRange::between(key, &successor(key)));
+            }
+            (Some(_), None) => "the key is empty: omit it to dump all keys",
+            (None, Some(None)) => "--prefix needs a prefix, as in --prefix /app/",
+            (Some(_), Some(Some(_))) => "there are both a key and a prefix: give only one of them",
+        };
+        Err(UsageError::new(problem))
+    }
 
-        let from = self.from.as_deref().unwrap_or_default();
-        let to = self.to.as_deref().unwrap_or_default();
+    fn range_between_flags(&self) -> Result<KeyRange, UsageError> {
+        let from = self.from.as_deref().unwrap_or_default().as_bytes();
+        let to = self.to.as_deref().unwrap_or_default().as_bytes();
         if !to.is_empty() && from >= to {
             return Err(UsageError::new(format!(
-                "the range is empty: --from {from} must sort before --to {to}"
-            ))
-            .into());
+                "the range is empty: --from {} must sort before --to {}",
+                shell_bytes(from),
+                shell_bytes(to)
+            )));
         }
-        Ok(KeyRange::between(from.as_bytes(), to.as_bytes()))
+        Ok(KeyRange::between(from, to))
     }
 }
 

@@ -168,3 +168,28 @@ async fn closed_stdout_is_not_an_error() {
         assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{format}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_prefix_may_be_given_as_to_get_and_may_be_any_bytes() {
+    use crate::support::keyspace::put;
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt;
+
+    let keyspace = Keyspace::new(&crate::support::server::Program::Kvtool).await;
+    for key in [&b"/app/a"[..], b"/app/b", b"/other", b"\xffa"] {
+        put(&keyspace.client, key, "v").await;
+    }
+
+    let dump = keyspace.run(&["dump", "/app/", "--prefix"]);
+    assert_eq!(keys(&dump), ["/app/a", "/app/b"]);
+    // An unset shell variable must not select all keys.
+    assert_eq!(keyspace.fail(&["dump", "--prefix"]).0, 2);
+    assert_eq!(keyspace.fail(&["dump", "a", "--prefix", "b"]).0, 2);
+
+    for selection in [&b"--prefix=\xff"[..], b"--from=\xff", b"\xffa"] {
+        let mut dump = keyspace.command(&["dump", "--encoding=hex"]);
+        dump.arg(OsStr::from_bytes(selection));
+        let record: serde_json::Value = serde_json::from_str(&super::succeeded(dump)).unwrap();
+        assert_eq!(record["key_hex"], "ff61");
+    }
+}

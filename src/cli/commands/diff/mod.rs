@@ -27,6 +27,8 @@ use clap::Args;
 use report::{Origin, Report};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
+use std::ffi::OsString;
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
 /// Show the keys that differ between two sources or revisions
@@ -67,7 +69,7 @@ pub struct DiffArgs {
         default_value = "",
         hide_default_value = true
     )]
-    prefix: String,
+    prefix: OsString,
     #[command(flatten)]
     namespace: NamespaceArgs,
     /// Revision of a side without @REVISION [default: its latest]
