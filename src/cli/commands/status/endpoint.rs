@@ -1,0 +1,176 @@
+//! Queries one endpoint for its status.
+
+use super::row::{Compression, EndpointStatus, FoundationDb, RaftMember, Row, Standby};
+use crate::cli::commands::tenant_load::alarm_texts;
+use crate::client::endpoint::Endpoint;
+use crate::client::errors::{error_message, status_message};
+use crate::client::survey::{self, Identity, Problem};
+use crate::client::{Client, Dialer, ServerKind, kine};
+use crate::output::round;
+use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
+use crate::upstream::tenants::{list_with_reserved, some_of};
+use anyhow::{Context, Result, ensure};
+use std::time::{Duration, Instant};
+use tokio::time::timeout;
+use tonic::{Code, Status};
+
+/// How long the list of tenants may take, which reads the store for each.
+const TENANTS_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) async fn query_row(
+    dialer: &Dialer,
+    endpoint: &Endpoint,
+    list: &MemberListResponse,
+) -> Row {
+    let mut foundationdb = None;
+    let fetched = match dialer.connect_to(endpoint).await {
+        Ok(client) => fetch_status(client, list, &mut foundationdb).await,
+        Err(error) => Err(error),
+    };
+    row_of(endpoint.url(), fetched, foundationdb)
+}
+
+pub(super) fn row_of(
+    url: &str,
+    fetched: Result<EndpointStatus>,
+    foundationdb: Option<FoundationDb>,
+) -> Row {
+    let message = |error: &anyhow::Error| match error.downcast_ref::<Status>() {
+        Some(status) => status_message(status),
+        None => error.to_string(),
+    };
+    Row {
+        endpoint: url.to_owned(),
+        error: fetched.as_ref().err().map(message),
+        status: fetched.ok(),
+        foundationdb,
+    }
+}
+
+/// Sets `foundationdb` even if the endpoint has no status, because those figures may show why.
+async fn fetch_status(
+    mut client: Client,
+    list: &MemberListResponse,
+    foundationdb: &mut Option<FoundationDb>,
+) -> Result<EndpointStatus> {
+    let started = Instant::now();
+    let response = client.status().await;
+    if matches!(&response, Err(error) if error.code() == Code::Unavailable) {
+        *foundationdb = FoundationDb::fetch(&client).await;
+    }
+    let (mut status, summary) = response?;
+    let latency = started.elapsed();
+
+    // If the member list has this URL, the response must come from a member that advertises it.
+    let advertisers = survey::advertisers(list, client.url());
+    let is_expected = advertisers.is_empty() || advertisers.contains(&Identity::of(status.header));
+    ensure!(is_expected, Problem::OtherServer(client.url().to_owned()));
+    kine::correct_status(&mut client, &mut status).await?;
+    let header = status.header.unwrap_or_default();
+
+    // A learner cannot list alarms or tenants, and without a leader the requests would be slow to
+    // fail.
+    let can_list = !status.is_learner && status.leader != 0;
+    let mut alarms = Vec::new();
+    if can_list {
+        match alarms_of(&mut client, header.member_id).await {
+            Ok(names) => alarms = names,
+            // The status itself is still valid.
+            Err(error) => {
+                let error = format!("cannot list alarms: {}", status_message(&error));
+                status.errors.push(error);
+            }
+        }
+    }
+
+    // Only kvtool responds to this request, so it also shows the kind of server. Other servers are
+    // spared the requests for FoundationDB and compression.
+    let mut standby = client.standby_status().await.ok().flatten();
+    let server_kind = ServerKind::from_standby_status(standby.as_ref());
+    *foundationdb = if server_kind == Some(ServerKind::Kvtool) {
+        FoundationDb::fetch(&client).await
+    } else {
+        None
+    };
+    if let Some(store) = foundationdb.as_ref() {
+        status.errors.extend(store.errors());
+    }
+    if let Some(standby) = &mut standby {
+        status.errors.append(&mut standby.errors);
+    }
+
+    let is_readable =
+        status.leader != 0 && foundationdb.as_ref().is_none_or(|store| store.available);
+    let compression = if server_kind == Some(ServerKind::Kvtool) && is_readable {
+        Compression::fetch(&client).await
+    } else {
+        None
+    };
+    let tenant_warnings = if can_list {
+        tenant_warnings(&client).await
+    } else {
+        None
+    };
+
+    Ok(EndpointStatus {
+        tenant_warnings,
+        member: summary.map(|summary| RaftMember {
+            generation: format!("{:x}", summary.generation.id),
+            warnings: summary.warnings,
+            site: summary.site,
+        }),
+        standby: standby.and_then(Standby::of),
+        compression,
+        member_id: format!("{:x}", header.member_id),
+        cluster_id: format!("{:x}", header.cluster_id),
+        version: status.version,
+        db_size_bytes: status.db_size.max(0) as u64,
+        db_size_in_use_bytes: status.db_size_in_use.max(0) as u64,
+        leader: status.leader != 0 && status.leader == header.member_id,
+        learner: status.is_learner,
+        raft_term: status.raft_term,
+        raft_index: status.raft_index,
+        raft_applied_index: status.raft_applied_index,
+        revision: header.revision,
+        alarms,
+        errors: status.errors,
+        latency_ms: round(latency.as_secs_f64() * 1e3, 3),
+    })
+}
+
+/// Returns the names of the alarms that apply to a member.
+async fn alarms_of(client: &mut Client, member_id: u64) -> Result<Vec<String>, Status> {
+    let request = client.request(AlarmRequest::default());
+    let alarms = client.maintenance.alarm(request).await?.into_inner().alarms;
+
+    // An alarm for member 0 may apply to any member.
+    let applicable = alarms
+        .iter()
+        .filter(|alarm| [0, member_id].contains(&alarm.member_id));
+    Ok(applicable.map(|alarm| alarm_name(alarm.alarm)).collect())
+}
+
+/// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
+async fn tenant_warnings(client: &Client) -> Option<Vec<String>> {
+    let selection = client.selection().await.ok()??;
+    if !selection.is_operator {
+        return None;
+    }
+
+    let listed = timeout(TENANTS_TIMEOUT, list_with_reserved(client)).await;
+    let (listed, reserved) = match listed.context("cannot list the instances").flatten() {
+        Ok(lists) => lists,
+        Err(error) => return Some(vec![error_message(&error)]),
+    };
+
+    let alarms = listed.tenants.iter().flat_map(alarm_texts);
+    let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
+    Some(alarms.chain(reserved.iter().map(waits)).collect())
+}
+
+fn alarm_name(alarm: i32) -> String {
+    AlarmType::try_from(alarm).map_or_else(
+        |_| alarm.to_string(),
+        |alarm| alarm.as_str_name().to_owned(),
+    )
+}

@@ -1,0 +1,157 @@
+//! `kvtool status`: reports the status of each endpoint.
+//!
+//! Each endpoint gives one `Row`. A row without a status is unreachable, which always fails the
+//! command. A row whose status has errors is unhealthy, which fails only `--check` and `--wait`.
+//!
+//! - `row`: the fields of a row.
+//! - `endpoint`: queries one endpoint.
+//! - `cluster`: chooses the endpoints, and adds the errors that only a comparison of them shows.
+//! - `text`: draws the rows.
+
+mod cluster;
+mod endpoint;
+mod row;
+mod text;
+
+use crate::cli::exit::is_unavailable;
+use crate::client::endpoint::ClientArgs;
+use crate::client::{ConnectError, Dialer};
+use crate::output::{OutputArgs, progress};
+use anyhow::Result;
+use clap::Args;
+use cluster::query_rows;
+use row::Row;
+use std::collections::HashSet;
+use std::time::{Duration, Instant};
+use text::draw;
+use tokio::time::sleep;
+
+/// The pause between two attempts of `--wait`.
+const WAIT_PAUSE: Duration = Duration::from_millis(100);
+
+/// Show the status of each endpoint
+///
+/// Queries all endpoints concurrently for their version, size, leader, revision and alarms. If an
+/// endpoint does not respond, its row shows the error and the exit code is 3.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Examples:
+  kvtool status
+  kvtool status --cluster
+  kvtool status --check >/dev/null && echo healthy
+  kvtool status --wait 30s
+  kvtool status --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379 -o json
+  kvtool status -o json | jq -r '.[] | select(.leader) | .endpoint'
+
+JSON and YAML fields:
+  One record per endpoint:
+  endpoint, error (null on success), and on success: member_id and
+  cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
+  learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
+  Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
+  Only for an operator of tenants: tenant_warnings (alarms and missing restores, which --check ignores)
+  Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
+  (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
+  Only for administrators of kvtool: compression, with enabled, and the value_bytes and stored_bytes
+  of the values that were written last
+  Only on FoundationDB, for administrators, also after an error: foundationdb, with available,
+  libraries (path, version and error of each client library, the main one first),
+  fault_tolerance, limited_by, commit_seconds and free_bytes (the last four are null if unknown)")]
+pub struct StatusArgs {
+    /// Exit with code 3 if an endpoint is unhealthy
+    ///
+    /// An endpoint is unhealthy if it reports an error, such as an alarm, a missing leader, or
+    /// fewer voters than --cluster-size for longer than a join takes. The check also fails if the
+    /// endpoints of one cluster have two leaders or two generations.
+    #[arg(long)]
+    check: bool,
+    /// Wait until --check passes, for at most this long [default: 1m]
+    ///
+    /// Prints only the last status. The exit code is 3 if the time runs out. An attempt that has
+    /// begun by then may finish.
+    #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1m", value_parser = crate::units::duration::parse)]
+    wait: Option<Duration>,
+    /// Query every member of the cluster
+    ///
+    /// Uses the client URLs in the member list. A voter that has never started fails --check. If
+    /// --endpoints uses TLS, URLs without TLS are not used.
+    #[arg(long)]
+    cluster: bool,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    client: ClientArgs,
+}
+
+pub(crate) async fn run(args: StatusArgs) -> Result<()> {
+    let dialer = Dialer::new(&args.client)?;
+    let started = Instant::now();
+    let spinner = args.wait.map(|_| progress::status());
+    let rows = loop {
+        let may_wait = || args.wait.is_some_and(|limit| started.elapsed() < limit);
+        let problem = match query_rows(&dialer, &args).await {
+            Ok(rows) => match verdict(&rows, Requirement::Healthy) {
+                Err(problem) if may_wait() => problem,
+                _ => break rows,
+            },
+            Err(error) if is_unavailable(&error) && may_wait() => error,
+            Err(error) => return Err(error),
+        };
+        if let Some(spinner) = &spinner {
+            spinner.set_message(format!("waiting: {problem}"));
+        }
+        sleep(WAIT_PAUSE).await;
+    };
+    drop(spinner);
+
+    let printed = args.output.print(&rows, |rows| draw(rows));
+    let statuses = rows.iter().flat_map(|row| &row.status);
+    let count = HashSet::<_>::from_iter(statuses.map(|status| &status.cluster_id)).len();
+    // A script may check several clusters at once, so this does not fail --check.
+    if count > 1 {
+        progress::warn(format_args!(
+            "the endpoints belong to {count} separate clusters, whose IDs -o json shows"
+        ));
+    }
+
+    let requirement = if args.check || args.wait.is_some() {
+        Requirement::Healthy
+    } else {
+        Requirement::Reachable
+    };
+    // In `kvtool status --check | head -1`, printing may fail with a closed pipe, which ends the
+    // command with exit code 0. So the verdict takes precedence over an error from printing.
+    verdict(&rows, requirement).and(printed)
+}
+
+/// What every endpoint must be for the command to succeed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Requirement {
+    Reachable,
+    Healthy,
+}
+
+fn verdict(rows: &[Row], requirement: Requirement) -> Result<()> {
+    let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
+    if unreachable > 0 {
+        let total = rows.len();
+        return Err(ConnectError::new(format!(
+            "{unreachable} of {total} endpoints returned no status"
+        ))
+        .into());
+    }
+
+    let is_healthy = |row: &&Row| {
+        row.status
+            .as_ref()
+            .is_some_and(|status| status.errors.is_empty())
+    };
+    let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
+    if requirement == Requirement::Healthy && unhealthy > 0 {
+        let total = rows.len();
+        return Err(
+            ConnectError::new(format!("{unhealthy} of {total} endpoints are unhealthy")).into(),
+        );
+    }
+    Ok(())
+}
