@@ -12,6 +12,7 @@
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
 // - `server_kind`: tells kvtool, etcd and kine apart.
+// - `split`: finds servers that look like one cluster, but are separate ones.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
 // - `shard`: a shard keyspace accessed over gRPC.
@@ -34,6 +35,7 @@ pub mod scan;
 mod server_kind;
 pub(crate) mod shard;
 pub mod sharded;
+pub(crate) mod split;
 pub(crate) mod survey;
 pub(crate) mod tenant;
 #[cfg(test)]
@@ -627,6 +629,14 @@ pub fn is_too_many(status: &Status) -> bool {
 pub fn is_learner(status: &Status) -> bool {
     // The code differs between the versions of etcd.
     status.message().ends_with("not supported for learner")
+}
+
+/// Returns whether the credentials are missing, are wrong or lack a permission.
+pub(crate) fn is_denied(status: &Status) -> bool {
+    matches!(
+        Error::relayed(status.code(), status.message()),
+        Error::UserEmpty | Error::AuthFailed | Error::PermissionDenied
+    )
 }
 
 /// Returns whether the request failed because authentication is disabled.

@@ -75,7 +75,7 @@ impl Role {
     }
 }
 
-/// The IDs of a server. Separate clusters can have members with the same ID.
+/// The IDs of a server. Separate clusters can have the same IDs, which `split` detects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub(crate) cluster: u64,
@@ -93,7 +93,7 @@ impl Identity {
 }
 
 /// A server that has reported its status.
-#[derive(Clone)]
+#[derive(Debug, Clone)]
 pub(crate) struct Reached {
     pub(crate) id: Identity,
     pub(crate) client: Client,
@@ -186,6 +186,19 @@ impl Survey {
         };
         let members = join_all(list.members.iter().map(|listed| search.find(listed))).await;
         Self { given, members }
+    }
+
+    /// Returns every server that has responded, once for each of its URLs.
+    pub(crate) fn servers(&self) -> Vec<Reached> {
+        let members = self.members.iter().map(|member| &member.reached);
+        let mut servers = Vec::<Reached>::new();
+        for server in self.given.iter().chain(members).flatten() {
+            let url = server.client.url();
+            if servers.iter().all(|known| known.client.url() != url) {
+                servers.push(server.clone());
+            }
+        }
+        servers
     }
 
     /// Returns the endpoints to poll: first the given ones, which serve metrics at `metrics_urls`,

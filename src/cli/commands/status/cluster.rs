@@ -4,11 +4,16 @@
 use super::StatusArgs;
 use super::endpoint::{query_row, row_of};
 use super::row::Row;
-use crate::client::survey;
-use crate::client::{Dialer, foundationdb};
+use crate::client::survey::{self, Reached};
+use crate::client::{Dialer, foundationdb, split};
 use crate::pb::etcdserverpb::{Member, MemberListResponse};
 use anyhow::Result;
 use futures_util::future::join_all;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long `--cluster` waits for a given endpoint that is not in the member list.
+const UNLISTED_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Queries the given endpoints, or with `--cluster` those of the member list.
 pub(super) async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec<Row>> {
@@ -55,7 +60,11 @@ pub(super) async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec
         rows = query().await;
     }
 
-    report_contradictions(&mut rows);
+    if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
+        report_contradictions(&mut rows);
+    } else {
+        Box::pin(report_splits(dialer, &mut rows)).await;
+    }
 
     // Servers on FoundationDB form no quorum, and one that was killed stays listed for a while. So
     // a hidden member is no error there.
@@ -79,6 +88,43 @@ fn report_contradictions(rows: &mut [Row]) {
             status.errors.extend(error);
         }
     }
+}
+
+/// Adds an error to each status whose server only seems to be in one cluster with another.
+async fn report_splits(dialer: &Dialer, rows: &mut [Row]) {
+    let statuses = rows.iter().flat_map(|row| &row.status);
+    let mut servers = Vec::from_iter(statuses.map(|status| status.server.clone()));
+    servers.extend(reach_unlisted(dialer, rows).await);
+
+    for split in split::find(&servers).await {
+        let affected = rows
+            .iter_mut()
+            .filter(|row| split.urls.contains(&row.endpoint));
+        for status in affected.flat_map(|row| &mut row.status) {
+            status.errors.push(split.to_string());
+        }
+    }
+}
+
+/// Returns the servers at the given endpoints that have no row. `--cluster` takes its rows from the
+/// member list of one given endpoint, which says nothing about the other side of a split.
+async fn reach_unlisted(dialer: &Dialer, rows: &[Row]) -> Vec<Reached> {
+    let given = dialer.endpoints();
+    if given.len() == 1 {
+        return Vec::new();
+    }
+
+    let unlisted = given
+        .iter()
+        .filter(|endpoint| rows.iter().all(|row| row.endpoint != endpoint.url()));
+    let attempts = unlisted.map(async |endpoint| {
+        let reach = async {
+            let client = dialer.connect_to(endpoint).await.ok()?;
+            Reached::over(client).await.ok()
+        };
+        timeout(UNLISTED_TIMEOUT, reach).await.ok()?
+    });
+    join_all(attempts).await.into_iter().flatten().collect()
 }
 
 /// Adds an error to every status for each member that has no URL of its own and has not responded.

@@ -3,9 +3,9 @@
 use super::row::{Compression, EndpointStatus, FoundationDb, RaftMember, Row, Standby};
 use crate::cli::commands::tenant_load::alarm_texts;
 use crate::client::endpoint::Endpoint;
-use crate::client::errors::{error_message, status_message};
-use crate::client::survey::{self, Identity, Problem};
-use crate::client::{Client, Dialer, ServerKind, kine};
+use crate::client::errors::{error_message, is_transient, status_message};
+use crate::client::survey::{self, Identity, Problem, Reached};
+use crate::client::{Client, Dialer, ServerKind, is_denied, kine};
 use crate::output::round;
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
 use crate::upstream::tenants::{list_with_reserved, some_of};
@@ -39,12 +39,21 @@ pub(super) fn row_of(
         Some(status) => status_message(status),
         None => error.to_string(),
     };
+    let denial = match &fetched {
+        Ok(status) => status.denial.clone(),
+        Err(error) => error.downcast_ref().and_then(denial_of),
+    };
     Row {
+        denial,
         endpoint: url.to_owned(),
         error: fetched.as_ref().err().map(message),
         status: fetched.ok(),
         foundationdb,
     }
+}
+
+fn denial_of(status: &Status) -> Option<String> {
+    is_denied(status).then(|| status_message(status))
 }
 
 /// Sets `foundationdb` even if the endpoint has no status, because those figures may show why.
@@ -72,11 +81,13 @@ async fn fetch_status(
     // fail.
     let can_list = !status.is_learner && status.leader != 0;
     let mut alarms = Vec::new();
+    let mut denial = None;
     if can_list {
         match alarms_of(&mut client, header.member_id).await {
             Ok(names) => alarms = names,
             // The status itself is still valid.
             Err(error) => {
+                denial = denial_of(&error);
                 let error = format!("cannot list alarms: {}", status_message(&error));
                 status.errors.push(error);
             }
@@ -85,7 +96,18 @@ async fn fetch_status(
 
     // Only kvtool responds to this request, so it also shows the kind of server. Other servers are
     // spared the requests for FoundationDB and compression.
-    let mut standby = client.standby_status().await.ok().flatten();
+    let mut standby = match client.standby_status().await {
+        Ok(standby) => standby,
+        Err(error) => {
+            // The server may be a standby that has stopped copying, so it must not pass unseen.
+            if is_transient(&error) && status.errors.is_empty() {
+                let cause = status_message(&error);
+                let error = format!("cannot check whether it is a standby: {cause}");
+                status.errors.push(error);
+            }
+            None
+        }
+    };
     let server_kind = ServerKind::from_standby_status(standby.as_ref());
     *foundationdb = if server_kind == Some(ServerKind::Kvtool) {
         FoundationDb::fetch(&client).await
@@ -113,6 +135,12 @@ async fn fetch_status(
     };
 
     Ok(EndpointStatus {
+        server: Reached {
+            id: Identity::of(status.header),
+            client,
+            status: status.clone(),
+        },
+        denial,
         tenant_warnings,
         member: summary.map(|summary| RaftMember {
             generation: format!("{:x}", summary.generation.id),

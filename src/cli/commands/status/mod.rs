@@ -62,13 +62,14 @@ pub struct StatusArgs {
     ///
     /// An endpoint is unhealthy if it reports an error, such as an alarm, a missing leader, or
     /// fewer voters than --cluster-size for longer than a join takes. The check also fails if the
-    /// endpoints of one cluster have two leaders or two generations.
+    /// endpoints look like one cluster but have separate histories, as members do that were
+    /// restored without --initial-cluster.
     #[arg(long)]
     check: bool,
     /// Wait until --check passes, for at most this long [default: 1m]
     ///
     /// Prints only the last status. The exit code is 3 if the time runs out. An attempt that has
-    /// begun by then may finish.
+    /// begun by then may finish. If a server rejects the credentials, the command fails at once.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1m", value_parser = crate::units::duration::parse)]
     wait: Option<Duration>,
     /// Query every member of the cluster
@@ -91,7 +92,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         let may_wait = || args.wait.is_some_and(|limit| started.elapsed() < limit);
         let problem = match query_rows(&dialer, &args).await {
             Ok(rows) => match verdict(&rows, Requirement::Healthy) {
-                Err(problem) if may_wait() => problem,
+                Err(problem) if may_wait() && first_denial(&rows).is_none() => problem,
                 _ => break rows,
             },
             Err(error) if is_unavailable(&error) && may_wait() => error,
@@ -131,14 +132,24 @@ enum Requirement {
     Healthy,
 }
 
+/// Returns why a server has rejected the credentials, which waiting does not change.
+fn first_denial(rows: &[Row]) -> Option<&str> {
+    rows.iter().find_map(|row| row.denial.as_deref())
+}
+
 fn verdict(rows: &[Row], requirement: Requirement) -> Result<()> {
+    // A script may discard the table, so the error repeats a cause that is in its own flags.
+    let failure = |count: usize, problem: &str| {
+        let mut message = format!("{count} of {} endpoints {problem}", rows.len());
+        if let Some(denial) = first_denial(rows) {
+            message += &format!(": {denial}");
+        }
+        ConnectError::new(message)
+    };
+
     let unreachable = rows.iter().filter(|row| row.status.is_none()).count();
     if unreachable > 0 {
-        let total = rows.len();
-        return Err(ConnectError::new(format!(
-            "{unreachable} of {total} endpoints returned no status"
-        ))
-        .into());
+        return Err(failure(unreachable, "returned no status").into());
     }
 
     let is_healthy = |row: &&Row| {
@@ -148,10 +159,7 @@ fn verdict(rows: &[Row], requirement: Requirement) -> Result<()> {
     };
     let unhealthy = rows.len() - rows.iter().filter(is_healthy).count();
     if requirement == Requirement::Healthy && unhealthy > 0 {
-        let total = rows.len();
-        return Err(
-            ConnectError::new(format!("{unhealthy} of {total} endpoints are unhealthy")).into(),
-        );
+        return Err(failure(unhealthy, "are unhealthy").into());
     }
     Ok(())
 }

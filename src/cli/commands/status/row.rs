@@ -1,6 +1,7 @@
 //! What `kvtool status` reports about one endpoint. The command's help describes the fields.
 
 use crate::client::Client;
+use crate::client::survey::Reached;
 use crate::output::bytes;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{GetCompressionRequest, GetFoundationDbRequest, StandbyStatus};
@@ -14,10 +15,18 @@ pub(super) struct Row {
     pub(super) status: Option<EndpointStatus>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) foundationdb: Option<FoundationDb>,
+    /// Why the server has rejected this client's credentials, if it has.
+    #[serde(skip)]
+    pub(super) denial: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
 pub(super) struct EndpointStatus {
+    #[serde(skip)]
+    pub(super) server: Reached,
+    /// Why the server has denied the list of its alarms, although it has reported its status.
+    #[serde(skip)]
+    pub(super) denial: Option<String>,
     pub(super) member_id: String,
     pub(super) cluster_id: String,
     pub(super) version: String,

@@ -28,7 +28,12 @@ pub(super) fn draw(rows: &[Row]) -> String {
             column(|status| join_or_dash(&status.alarms)),
             column(|status| format!("{:.1} ms", status.latency_ms)),
         ]);
-        notes += &notes_of(row);
+        // An error about two endpoints is in the rows of both, but is shown once.
+        for note in notes_of(row).lines() {
+            if !note.is_empty() && !notes.lines().any(|shown| shown == note) {
+                notes += &format!("\n{note}");
+            }
+        }
     }
     format!("{}\n{notes}", table.draw().trim_end())
 }
