@@ -133,9 +133,8 @@ impl Facts {
             return None;
         }
 
-        let own_list = list.filter(|list| {
-            Identity::of(list.header) == id && has_member(&list.members, id.member)
-        });
+        let own_list = list
+            .filter(|list| Identity::of(list.header) == id && has_member(&list.members, id.member));
         let mut members = own_list.map(|list| list.members);
         if let Some(members) = &mut members {
             members.sort_by_key(|member| member.id);

@@ -30,6 +30,7 @@ mod survey;
 mod terminal;
 mod top;
 mod undelete;
+mod verdicts;
 
 use crate::support;
 use crate::support::keyspace::{leased_put, put_request};

@@ -3,8 +3,9 @@
 use super::replay::Leased;
 use crate::cli::commands::alarm;
 use crate::client::errors::status_message;
+use crate::client::kine::HEALTH_KEY;
 use crate::client::survey::{self, Reached, Survey};
-use crate::client::{Client, Dialer, is_compacted};
+use crate::client::{Client, Dialer, header, is_compacted, split};
 use crate::error::retry::is_transient;
 use crate::mvcc::check::{Findings, Kind, quoted};
 use crate::pb::etcdserverpb::{HashKvRequest, HashKvResponse, LeaseLeasesRequest, RangeRequest};
@@ -84,10 +85,55 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
             findings.add(Kind::Member, message);
         }
     }
+    for problem in survey.given.iter().filter_map(|given| given.as_ref().err()) {
+        let note = format!("an endpoint was not compared with the members: {problem}");
+        findings.notes.push(note);
+    }
     voters
 }
 
-/// Reports alarms, and members whose hash at a revision differs.
+/// Reports the members that cannot serve the latest revision, or that disagree about it.
+///
+/// The hashes are compared at a revision that all members have. They therefore match although one
+/// member has stopped at that revision, or has gone on with writes of its own.
+async fn compare_revisions(members: &[&Reached], findings: &mut Findings) {
+    let mut failed = BTreeSet::new();
+    let mut previous: Option<(&Reached, i64)> = None;
+
+    // The members are read in turn, twice, so that each is read after all the others. In a healthy
+    // cluster, a linearizable read never returns a lower revision than an earlier one.
+    for &member in members.iter().chain(members) {
+        if failed.contains(&member.id.member) {
+            continue;
+        }
+        let revision = match header(&mut member.client.clone(), HEALTH_KEY).await {
+            Ok(header) => header.revision,
+            Err(status) if is_transient(&status) => {
+                failed.insert(member.id.member);
+                let cause = status_message(&status);
+                let message = format!("member {} cannot serve a read: {cause}", name(member));
+                findings.add(Kind::Member, message);
+                continue;
+            }
+            // Other steps of the check report an alarm or a missing permission.
+            Err(_) => continue,
+        };
+
+        if let Some((ahead, higher)) = previous
+            && revision < higher
+        {
+            let message = format!(
+                "a read returned revision {higher} on {}, and a later one {revision} on {}",
+                name(ahead),
+                name(member)
+            );
+            return findings.add(Kind::Hash, message);
+        }
+        previous = Some((member, revision));
+    }
+}
+
+/// Reports alarms, servers that belong to separate clusters, and members whose data differs.
 pub(super) async fn compare_members(
     server: &Server,
     revision: Option<i64>,
@@ -98,6 +144,11 @@ pub(super) async fn compare_members(
 
     let survey = Survey::take(&server.dialer, survey::list(&client).await?, Duration::MAX).await;
     let members = voters(&survey, findings);
+    for split in split::find(&survey.servers()).await {
+        findings.add(Kind::Member, split.to_string());
+    }
+    compare_revisions(&members, findings).await;
+
     let lowest_revision = members.iter().copied().map(revision_of).min();
     let revision = revision.or(lowest_revision).unwrap_or_default();
 
