@@ -2,6 +2,8 @@
 
 // - `settings`: merges and validates flags, environment variables and the config file.
 // - `embedded`: runs a server inside another program.
+// - `temporary`: runs a server for as long as one command runs.
+// - `temporary_directory`: a data directory that is deleted when its server stops.
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
 // - `fdb_wait`: lets a server outlast a restore or a failover of FoundationDB.
@@ -56,6 +58,8 @@ pub(crate) mod signals;
 mod storage;
 pub(crate) mod systemd;
 pub(crate) mod takeover;
+pub(crate) mod temporary;
+mod temporary_directory;
 mod tenancy_record;
 
 pub use embedded::{EmbeddedError, EmbeddedServer};
@@ -131,7 +135,7 @@ async fn serve_until(
         takeover::check_beside(path)?;
     }
 
-    let memory_directory = memory_group::Directory::of(settings)?;
+    let memory_directory = memory_group::create_directory(settings)?;
     let manager = Manager::of(
         settings,
         extras.membership.clone(),

@@ -9,5 +9,6 @@ pub mod instance_ports;
 pub mod metrics;
 pub mod private;
 pub mod serve;
+pub mod temporary;
 pub mod tenants;
 pub mod tls;

@@ -1,13 +1,16 @@
 //! `kvtool serve`: runs a server.
 
+mod command;
+
 use crate::output::{Format, OutputArgs, table};
 use crate::server::settings::extras::Extras;
 use crate::server::settings::shard::NodeSettings;
-use crate::server::settings::{Layers, Log, RawSettings, Settings};
+use crate::server::settings::{Layers, Log, RawSettings, Settings, Source};
 use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::{Arg, Args};
 use serde_json::{Map, Value, json};
+use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
@@ -20,6 +23,7 @@ const COMMON_FLAGS: &str = "name data-dir store config-file print-config listen-
 const EXAMPLES: &str = "\
 Examples:
   kvtool serve
+  kvtool serve --store memory -- go test ./...
   kvtool serve --data-dir /var/lib/kvtool --listen-client-urls http://0.0.0.0:2379 \\
       --advertise-client-urls http://10.0.0.5:2379
   kvtool serve --config-file kvtool.yaml --print-config
@@ -74,13 +78,22 @@ pub struct ServeArgs {
         requires = "print_config"
     )]
     output: Option<Format>,
+    /// Run this command against a temporary server, and exit with its code
+    ///
+    /// The server listens on a free port, which the command finds in KVTOOL_ENDPOINTS and
+    /// ETCDCTL_ENDPOINTS. Without --data-dir, its data directory is deleted afterwards. It writes a
+    /// log only with --log-outputs. Signals go to the command, and the server stops when the command
+    /// has ended.
+    #[arg(last = true, value_name = "COMMAND", conflicts_with = "print_config")]
+    command: Vec<OsString>,
 }
 
 fn hide_unless_common(flag: Arg) -> Arg {
     let is_common = COMMON_FLAGS
         .split(' ')
         .any(|name| flag.get_long() == Some(name));
-    flag.hide_short_help(!is_common)
+    let is_shown = is_common || flag.is_positional();
+    flag.hide_short_help(!is_shown)
 }
 
 /// Returns the connection string in a kine endpoint.
@@ -115,9 +128,18 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
 
-    logging::start(&log)?;
+    // The output of a command must not be mixed with a log that nobody has asked for.
+    if args.command.is_empty() || layers.get("log-outputs").source != Source::Default {
+        logging::start(&log)?;
+    }
     for warning in warnings {
         tracing::warn!(problem = warning, "check the configuration");
+    }
+
+    if let Some((program, arguments)) = args.command.split_first() {
+        let exit_code = command::run(&layers, program, arguments).await?;
+        // The server has stopped and its directory is gone, so nothing is left to clean up.
+        std::process::exit(exit_code);
     }
 
     let mut settings = Settings::validate(&layers)?;

@@ -1,0 +1,192 @@
+//! `kvtool serve -- COMMAND`: runs a command against a temporary server.
+//!
+//! The server runs in this process, so it cannot outlive it. A signal does not stop the server,
+//! but goes to the command, which may need the server to clean up.
+
+use crate::error::{EXIT_FAILURE, Interrupted};
+use crate::output::encoding::shell_word;
+use crate::output::progress;
+use crate::server::settings::Layers;
+use crate::server::signals::hangup;
+use crate::server::temporary;
+use anyhow::{Context, Result, bail};
+use futures_util::future::OptionFuture;
+use rustix::process::{Pid, Signal, kill_process};
+use std::ffi::{OsStr, OsString};
+use std::os::unix::process::ExitStatusExt;
+use std::pin::pin;
+use std::process::ExitStatus;
+use std::time::Duration;
+use std::{fs, io};
+use tokio::process::{Child, Command};
+use tokio::signal::unix::{self, SignalKind};
+use tokio::sync::{oneshot, watch};
+
+// These exit codes are those of a shell.
+const EXIT_NOT_EXECUTABLE: i32 = 126;
+const EXIT_NOT_FOUND: i32 = 127;
+const EXIT_SIGNAL_BASE: i32 = 128;
+
+/// The user gets a hint if the server is not ready after this time, because its log is hidden.
+const SLOW_START: Duration = Duration::from_secs(30);
+
+/// The server's client URL once it is ready. The channel closes when the server has stopped.
+type Endpoint = watch::Receiver<Option<String>>;
+
+/// Starts a server, runs `program`, stops the server, and returns the program's exit code.
+pub(super) async fn run(layers: &Layers, program: &OsStr, arguments: &[OsString]) -> Result<i32> {
+    // The handlers come first, so that no signal can leave a data directory behind.
+    let mut signals = EndSignals::listen()?;
+    let (announce, mut endpoint) = watch::channel(None);
+    let (stop, stopped) = oneshot::channel();
+
+    let run_then_stop = async {
+        let outcome = run_when_ready(program, arguments, &mut endpoint, &mut signals).await;
+        drop(stop);
+        outcome
+    };
+    let (served, exit_code) = tokio::join!(temporary::serve(layers, announce, stopped), run_then_stop);
+
+    // If the server has failed, that is also the cause of whatever happened to the command.
+    served?;
+    exit_code
+}
+
+async fn run_when_ready(
+    program: &OsStr,
+    arguments: &[OsString],
+    endpoint: &mut Endpoint,
+    signals: &mut EndSignals,
+) -> Result<i32> {
+    let url = tokio::select! {
+        biased;
+        _ = signals.next() => return Err(Interrupted.into()),
+        url = wait_until_ready(endpoint) => url.context("the server stopped before it was ready")?,
+    };
+
+    let started = Command::new(program)
+        .args(arguments)
+        .env("KVTOOL_ENDPOINTS", &url)
+        .env("ETCDCTL_ENDPOINTS", &url)
+        .spawn();
+    match started {
+        Ok(child) => supervise(child, endpoint, signals).await,
+        Err(error) => {
+            let name = program.to_string_lossy();
+            progress::note(format!("cannot run {}: {error}", shell_word(&name)));
+            if error.kind() == io::ErrorKind::NotFound {
+                return Ok(EXIT_NOT_FOUND);
+            }
+            Ok(EXIT_NOT_EXECUTABLE)
+        }
+    }
+}
+
+/// Returns the server's client URL, or `None` if it stops before it is ready.
+async fn wait_until_ready(endpoint: &mut Endpoint) -> Option<String> {
+    let mut ready = pin!(async { endpoint.wait_for(Option::is_some).await.ok()?.clone() });
+    if let Ok(url) = tokio::time::timeout(SLOW_START, &mut ready).await {
+        return url;
+    }
+
+    progress::note("still waiting for the server: --log-outputs stderr shows its log");
+    ready.await
+}
+
+/// Passes signals on to the command until it ends, and returns its exit code. If the server stops
+/// first, the command is terminated, because it might otherwise wait for the server forever.
+async fn supervise(
+    mut child: Child,
+    endpoint: &mut Endpoint,
+    signals: &mut EndSignals,
+) -> Result<i32> {
+    let mut is_serving = true;
+    let mut was_interrupted = false;
+    let status = loop {
+        tokio::select! {
+            biased;
+            signal = signals.next() => {
+                was_interrupted |= signal == Signal::INT;
+                // The terminal has sent its signal to the command too, and many programs take a
+                // second Ctrl-C as the order to skip their cleanup.
+                if !is_from_keyboard(signal) {
+                    send(&child, signal);
+                }
+            }
+            status = child.wait() => break status.context("cannot wait for the command")?,
+            changed = endpoint.changed(), if is_serving => {
+                if changed.is_err() {
+                    is_serving = false;
+                    send(&child, Signal::TERM);
+                }
+            }
+        }
+    };
+
+    if !is_serving {
+        bail!("the server stopped before the command had ended");
+    }
+    if was_interrupted && status.signal() == Some(Signal::INT.as_raw()) {
+        return Err(Interrupted.into());
+    }
+    Ok(exit_code(status))
+}
+
+fn send(child: &Child, signal: Signal) {
+    if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
+        // This fails if the command has changed its user. It then runs until it ends by itself.
+        let _ = kill_process(pid, signal);
+    }
+}
+
+fn exit_code(status: ExitStatus) -> i32 {
+    match status.signal() {
+        Some(signal) => EXIT_SIGNAL_BASE + signal,
+        None => status.code().unwrap_or(EXIT_FAILURE.into()),
+    }
+}
+
+/// Returns whether a key sends `signal`, and this process is in the foreground of a terminal.
+fn is_from_keyboard(signal: Signal) -> bool {
+    if signal != Signal::INT && signal != Signal::QUIT {
+        return false;
+    }
+
+    // The program's name may contain spaces, so the fields are counted from its end.
+    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
+    let after_name = stat.rsplit(')').next().unwrap_or_default();
+    match Vec::from_iter(after_name.split_whitespace()).as_slice() {
+        [_state, _parent, group, _session, _terminal, foreground, ..] => group == foreground,
+        _ => false,
+    }
+}
+
+/// Listeners for the signals that ask a process to end.
+struct EndSignals {
+    interrupt: unix::Signal,
+    quit: unix::Signal,
+    terminate: unix::Signal,
+    hangup: Option<unix::Signal>,
+}
+
+impl EndSignals {
+    fn listen() -> Result<Self> {
+        let listen = |kind| unix::signal(kind).context("cannot listen for signals");
+        Ok(Self {
+            interrupt: listen(SignalKind::interrupt())?,
+            quit: listen(SignalKind::quit())?,
+            terminate: listen(SignalKind::terminate())?,
+            hangup: hangup()?,
+        })
+    }
+
+    async fn next(&mut self) -> Signal {
+        let hangup = OptionFuture::from(self.hangup.as_mut().map(unix::Signal::recv));
+        tokio::select! {
+            _ = self.interrupt.recv() => Signal::INT,
+            _ = self.quit.recv() => Signal::QUIT,
+            _ = self.terminate.recv() => Signal::TERM,
+            Some(_) = hangup => Signal::HUP,
+        }
+    }
+}
