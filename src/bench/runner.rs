@@ -156,7 +156,7 @@ impl Prepared {
             Kind::Server { noop: Some(_), .. } => Ok(()),
             Kind::Server { client, .. } => prefill::write(client, &plan.data, puts, stop).await,
             Kind::Raw(cluster) => cluster.fill(&plan.data, puts, stop).await,
-            Kind::Shard { client, .. } => super::shard::prefill(client, &plan.data, stop).await,
+            Kind::Shard { client, .. } => super::shard::prefill(client, &plan.data, puts, stop).await,
         }
     }
 

@@ -101,18 +101,19 @@ impl Session for ShardGetSession {
     }
 }
 
-/// Writes every key once.
-pub async fn prefill(client: &ShardClient, data: &Data, stop: &Stop) -> Result<()> {
+/// Writes `puts` values, cycling through the keys in order.
+pub async fn prefill(client: &ShardClient, data: &Data, puts: u64, stop: &Stop) -> Result<()> {
     let mut rng = SmallRng::seed_from_u64(data.seed);
     let pair_bytes = data.keys.key_bytes() + data.values.value_bytes() + PAIR_OVERHEAD_BYTES;
-    let pairs_per_batch = (BATCH_BYTES / pair_bytes).max(1);
-    let count = data.keys.count();
-    let batches = (0..count).step_by(pairs_per_batch).map(|from| {
-        let pair = |number| Pair {
-            key: data.keys.key(number),
+    let key_count = data.keys.count();
+    // A batch may write a key only once.
+    let pairs_per_batch = (BATCH_BYTES / pair_bytes).clamp(1, key_count as usize);
+    let batches = (0..puts).step_by(pairs_per_batch).map(|from| {
+        let pair = |number: u64| Pair {
+            key: data.keys.key(number % key_count),
             value: data.values.pick(&mut rng),
         };
-        (from..count.min(from + pairs_per_batch as u64))
+        (from..puts.min(from + pairs_per_batch as u64))
             .map(pair)
             .collect()
     });
