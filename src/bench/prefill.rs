@@ -13,7 +13,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 use std::time::Duration;
-use tonic::Status;
+use tonic::{Code, Status};
 
 /// How long a transaction is retried while the server is at its memory limit. On a small server,
 /// the other transactions in flight can use all of that memory.
@@ -119,7 +119,7 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
     match response {
         // kine, which implements etcd's API on SQL databases, accepts only the transactions that an
         // API server sends. The keys are then put one by one below.
-        Err(status) if status.message().contains("unsupported operations in txn") => {}
+        Err(status) if is_unsupported(&status) => {}
         response => {
             let header = response?.into_inner().header.unwrap_or_default();
             return Ok(vec![header.revision; puts.len()]);
@@ -132,4 +132,22 @@ pub async fn put_all(client: &Client, puts: Vec<PutRequest>) -> Result<Vec<i64>,
         revisions.push(response.header.unwrap_or_default().revision);
     }
     Ok(revisions)
+}
+
+/// Returns whether the server has rejected a valid request for a reason that etcd does not have.
+fn is_unsupported(status: &Status) -> bool {
+    let error = Error::relayed(status.code(), status.message());
+    status.code() == Code::InvalidArgument && matches!(error, Error::Relayed { .. })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_rejection_that_etcd_lacks_leads_to_single_puts() {
+        assert!(is_unsupported(&Status::invalid_argument("no such transaction")));
+        assert!(!is_unsupported(&Error::TooManyOps.into()));
+        assert!(!is_unsupported(&Status::unavailable("no connection")));
+    }
 }

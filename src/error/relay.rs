@@ -54,6 +54,7 @@ const RECOGNIZED: &[Error] = &[
     Error::UnhealthyCluster,
     Error::MemberNotFound,
     Error::MemoryLimit,
+    Error::InstanceExists,
 ];
 
 impl Error {
