@@ -1,5 +1,6 @@
 //! The flags shared by all workloads, before validation.
 
+use super::thresholds::Thresholds;
 use crate::client::endpoint::ClientArgs;
 use crate::output::OutputArgs;
 use crate::server::settings::FdbArgs;
@@ -127,9 +128,13 @@ pub struct ServerArgs {
     /// Each ratio is the first server's throughput divided by another's.
     #[arg(long, value_name = "RATIO", requires = "compare")]
     pub fail_below: Option<f64>,
+    #[command(flatten)]
+    pub(super) thresholds: Thresholds,
     /// Fail if more than this percentage of requests fails
     ///
-    /// The limit applies to each run. A run in which no request succeeds always fails.
+    /// The limit applies to each run. A run in which no request succeeds always fails. Unless the
+    /// limit is 100, so does one in which the server stops responding. A response may arrive up to
+    /// five seconds after the end, or up to --command-timeout if that is longer.
     #[arg(long, value_name = "PERCENT", default_value_t = 1.0, value_parser = percentage)]
     pub max_error_rate: f64,
     /// Delete the keys that the benchmark wrote
@@ -162,6 +167,7 @@ impl ServerArgs {
             rounds: 1,
             rest: Duration::ZERO,
             fail_below: None,
+            thresholds: Thresholds::default(),
             max_error_rate: 0.0,
             cleanup: false,
             pid: pid.to_vec(),

@@ -149,11 +149,14 @@ pub async fn alternate(
 }
 
 impl Comparison {
-    /// Fails if any run fails [`Report::check`].
-    pub fn check(&self, max_error_rate: f64) -> Result<()> {
-        self.runs
-            .iter()
-            .try_for_each(|run| run.check(max_error_rate))
+    /// Fails if any run fails [`Report::check`], or the first server misses a threshold.
+    pub fn check(&self, servers: &BenchServers) -> Result<()> {
+        for run in &self.runs {
+            run.check(servers.max_error_rate)?;
+        }
+        servers
+            .thresholds
+            .check_runs(&servers.all[0].name, &self.runs)
     }
 
     /// Summarizes the `runs` of the servers with these `names`.

@@ -4,6 +4,7 @@
 //! - `args` holds the raw flags, which are validated into a `plan` and the servers in `target`.
 //! - `runner` prepares a server and starts one `worker` per generator thread. Each worker drives
 //!   `workload` clients or `watch` streams, limited by `pacing` and an optional `schedule`.
+//! - `patience` limits the wait for responses, and `thresholds` fails a server that is too slow.
 //! - Workers fill a `record`, which `report` and `compare` summarize using `stats`.
 //!   `plots` draws the reports on an HTML page.
 //! - `h2_client` is the generator's connection, and `unary` its fast path for unary calls.
@@ -32,6 +33,7 @@ mod machine;
 mod memory;
 mod noop;
 mod pacing;
+mod patience;
 mod plan;
 mod plots;
 mod prefill;
@@ -48,28 +50,26 @@ mod stop;
 mod storage;
 mod suite;
 mod target;
+mod thresholds;
 mod unary;
 mod watch;
 mod worker;
 mod workload;
 
 use crate::error::{Interrupted, UsageError};
-use crate::server::signals::{Signals, hangup};
 use crate::store::fdb;
 use crate::units::duration;
 use anyhow::{Result, bail};
 use args::CommonArgs;
 use clap::{Args, Subcommand};
-use futures_util::future::OptionFuture;
 use plan::{Plan, Workload};
 use plots::Plots;
 use quota::QuotaGuard;
 use report::Report;
 use runner::Prepared;
 use std::sync::Arc;
-use stop::Stop;
+use stop::{Stop, stop_on_signals};
 use target::BenchServers;
-use tokio::signal::unix::Signal;
 
 /// Benchmark a server, alone or against others
 ///
@@ -82,6 +82,7 @@ Examples:
   kvtool bench put --clients 1000 --duration 30s
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
   kvtool bench put --value-size 4KiB --cleanup
+  kvtool bench put --fail-below-rate 2000 --fail-above-p99 50ms
   kvtool bench put --target noop
   kvtool bench kubernetes --nodes 5000
   kvtool bench put --name kvtool --compare 127.0.0.1:12379,etcd --html put.html
@@ -336,8 +337,8 @@ Examples:
 ///
 /// # Errors
 ///
-/// Fails on invalid flags, an unreachable server, a failed run, a missed `--fail-below` or
-/// `--max-error-rate`, or an interrupt.
+/// Fails on invalid flags, an unreachable server, a failed run, a missed limit such as
+/// `--fail-below` or `--max-error-rate`, or an interrupt.
 pub async fn run(args: BenchArgs) -> Result<()> {
     let guard = QuotaGuard::new(args.ignore_quota);
     let outcome = run_guarded(args.choice, &guard).await;
@@ -416,7 +417,8 @@ async fn measure(
 
         measured.usage_result?;
         closed?;
-        return report.check(servers.max_error_rate);
+        report.check(servers.max_error_rate)?;
+        return servers.thresholds.check_runs(&server.name, &[report]);
     }
 
     // Only the suite overwrites the keys before it measures.
@@ -430,7 +432,7 @@ async fn measure(
     plots.write()?;
 
     outcome?;
-    comparison.check(servers.max_error_rate)?;
+    comparison.check(servers)?;
 
     match servers.fail_below {
         Some(least) if !stop.is_set() => check_throughput(&comparison, least),
@@ -452,32 +454,6 @@ fn check_throughput(comparison: &compare::Comparison, least: f64) -> Result<()> 
         ratio.server,
         ratio.against
     )
-}
-
-/// Stops the run on SIGINT, SIGTERM or SIGHUP. A second SIGINT or SIGTERM exits immediately.
-fn stop_on_signals() -> Result<Arc<Stop>> {
-    let mut signals = Signals::listen()?;
-    let mut hangup = hangup()?;
-    let stop: Arc<Stop> = Arc::default();
-    let on_signal = stop.clone();
-
-    crate::runtime::task::spawn(async move {
-        loop {
-            tokio::select! {
-                () = signals.next() => {
-                    if on_signal.is_set() {
-                        std::process::exit(crate::error::EXIT_INTERRUPTED.into());
-                    }
-                }
-                // The kernel and the shell may both send SIGHUP, so a repeat must not force an
-                // exit.
-                Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
-            }
-            on_signal.set();
-        }
-    });
-
-    Ok(stop)
 }
 
 impl WorkloadArgs {

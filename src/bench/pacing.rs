@@ -83,6 +83,11 @@ impl Gate {
         self.measured_from
     }
 
+    /// Returns whether the run ends at a fixed time, rather than after a number of requests.
+    pub fn has_deadline(&self) -> bool {
+        self.deadline.is_some()
+    }
+
     /// Waits for permission to send, given the current time `now`. Returns `None` when the run is
     /// over.
     pub async fn ticket(&self, now: Instant) -> Option<Ticket> {

@@ -146,7 +146,9 @@ mod tests {
 
     #[test]
     fn only_a_rejection_that_etcd_lacks_leads_to_single_puts() {
-        assert!(is_unsupported(&Status::invalid_argument("no such transaction")));
+        assert!(is_unsupported(&Status::invalid_argument(
+            "no such transaction"
+        )));
         assert!(!is_unsupported(&Error::TooManyOps.into()));
         assert!(!is_unsupported(&Status::unavailable("no connection")));
     }

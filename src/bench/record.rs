@@ -51,6 +51,8 @@ pub struct Record {
     series: Vec<Second>,
     unfinished: u64,
     unsent: u64,
+    /// Why the server did not serve the run to its end, if it did not.
+    breakdown: Option<String>,
 }
 
 impl Record {
@@ -66,6 +68,7 @@ impl Record {
             series: Vec::new(),
             unfinished: 0,
             unsent: 0,
+            breakdown: None,
         }
     }
 
@@ -108,11 +111,17 @@ impl Record {
         self.unsent += unsent;
     }
 
+    /// Records that the server did not serve the run to its end. The first reason is kept.
+    pub fn broke_down(&mut self, reason: String) {
+        self.breakdown.get_or_insert(reason);
+    }
+
     /// Merges in the record of another thread of the same run.
     pub fn merge(&mut self, other: Self) {
         self.end = self.end.max(other.end);
         self.unfinished += other.unfinished;
         self.unsent += other.unsent;
+        self.breakdown = self.breakdown.take().or(other.breakdown);
 
         for (sum, part) in self.kinds.iter_mut().zip(&other.kinds) {
             add(sum, part);
@@ -173,6 +182,11 @@ impl Record {
     /// Returns the number of requests that were due but never sent.
     pub fn unsent(&self) -> u64 {
         self.unsent
+    }
+
+    /// Returns why the server did not serve the run to its end, if it did not.
+    pub fn breakdown(&self) -> Option<&str> {
+        self.breakdown.as_deref()
     }
 
     /// Returns the per-second statistics from the start of measuring.

@@ -39,7 +39,8 @@ pub struct Report {
     pub operations_per_second: f64,
     /// Failed requests.
     pub error_count: u64,
-    /// Requests still without a response five seconds after the end.
+    /// Requests still without a response when the run gave up waiting. For `watch`, this includes
+    /// the puts that some watcher has not received.
     pub unfinished: u64,
     /// With `--rate`, requests that were due but never sent because all clients were busy.
     pub unsent: u64,
@@ -59,6 +60,9 @@ pub struct Report {
     pub process: Option<Process>,
     /// The resource use of the load generator and of each `--watch-pid` process.
     pub others: Vec<Other>,
+    /// Why the server did not serve the run to its end, if it did not.
+    #[serde(skip)]
+    breakdown: Option<String>,
 }
 
 /// The settings of a run.
@@ -203,6 +207,7 @@ impl Report {
                 .usage
                 .map(|(before, after)| Process::of(before, after)),
             others: measured.others.iter().map(Other::of).collect(),
+            breakdown: record.breakdown().map(str::to_owned),
         }
     }
 
@@ -212,8 +217,21 @@ impl Report {
         self.server == server && (self.operations > 0 || !self.interrupted)
     }
 
-    /// Fails if no operation has succeeded or more than `max_error_rate` percent have failed, unless
-    /// a signal ended the run.
+    /// Returns the P99, or the time that the slowest percent of the requests had waited if those
+    /// were never sent. Without them, a server that freezes near the end would look fast.
+    pub fn p99_with_unsent_us(&self) -> f64 {
+        let Some(rate) = self.settings.rate else {
+            return self.latency.p99_us;
+        };
+
+        // The last unsent request was due at the end, and each earlier one `1 / rate` before it.
+        let slowest_percent = (self.operations + self.unsent) as f64 / 100.0;
+        let waited_seconds = (self.unsent as f64 - slowest_percent) / rate;
+        self.latency.p99_us.max(waited_seconds * 1e6)
+    }
+
+    /// Fails if no operation has succeeded, more than `max_error_rate` percent have failed or the
+    /// server has stopped responding, unless a signal ended the run.
     pub fn check(&self, max_error_rate: f64) -> Result<()> {
         if self.interrupted {
             return Ok(());
@@ -237,7 +255,16 @@ impl Report {
                  --max-error-rate {max_error_rate}: {cause}"
             );
         }
-        Ok(())
+
+        // A frozen server fails only about one request for each client, which is a tiny share of a
+        // fast run. So only a user who accepts any number of errors accepts that too.
+        if max_error_rate >= 100.0 {
+            return Ok(());
+        }
+        if let Some(reason) = &self.breakdown {
+            bail!("{server} did not serve the run to its end: {reason}");
+        }
+        check_all_finished(server, self.unfinished)
     }
 
     /// Formats the report as human-readable text.
@@ -448,6 +475,17 @@ impl Process {
     }
 }
 
+/// Fails if any request was `unfinished`, because no figure of a run includes such a request.
+pub fn check_all_finished(server: &str, unfinished: u64) -> Result<()> {
+    if unfinished > 0 {
+        bail!(
+            "{server} never responded to {unfinished} of the requests, so the latencies are \
+             incomplete: if it is only slow, raise --command-timeout"
+        );
+    }
+    Ok(())
+}
+
 /// Formats the latencies of `kinds` as a table.
 pub fn latency_table<'a>(kinds: impl Iterator<Item = &'a Kind>) -> String {
     let columns = [
@@ -560,6 +598,43 @@ mod tests {
         let error = report(&record, false).check(1.0).unwrap_err().to_string();
         assert!(error.contains("no response arrived"), "{error}");
         assert!(report(&record, true).check(1.0).is_ok());
+    }
+
+    /// Returns the record of 1,000 requests that took a millisecond each.
+    fn fast_record() -> Record {
+        let start = Instant::now();
+        let mut record = Record::new(start, 1, &[0]);
+        for _ in 0..1000 {
+            record.done(0, start, start + Duration::from_millis(1));
+        }
+        record
+    }
+
+    #[test]
+    fn server_that_stops_responding_fails_however_many_requests_succeeded() {
+        assert!(report(&fast_record(), false).check(0.0).is_ok());
+
+        let mut frozen = fast_record();
+        frozen.abandoned(1, 0);
+        let mut broken = fast_record();
+        broken.broke_down("a watch stream failed".to_owned());
+        for record in [frozen, broken] {
+            let mut merged = fast_record();
+            merged.merge(record);
+            assert!(report(&merged, false).check(99.0).is_err());
+            assert!(report(&merged, false).check(100.0).is_ok());
+        }
+    }
+
+    #[test]
+    fn requests_that_were_never_sent_raise_the_p99() {
+        let mut report = report(&fast_record(), false);
+        report.settings.rate = Some(100.0);
+        report.unsent = 5;
+        assert_eq!(report.p99_with_unsent_us(), report.latency.p99_us);
+
+        report.unsent = 1000;
+        assert_eq!(report.p99_with_unsent_us().round(), 9_800_000.0);
     }
 
     #[test]

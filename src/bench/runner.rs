@@ -4,6 +4,7 @@
 use super::args::Target;
 use super::cleanup::Cleanup;
 use super::fdb_baseline::Cluster;
+use super::patience::Patience;
 use super::plan::{Limit, Plan, Workload};
 use super::prefill;
 use super::process::Usage;
@@ -52,6 +53,7 @@ pub struct Prepared {
     pids: Vec<u32>,
     /// The load generator and the `--watch-pid` processes.
     others: Vec<(String, u32)>,
+    patience: Patience,
 }
 
 /// What receives the requests, with the connection that prepares it and cleans it up.
@@ -129,6 +131,7 @@ impl Prepared {
             kind,
             pids,
             others: servers.other_processes(),
+            patience: Patience::new(server.client.command_timeout),
         };
         if let Err(error) = prepared.fill(plan, stop).await {
             prepared.close().await?;
@@ -156,7 +159,9 @@ impl Prepared {
             Kind::Server { noop: Some(_), .. } => Ok(()),
             Kind::Server { client, .. } => prefill::write(client, &plan.data, puts, stop).await,
             Kind::Raw(cluster) => cluster.fill(&plan.data, puts, stop).await,
-            Kind::Shard { client, .. } => super::shard::prefill(client, &plan.data, puts, stop).await,
+            Kind::Shard { client, .. } => {
+                super::shard::prefill(client, &plan.data, puts, stop).await
+            }
         }
     }
 
@@ -228,6 +233,7 @@ impl Prepared {
                 versions: versions.clone(),
                 fanout: fanout.clone(),
                 stop: stop.clone(),
+                patience: self.patience,
                 progress: progress.clone(),
                 events: events.clone(),
                 start: start.clone(),

@@ -1,7 +1,45 @@
-//! The cancellation flag that ends a run early.
+//! The cancellation flag that ends a run early, and the signals that set it.
 
+use crate::error::EXIT_INTERRUPTED;
+use crate::server::signals::{Signals, hangup};
+use anyhow::Result;
+use futures_util::future::OptionFuture;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
+
+/// A SIGINT that comes this soon after the first signal counts as a copy of it.
+const REPEAT_WINDOW: Duration = Duration::from_secs(1);
+
+/// Returns a flag that SIGINT, SIGTERM or SIGHUP sets. A later SIGINT exits immediately.
+///
+/// One request to stop often arrives twice. `timeout` signals both the process and its group, and
+/// both the kernel and the shell may send SIGHUP. Such a copy must not cost the report and the
+/// cleanup, so only someone who presses Ctrl-C again can force the exit.
+pub(super) fn stop_on_signals() -> Result<Arc<Stop>> {
+    let mut signals = Signals::listen()?;
+    let mut hangup = hangup()?;
+    let stop: Arc<Stop> = Arc::default();
+    let on_signal = stop.clone();
+
+    crate::runtime::task::spawn(async move {
+        tokio::select! {
+            () = signals.next() => {}
+            Some(_) = OptionFuture::from(hangup.as_mut().map(Signal::recv)) => {}
+        }
+        on_signal.set();
+
+        tokio::time::sleep(REPEAT_WINDOW).await;
+        if let Ok(mut interrupt) = signal(SignalKind::interrupt()) {
+            interrupt.recv().await;
+            std::process::exit(EXIT_INTERRUPTED.into());
+        }
+    });
+
+    Ok(stop)
+}
 
 /// A flag that a signal sets. Clients check it before every request, and sleeping tasks await it.
 #[derive(Debug)]

@@ -2,6 +2,7 @@
 
 use super::args::{ServerArgs, Target};
 use super::plan::{Plan, Workload};
+use super::thresholds::Thresholds;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::store::fdb;
@@ -45,6 +46,8 @@ pub struct BenchServers {
     pub rest: Duration,
     /// The minimum acceptable throughput ratio.
     pub fail_below: Option<f64>,
+    /// The limits on the first server's rate and latency.
+    pub(super) thresholds: Thresholds,
     /// The maximum acceptable percentage of failed requests in a run.
     pub max_error_rate: f64,
     /// Whether to delete the written keys afterwards.
@@ -110,6 +113,7 @@ impl BenchServers {
             rounds: args.rounds,
             rest: args.rest,
             fail_below: args.fail_below,
+            thresholds: args.thresholds,
             max_error_rate: args.max_error_rate,
             cleanup: args.cleanup,
             watched: processes("--watch-pid", &args.watch_pid)?,

@@ -27,7 +27,7 @@ use std::{
     rc::Rc,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
 };
@@ -51,8 +51,6 @@ pub const STAMP_BYTES: usize = 24;
 const WINDOW_PUTS: usize = 1024;
 /// The timeout for creating all watchers of a stream.
 const CREATE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long to wait for outstanding events after the last put.
-const LAST_EVENT_GRACE: Duration = Duration::from_secs(5);
 
 // The indexes of this workload's kinds of operation, as in `Workload::kinds`.
 const PUT: usize = 0;
@@ -71,6 +69,8 @@ pub struct Fanout {
     window: Semaphore,
     /// The total number of permits in `window`.
     permits: usize,
+    /// The number of puts that have been sent, and have neither failed nor reached all watchers.
+    in_flight: AtomicU64,
     /// Delivery counts, indexed by put number modulo the window size.
     slots: Vec<Slot>,
     /// Set when the run has ended, which tells the workers that only watch.
@@ -83,6 +83,7 @@ struct Slot {
     /// The number of the put that uses this slot now.
     number: AtomicU64,
     seen: AtomicU64,
+    is_in_flight: AtomicBool,
 }
 
 impl Fanout {
@@ -111,6 +112,7 @@ impl Fanout {
             expected,
             window: Semaphore::new(permits),
             permits,
+            in_flight: AtomicU64::new(0),
             slots: std::iter::repeat_with(Slot::default)
                 .take(permits)
                 .collect(),
@@ -122,18 +124,39 @@ impl Fanout {
         &self.slots[number as usize % self.slots.len()]
     }
 
-    /// Waits for a permit, and resets the delivery count for put `number`. Returns `false` if a
-    /// watch has failed.
-    async fn admit_put(&self, number: u64) -> bool {
+    /// Waits for a permit. Returns `false` if a watch has failed.
+    async fn admit_put(&self) -> bool {
         let Ok(permit) = self.window.acquire().await else {
             return false;
         };
         permit.forget();
+        true
+    }
 
+    /// Records that put `number` is about to be sent.
+    fn begin_put(&self, number: u64) {
+        self.in_flight.fetch_add(1, Ordering::Relaxed);
         let slot = self.slot(number);
         slot.seen.store(0, Ordering::Relaxed);
+        slot.is_in_flight.store(true, Ordering::Relaxed);
         slot.number.store(number, Ordering::Release);
-        true
+    }
+
+    /// Records that put `number` has failed or has reached all watchers, and releases its permit. A
+    /// put can do both, so only the first call has an effect.
+    fn end_put(&self, number: u64) {
+        if self
+            .slot(number)
+            .is_in_flight
+            .swap(false, Ordering::Relaxed)
+        {
+            self.in_flight.fetch_sub(1, Ordering::Relaxed);
+            self.release_permit();
+        }
+    }
+
+    fn puts_in_flight(&self) -> u64 {
+        self.in_flight.load(Ordering::Relaxed)
     }
 
     /// Records that a watcher received put `number`. If it was the last watcher, this releases the
@@ -148,21 +171,20 @@ impl Fanout {
 
         let is_last = slot.seen.fetch_add(1, Ordering::Relaxed) + 1 == self.expected;
         if is_last {
-            self.window.add_permits(1);
+            self.end_put(number);
         }
         is_last
     }
 
-    /// Releases the permit of a put that failed or was not sent.
     fn release_permit(&self) {
         self.window.add_permits(1);
     }
 
     /// Waits for the outstanding events, then ends the run for the watchers.
     async fn finish(&self) {
-        // All permits are free once every put has reached all of its watchers.
-        let all_permits = self.window.acquire_many(self.permits as u32);
-        let _ = timeout(LAST_EVENT_GRACE, all_permits).await;
+        // All permits are free once every put has reached all of its watchers. The wait fails if a
+        // watch has failed, and that error is already in the record.
+        let _ = self.window.acquire_many(self.permits as u32).await;
         self.over.set();
     }
 
@@ -218,15 +240,17 @@ pub async fn run(
     for stream in streams {
         spawn_local(receive_events(stream, run.clone(), fanout.clone()));
     }
-    let work = async {
-        match writer {
-            Some(writer) => writer.run(&run, &fanout).await,
-            None => fanout.over.wait().await,
+    let record = match writer {
+        Some(writer) => {
+            // A put may have reached its watchers, and still wait for its response.
+            let outstanding = || fanout.puts_in_flight().max(run.in_flight());
+            run.complete(writer.run(&run, &fanout), outstanding).await
         }
+        // The writer counts the missing events of all workers.
+        None => run.complete(fanout.over.wait(), || 0).await,
     };
-    run.until_over(work).await;
     fanout.over.set();
-    Ok(Some(run.finish()))
+    Ok(Some(record))
 }
 
 /// Returns the create requests of stream `number`. The streams take the watchers in turn: with
@@ -359,7 +383,7 @@ async fn receive_events(mut stream: WatchStream, run: Rc<Run>, fanout: Arc<Fanou
     };
 
     // This stream's watchers will miss all later puts, so end the run.
-    run.failed(reason);
+    run.broke_down(reason);
     fanout.window.close();
 }
 
@@ -406,7 +430,7 @@ impl Writer {
     /// Sends puts until the run ends, and then waits for their last events.
     async fn run(mut self, run: &Run, fanout: &Fanout) {
         let mut number = 0;
-        while fanout.admit_put(number).await {
+        while fanout.admit_put().await {
             let Some(ticket) = run.gate.ticket(Instant::now()).await else {
                 fanout.release_permit();
                 break;
@@ -418,17 +442,23 @@ impl Writer {
                 value: fanout.stamp(number, ticket.due, &self.filler),
                 ..PutRequest::default()
             };
-            run.measure(ticket, self.put(request, fanout)).await;
+            run.measure(ticket, self.put(number, request, fanout)).await;
             number += 1;
         }
 
         fanout.finish().await;
     }
 
-    async fn put(&mut self, request: PutRequest, fanout: &Fanout) -> Result<usize, Status> {
+    async fn put(
+        &mut self,
+        number: u64,
+        request: PutRequest,
+        fanout: &Fanout,
+    ) -> Result<usize, Status> {
+        fanout.begin_put(number);
         let response = self.kv.put(request).await;
         if response.is_err() {
-            fanout.release_permit();
+            fanout.end_put(number);
         }
         response.map(|_| PUT)
     }
@@ -488,25 +518,37 @@ mod tests {
     #[tokio::test]
     async fn last_watcher_admits_the_next_put() {
         let fanout = Fanout::with(3, 1);
-        assert!(fanout.admit_put(0).await);
+        assert!(fanout.admit_put().await);
+        fanout.begin_put(0);
+        assert_eq!(fanout.puts_in_flight(), 1);
         assert_eq!(
             [0; 3].map(|number| fanout.count_delivery(number)),
             [false, false, true]
         );
-        assert!(fanout.admit_put(1).await);
+        assert!(fanout.admit_put().await);
+        fanout.begin_put(1);
         assert!(
             !fanout.count_delivery(0),
             "a finished put is not counted again"
         );
-        fanout.release_permit();
-        assert!(fanout.admit_put(2).await);
+    }
+
+    #[tokio::test]
+    async fn put_that_fails_and_is_delivered_ends_once() {
+        let fanout = Fanout::with(1, 1);
+        assert!(fanout.admit_put().await);
+        fanout.begin_put(0);
+        fanout.end_put(0);
+        fanout.count_delivery(0);
+        assert_eq!(fanout.puts_in_flight(), 0);
+        assert_eq!(fanout.window.available_permits(), 1);
     }
 
     #[tokio::test]
     async fn a_broken_watch_ends_the_run() {
         let fanout = Fanout::with(1, 1);
         fanout.window.close();
-        assert!(!fanout.admit_put(0).await);
+        assert!(!fanout.admit_put().await);
         fanout.finish().await;
         assert!(fanout.over.is_set());
     }

@@ -9,6 +9,7 @@
 
 use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
+use super::patience::{Activity, Patience};
 use super::plan::{Limit, Plan, Workload};
 use super::record::Record;
 use super::shard::{ShardGetSession, ShardPutSession};
@@ -31,8 +32,6 @@ use tokio::sync::{mpsc, watch as signal};
 use tokio::task::{LocalSet, spawn_local};
 use tonic::Status;
 
-/// How long to wait for outstanding responses after the run ends.
-pub const RESPONSE_GRACE: Duration = Duration::from_secs(5);
 /// The delay after an error, which keeps clients from busy-looping while a server is down.
 const ERROR_PAUSE: Duration = Duration::from_millis(10);
 
@@ -77,6 +76,8 @@ pub struct Worker {
     pub fanout: Arc<watch::Fanout>,
     /// Ends the run early.
     pub stop: Arc<Stop>,
+    /// Limits the wait for responses.
+    pub(super) patience: Patience,
     /// The number of completed operations, for the progress bar.
     pub progress: Arc<AtomicU64>,
     /// The channel to the main thread.
@@ -245,15 +246,13 @@ impl Worker {
         for session in sessions {
             clients.push(spawn_local(drive_client(session, run.clone())));
         }
-        run.until_over(async {
+        let all_clients = async {
             for client in clients {
                 // A panic aborts the process in release builds; in debug builds it is printed.
                 let _ = client.await;
             }
-        })
-        .await;
-
-        Ok(Some(run.finish()))
+        };
+        Ok(Some(run.complete(all_clients, || run.in_flight()).await))
     }
 
     /// Reports that this worker is ready and waits for the start. Returns `None` if another worker
@@ -294,7 +293,10 @@ impl Worker {
         Some(Rc::new(Run {
             gate,
             record: RefCell::new(record),
+            patience: self.patience,
             in_flight: Cell::new(0),
+            last_success: Cell::new(start),
+            last_failure: Cell::new(start),
             progress: self.progress.clone(),
         }))
     }
@@ -305,17 +307,54 @@ pub struct Run {
     /// Admits requests.
     pub gate: Gate,
     record: RefCell<Record>,
+    patience: Patience,
     in_flight: Cell<u64>,
+    /// When the latest operation of any kind succeeded, or else the start of the run.
+    last_success: Cell<Instant>,
+    /// When the latest request failed, or else the start of the run.
+    last_failure: Cell<Instant>,
     progress: Arc<AtomicU64>,
 }
 
 impl Run {
-    /// Runs `work`, abandoning it if responses are still missing after the grace period.
-    pub async fn until_over(&self, work: impl Future<Output = ()>) {
+    /// Runs `work`, and returns the final record. The work is abandoned if it stalls, or if responses
+    /// are still missing after the grace period. `outstanding` counts those responses.
+    pub async fn complete(
+        &self,
+        work: impl Future<Output = ()>,
+        outstanding: impl Fn() -> u64,
+    ) -> Record {
+        let observe = || Activity {
+            outstanding: outstanding(),
+            last_success: self.last_success.get(),
+        };
         tokio::select! {
             () = work => {}
-            () = self.gate.overdue(RESPONSE_GRACE) => {}
+            () = self.gate.overdue(self.patience.grace) => {}
+            // A run with a duration waits to its end, so that it can measure a long outage.
+            () = self.patience.stalled(observe), if !self.gate.has_deadline() => {}
         }
+
+        let mut record = self.record.borrow().clone();
+        record.abandoned(outstanding(), self.gate.unsent());
+
+        // The requests to a frozen server fail once a ping has timed out, so none may be outstanding.
+        let outage = self
+            .last_failure
+            .get()
+            .duration_since(self.last_success.get());
+        if outage > self.patience.grace {
+            let seconds = outage.as_secs();
+            record.broke_down(format!(
+                "requests only failed in the last {seconds} seconds"
+            ));
+        }
+        record
+    }
+
+    /// Returns the number of requests that wait for their response.
+    pub fn in_flight(&self) -> u64 {
+        self.in_flight.get()
     }
 
     /// Sends one request and records its result, which on success is the index of its kind. After
@@ -337,6 +376,7 @@ impl Run {
                 now
             }
             Err(status) => {
+                self.last_failure.set(now);
                 self.record
                     .borrow_mut()
                     .failed(ticket.due, now, status_message(&status));
@@ -348,22 +388,18 @@ impl Run {
 
     /// Records one completed operation.
     pub fn done(&self, kind: usize, due: Instant, ended: Instant) {
+        self.last_success.set(ended);
         if self.record.borrow_mut().done(kind, due, ended) {
             self.progress.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Records an error that does not belong to a single request.
-    pub fn failed(&self, text: String) {
+    /// Records an error after which the run cannot go on.
+    pub fn broke_down(&self, reason: String) {
         let now = Instant::now();
-        self.record.borrow_mut().failed(now, now, text);
-    }
-
-    /// Returns the final record, including unfinished and unsent requests.
-    pub fn finish(&self) -> Record {
-        let mut record = self.record.borrow().clone();
-        record.abandoned(self.in_flight.get(), self.gate.unsent());
-        record
+        let mut record = self.record.borrow_mut();
+        record.failed(now, now, reason.clone());
+        record.broke_down(reason);
     }
 }
 

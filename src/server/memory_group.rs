@@ -18,7 +18,9 @@ pub(super) fn create_directory(settings: &Settings) -> Result<Option<TemporaryDi
         return Ok(None);
     }
 
-    let directory = TemporaryDirectory::create(Path::new(SHARED_MEMORY), PREFIX)
-        .with_context(|| format!("a cluster with --store memory needs a writable {SHARED_MEMORY}"))?;
+    let directory =
+        TemporaryDirectory::create(Path::new(SHARED_MEMORY), PREFIX).with_context(|| {
+            format!("a cluster with --store memory needs a writable {SHARED_MEMORY}")
+        })?;
     Ok(Some(directory))
 }

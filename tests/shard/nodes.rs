@@ -187,7 +187,10 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     let args = Vec::from_iter(args.split_whitespace());
     let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
     assert!(done, "{output}");
-    assert_eq!(keys("kvtool/shard/d/once/", "kvtool/shard/d/once0").await, 1);
+    assert_eq!(
+        keys("kvtool/shard/d/once/", "kvtool/shard/d/once0").await,
+        1
+    );
 }
 
 /// One finished call: a read of the whole value, or an append of one word.

@@ -90,7 +90,11 @@ impl Clusters {
             });
             let created = match instances.create(request).await {
                 Ok(_) => Some(name.clone()),
-                Err(status) if Error::relayed(status.code(), status.message()) == Error::InstanceExists => None,
+                Err(status)
+                    if Error::relayed(status.code(), status.message()) == Error::InstanceExists =>
+                {
+                    None
+                }
                 Err(status) => return Err(tenant::explain(status)),
             };
             add(dialer.for_tenant(Some(&name)), created);

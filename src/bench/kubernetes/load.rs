@@ -16,10 +16,10 @@ use super::objects::SCATTER;
 use super::operations::Operations;
 use crate::bench::compactor::compact_forever;
 use crate::bench::pacing::{Gate, Ticket};
+use crate::bench::patience::Patience;
 use crate::bench::plan::Limit;
 use crate::bench::record::Record;
 use crate::bench::stop::Stop;
-use crate::bench::worker::RESPONSE_GRACE;
 use crate::client::errors::status_message;
 use crate::client::{Client, is_compacted};
 use crate::output::progress;
@@ -71,6 +71,7 @@ struct Step {
     size: Size,
     weights: [f64; MIX.len()],
     gate: Gate,
+    patience: Patience,
     operations: Operations,
     /// The number of scheduled requests that have been sent.
     sent: Cell<u64>,
@@ -157,6 +158,7 @@ pub async fn run(
         size,
         weights: args.traffic.weights(size),
         gate: Gate::new(start, Duration::ZERO, limit, rate, lists_done.clone()),
+        patience: Patience::new(args.client.command_timeout),
         operations: Operations::new(args, start, members),
         sent: Cell::new(0),
         compactions: Cell::new(0),
@@ -266,7 +268,8 @@ impl Step {
             let elapsed = self.gate.measured_from().elapsed();
             let unsent = planned.saturating_sub(self.sent.get());
             let outstanding = unsent + self.operations.pending.get().max(0) as u64;
-            if elapsed >= duration && (outstanding == 0 || elapsed > duration + RESPONSE_GRACE) {
+            if elapsed >= duration && (outstanding == 0 || elapsed > duration + self.patience.grace)
+            {
                 return outstanding;
             }
             progress::advance(&bar, elapsed.min(duration).as_secs(), duration.as_secs());

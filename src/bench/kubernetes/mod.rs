@@ -26,6 +26,7 @@ use super::quota::QuotaGuard;
 use super::stop::Stop;
 use super::storage::{Meter, StorageArgs};
 use super::target::{BenchServers, ask_password};
+use super::thresholds::Thresholds;
 use super::{check_interrupted, seconds, stop_on_signals};
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
@@ -95,6 +96,7 @@ pub struct KubernetesArgs {
     /// lists have no limit. The cluster grows by half until a step misses, and then the search
     /// bisects. Objects are written once and stay on the server during smaller steps.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
+    #[arg(conflicts_with_all = ["fail_below_rate", "fail_above_p99"])]
     max_p99: Option<Duration>,
     /// End the search when its bounds are this close
     #[arg(
@@ -120,9 +122,13 @@ pub struct KubernetesArgs {
     cleanup: bool,
     /// Fail if more than this percentage of operations fails
     ///
-    /// Operations that are unfinished five seconds after the end count as failed.
+    /// Operations count as failed if they are unfinished five seconds after the end, or after
+    /// --command-timeout if that is longer. With --clients, one such operation fails the run, unless
+    /// the limit is 100.
     #[arg(long, value_name = "PERCENT", default_value_t = 1.0, value_parser = percentage, conflicts_with = "max_p99")]
     max_error_rate: f64,
+    #[command(flatten)]
+    thresholds: Thresholds,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -230,6 +236,7 @@ async fn measure_all(
 
     let mut report = KubernetesReport::new(args);
     let mut outcome = Ok(());
+    let mut thresholds = args.thresholds;
     for meter in &meters {
         if stop.is_set() {
             break;
@@ -242,9 +249,11 @@ async fn measure_all(
         let mut clusters = Clusters::default();
         let measuring = async {
             clusters.create(args, &meter.side.client, stop).await?;
-            measure(args, meter, &clusters, &mut server, stop).await
+            measure(args, &thresholds, meter, &clusters, &mut server, stop).await
         };
         outcome = outcome.and(measuring.await);
+        // As in the other workloads, the thresholds apply only to the first server.
+        thresholds = Thresholds::default();
 
         if args.cleanup {
             let deleted = async { clusters.delete(args, &meter.connect().await?).await }.await;
@@ -265,6 +274,7 @@ async fn measure_all(
 /// Runs one step or a search on one server.
 async fn measure(
     args: &KubernetesArgs,
+    thresholds: &Thresholds,
     meter: &Meter<'_>,
     clusters: &Clusters,
     report: &mut ServerReport,
@@ -308,7 +318,7 @@ async fn measure(
         let mut checked = Ok(());
         if is_complete {
             match args.max_p99 {
-                None => checked = step.check(args.max_error_rate),
+                None => checked = step.check(args, thresholds),
                 Some(limit) => {
                     let held = step.holds(limit);
                     let verdict = if held { "held" } else { "missed" };

@@ -7,9 +7,12 @@ use super::mix::{MIX, Size, Verb};
 use super::operations::{POD_STARTUP, WATCH, WHOLE_LIST};
 use super::search::Search;
 use crate::bench::machine::Machine;
-use crate::bench::report::{ErrorCount, Kind, Other, Process, latency_table, time};
+use crate::bench::report::{
+    ErrorCount, Kind, Other, Process, check_all_finished, latency_table, time,
+};
 use crate::bench::stats::ratio;
 use crate::bench::storage::{Reading, Storage};
+use crate::bench::thresholds::Thresholds;
 use crate::output::{bytes, or_dash, round, table};
 use anyhow::{Result, ensure};
 use serde::Serialize;
@@ -200,8 +203,35 @@ impl StepReport {
             && reported_kinds().zip(&self.kinds).all(is_fast)
     }
 
+    /// Fails if the step has too many errors, or misses a threshold.
+    pub fn check(&self, args: &KubernetesArgs, thresholds: &Thresholds) -> Result<()> {
+        self.check_error_rate(args.max_error_rate)?;
+
+        // At a fixed rate, every request that a frozen server holds up counts as unfinished. With
+        // --clients, only one for each client does, which is too few for the error rate.
+        if args.traffic.clients.is_some() && args.max_error_rate < 100.0 {
+            check_all_finished(&self.storage.server, self.unfinished)?;
+        }
+        self.check_thresholds(thresholds)
+    }
+
+    /// Checks the rate of the completed requests, and the P99 of each kind but the whole lists.
+    fn check_thresholds(&self, thresholds: &Thresholds) -> Result<()> {
+        let server = &self.storage.server;
+        let mut requests = 0;
+        for ((index, name), kind) in reported_kinds().zip(&self.kinds) {
+            if index != WHOLE_LIST {
+                thresholds.check_p99(&format!("{name} on {server}"), kind.latency.p99_us)?;
+            }
+            if index < MIX.len() {
+                requests += kind.operations;
+            }
+        }
+        thresholds.check_rate(server, ratio(requests as f64, self.seconds).unwrap_or(0.0))
+    }
+
     /// Fails if more than `max_error_rate` percent of the operations failed or never finished.
-    pub fn check(&self, max_error_rate: f64) -> Result<()> {
+    fn check_error_rate(&self, max_error_rate: f64) -> Result<()> {
         let failed = self.error_count() + self.unfinished;
         let total = failed + self.kinds.iter().map(|kind| kind.operations).sum::<u64>();
         let error = self.errors.iter().max_by_key(|error| error.count);

@@ -23,7 +23,7 @@ use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, bytes, or_dash, round};
 use crate::units::duration;
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use comfy_table::{Table, presets};
 use large::LargeRows;
@@ -171,8 +171,8 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
                 row.name, ratio.server, ratio.against
             ));
         }
-        // A run with too many errors fails the command, but only after the remaining rows have run.
-        outcome = outcome.and(comparison.check(sides.max_error_rate));
+        // A row that misses a limit fails the command, but only after the remaining rows have run.
+        outcome = outcome.and(comparison.check(&sides).context(row.name));
         plots.add(&format!("{}: {}", row.name, row.title), &comparison.runs);
         report.rows.push(row.report(comparison, storage, &sides));
     }

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod traffic;
+mod verdicts;
 
 use crate::support::{
     self,
@@ -841,6 +842,8 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
             "--value-size must be from 0 to 67108864",
         ),
         ("put --max-error-rate 101", "from 0 to 100"),
+        ("put --fail-below-rate NaN", "a number above 0"),
+        ("put --fail-above-p99 0s", "a duration above 0"),
         ("put --fail-below 1", "--compare"),
         (
             "txn-put --clients 100 --key-space 10",

@@ -45,7 +45,8 @@ pub(super) async fn run(layers: &Layers, program: &OsStr, arguments: &[OsString]
         drop(stop);
         outcome
     };
-    let (served, exit_code) = tokio::join!(temporary::serve(layers, announce, stopped), run_then_stop);
+    let (served, exit_code) =
+        tokio::join!(temporary::serve(layers, announce, stopped), run_then_stop);
 
     // If the server has failed, that is also the cause of whatever happened to the command.
     served?;
