@@ -431,6 +431,13 @@ impl Subject {
     /// Returns the raised alarms. A full source counts as the alarm NOSPACE.
     async fn alarms(&self) -> Result<Vec<AlarmType>> {
         let raised = match self {
+            // The read would wait and then fail, so the last known state has to do.
+            Self::Serving(instance) if instance.store().is_out_of_reach() => {
+                let state = instance.state();
+                let mut alarms = Vec::from_iter(state.no_space.then_some(AlarmType::Nospace));
+                alarms.extend(state.corrupt.then_some(AlarmType::Corrupt));
+                return Ok(alarms);
+            }
             Self::Serving(instance) => self.within_timeout(instance.raised()).await?,
             Self::Starting(starting) => match &starting.member {
                 // A corrupt store may be unreadable. A failed read would fail the liveness probe,
@@ -478,6 +485,8 @@ impl Subject {
             Self::Serving(instance) if !serializable && instance.is_cut_off() => {
                 Err(Error::NoLeader)
             }
+            // A restart would not bring the store back, and would lose the cache and the watchers.
+            Self::Serving(instance) if instance.store().is_out_of_reach() => Ok(()),
             // This member's copy lags, so the read could fail. The liveness probe reads only the
             // alarms, because a restart would not help, and would keep the operator from that copy.
             Self::Serving(instance) if serializable && instance.store().is_own_copy_behind() => {
@@ -603,6 +612,46 @@ mod tests {
 
     /// More requests than the rate limit admits during the test.
     const PAGES: usize = 10;
+
+    #[tokio::test(start_paused = true)]
+    async fn server_that_is_cut_off_from_its_store_is_alive_but_refuses_clients() {
+        use crate::api::grpc::conventions::CLIENT_API_VERSION;
+        use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
+
+        let memory = Memory::shared();
+        let mut servers = Vec::new();
+        for (name, leadership) in [("a", LEADS), ("b", FOLLOWS), ("c", FOLLOWS)] {
+            let server = Server::open(&memory, name, leadership).await;
+            server.store.follow_contact();
+            servers.push(server);
+        }
+        let mut go_client = header::HeaderMap::new();
+        go_client.insert(&CLIENT_API_VERSION, "3.7".parse().unwrap());
+        let put = CallFacts::of("/etcdserverpb.KV/Put", &go_client);
+
+        // The last round cuts off no server.
+        for victim in 0..=servers.len() {
+            for (number, server) in servers.iter().enumerate() {
+                server.store.set_disconnected(number == victim);
+            }
+            sleep(FOREVER).await;
+
+            for (number, server) in servers.iter().enumerate() {
+                let serves = number != victim;
+                let subject = Subject::Serving(server.instance.clone());
+                assert_eq!(report(&subject, LIVE, &[]).await.status(), StatusCode::OK);
+                let readiness = report(&subject, READY, &[]).await.status();
+                assert_eq!(readiness == StatusCode::OK, serves);
+                assert_eq!(outage::check(&server.instance, || put).is_ok(), serves);
+
+                let end_of_watches = server.instance.cut_off(Duration::ZERO);
+                assert_eq!(timeout(FOREVER, end_of_watches).await.is_err(), serves);
+                if serves {
+                    server.put("key", "value", 0).await;
+                }
+            }
+        }
+    }
 
     #[tokio::test]
     async fn tenant_http_requests_are_rate_limited() {

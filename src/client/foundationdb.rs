@@ -10,6 +10,8 @@ use tonic::Code;
 
 /// How long to wait for the server, which itself waits up to three seconds for FoundationDB.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// The free space below which the alert `KvtoolFoundationDbFull` fires.
+const LITTLE_SPACE_BYTES: u64 = 256 << 20;
 
 /// The state of a FoundationDB cluster, as a server reports it.
 #[derive(Debug, Clone, PartialEq)]
@@ -18,6 +20,9 @@ pub(crate) enum State {
     /// The server shows the state only to administrators, and this client is not one.
     Hidden,
     Unavailable,
+    /// The cluster still takes puts, but only this many bytes are left.
+    LittleSpace(u64),
+    /// The server rejects puts, or FoundationDB holds them back.
     Full,
     /// The ratekeeper limits transactions, for this reason if it has reported one.
     Throttling(Option<String>),
@@ -43,21 +48,38 @@ impl State {
         if !status.is_available {
             return Self::Unavailable;
         }
+        if status.rejects_puts || status.free_bytes == Some(0) {
+            return Self::Full;
+        }
+        if let Some(free_bytes) = status.free_bytes
+            && free_bytes < LITTLE_SPACE_BYTES
+        {
+            return Self::LittleSpace(free_bytes);
+        }
+
         // `limited_by` is the ratekeeper's reason. "workload" means that only the clients' own
-        // demand limits the rate.
+        // demand limits the rate. A reason that names the free space does not mean that the cluster
+        // is full, because the ratekeeper gives it for any burst of writes once less than 1 GB is free.
         match status.limited_by.as_deref() {
             None | Some("workload") => Self::Healthy,
-            Some(name) if status.free_bytes == Some(0) || name.contains("free_space") => Self::Full,
             Some("throttling") => Self::Throttling(None),
             Some(name) => Self::Throttling(Some(name.escape_debug().to_string())),
         }
+    }
+
+    /// Returns whether the remedy is to free or add space.
+    pub(crate) fn lacks_space(&self) -> bool {
+        matches!(self, Self::LittleSpace(_) | Self::Full)
     }
 
     /// Says what is wrong, and what to do about it.
     pub(crate) fn problem(&self, is_leaderless: bool) -> Option<String> {
         let text = match self {
             Self::Unavailable => "FoundationDB is unavailable: start or reconnect its processes",
-            Self::Full => "FoundationDB is out of space: enlarge its disks, or add processes",
+            Self::LittleSpace(free_bytes) => {
+                &format!("FoundationDB has only {} MiB of space left", free_bytes >> 20)
+            }
+            Self::Full => "FoundationDB is out of space, so puts fail",
             Self::Throttling(Some(reason)) => {
                 &format!("FoundationDB limits transactions because of {reason}")
             }
@@ -65,11 +87,42 @@ impl State {
                 "FoundationDB holds transactions back, and has not reported why: check the free \
                  space and the load of its disks"
             }
-            _ if is_leaderless => {
+            Self::Hidden if is_leaderless => {
                 "no leader has been elected through FoundationDB: check its health"
             }
-            _ => return None,
+            Self::Hidden | Self::Healthy => return None,
         };
         Some(text.to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn space_is_blamed_only_if_little_is_left() {
+        const REASON: &str = "storage_server_min_free_space";
+        for (free_mib, limited_by, rejects_puts, expected) in [
+            (900, "workload", false, State::Healthy),
+            (900, REASON, false, State::Throttling(Some(REASON.into()))),
+            (200, "workload", false, State::LittleSpace(200 << 20)),
+            (90, "workload", true, State::Full),
+            (0, REASON, false, State::Full),
+        ] {
+            let status = FoundationDbStatus {
+                is_available: true,
+                free_bytes: Some(free_mib << 20),
+                limited_by: Some(limited_by.to_owned()),
+                rejects_puts,
+                ..FoundationDbStatus::default()
+            };
+            assert_eq!(State::from_status(status), expected);
+        }
+    }
+
+    #[test]
+    fn a_healthy_cluster_is_not_blamed_for_a_missing_leader() {
+        assert_eq!(State::Healthy.problem(true), None);
     }
 }

@@ -23,6 +23,8 @@ mod batch;
 mod call;
 pub(crate) mod capabilities;
 mod compat;
+#[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
+mod contact;
 pub(crate) mod directory;
 pub mod disk;
 // Only the FoundationDB backend reads and fills the disk cache.
@@ -37,6 +39,8 @@ mod notifier;
 #[cfg(any(test, feature = "foundationdb"))]
 mod packs;
 pub mod raft;
+#[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
+pub(crate) mod space;
 #[cfg(test)]
 pub(crate) mod testing;
 pub(crate) mod version;
@@ -374,12 +378,23 @@ impl Store {
         }
     }
 
-    /// Returns whether no data should be added because the local disk, or the disks of too many
-    /// members, are nearly full.
+    /// Returns whether no data should be added because the local disk, the disks of too many
+    /// members, or FoundationDB are nearly full.
     pub fn is_full(&self) -> bool {
         match self {
             Store::Local(store) => store.is_full(),
             Store::Raft(store) => store.is_full(),
+            _ => self.is_remote_full(),
+        }
+    }
+
+    /// Like [`is_full`](Self::is_full), but only for a store on other machines. Such a store also
+    /// holds the data of others, and stops serving all of them if it runs out of space.
+    pub(crate) fn is_remote_full(&self) -> bool {
+        match self {
+            Store::Fdb(store) => store.space().is_full(),
+            #[cfg(test)]
+            Store::Faulty(store) => store.space.is_full(),
             _ => false,
         }
     }
@@ -574,15 +589,32 @@ impl Store {
     /// Returns whether this server has lost contact with the rest of the store, for longer than a
     /// failover takes.
     pub(crate) fn is_cut_off(&self) -> bool {
-        self.member().is_some_and(raft::Raft::is_cut_off)
+        self.member().is_some_and(raft::Raft::is_cut_off) || self.is_out_of_reach()
+    }
+
+    /// Returns whether this server is [cut off](Self::is_cut_off) and has no copy of the data, so
+    /// that it cannot even open a serializable view.
+    pub(crate) fn is_out_of_reach(&self) -> bool {
+        self.contact().is_some_and(contact::Contact::is_cut_off)
+    }
+
+    /// Returns the contact with a store on other machines.
+    fn contact(&self) -> Option<&contact::Contact> {
+        match self {
+            Store::Fdb(store) => Some(store.contact()),
+            #[cfg(test)]
+            Store::Faulty(store) => Some(&store.contact),
+            _ => None,
+        }
     }
 
     /// Subscribes to whether this server is [cut off](Self::is_cut_off). The channel is closed if that
     /// never changes.
     pub(crate) fn cut_off_changes(&self) -> watch::Receiver<bool> {
-        match self.member() {
-            Some(raft) => raft.cut_off_changes(),
-            None => watch::Sender::new(false).subscribe(),
+        match (self.member(), self.contact()) {
+            (Some(raft), _) => raft.cut_off_changes(),
+            (None, Some(contact)) => contact.changes(),
+            (None, None) => watch::Sender::new(false).subscribe(),
         }
     }
 

@@ -129,11 +129,11 @@ fn termination(
     // If the client does not require a leader, nothing is ever sent on this channel.
     let (mut leader_lost, receiver) = oneshot::channel();
     if requires_leader(metadata.as_ref()) {
-        let election_timeout = authenticator.election_timeout().unwrap_or_default();
+        let election_timeout = authenticator.election_timeout();
         let leadership = authenticator.leadership();
         // Clients take `NoLeader` as final, so it must come no earlier than in etcd.
-        let cut_off = authenticator.cut_off(election_timeout);
-        let limit = LEADERLESS_MAX.max(3 * election_timeout);
+        let cut_off = authenticator.cut_off(election_timeout.unwrap_or(LEADERLESS_MAX));
+        let limit = LEADERLESS_MAX.max(3 * election_timeout.unwrap_or_default());
 
         // The returned future is polled for every response of the stream. Waiting in a separate
         // task leaves it only a channel to poll for the loss of the leader.

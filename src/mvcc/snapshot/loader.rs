@@ -6,7 +6,7 @@
 //! will open that. The caller commits it as complete once it has added all that belongs together.
 
 use super::corrupt_file;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
     BLOB_THRESHOLD_BYTES, Change, Current, Layout, Replaced, Revision, State, Value,
 };
@@ -238,6 +238,10 @@ impl<'a> KeyspaceLoader<'a> {
 
     /// Adds a store operation, first committing the pending batch if it is full.
     pub async fn add(&mut self, op: Op) -> Result<()> {
+        if self.store.is_remote_full() {
+            return Err(Error::NoSpace);
+        }
+
         let size = op.size_bytes();
         if self.bytes + size > self.batch_bytes_max || self.ops.len() >= self.batch_ops_max {
             self.commit_incomplete().await?;

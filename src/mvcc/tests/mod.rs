@@ -9,5 +9,6 @@ mod history;
 mod lists;
 mod long_reads;
 mod model;
+mod remote_space;
 mod round_trips;
 pub(crate) mod servers;

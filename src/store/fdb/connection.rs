@@ -2,7 +2,7 @@
 
 use super::{Options, errors, network, probe};
 use crate::store::StoreError;
-use foundationdb::options::DatabaseOption;
+use foundationdb::options::{DatabaseOption, TransactionOption};
 use foundationdb::{Database, FdbError};
 use std::io::Write;
 use std::path::PathBuf;
@@ -105,6 +105,8 @@ impl Connection {
 async fn first_response(database: &Database) -> Result<(), FdbError> {
     let mut transaction = database.create_trx()?;
     loop {
+        // A full cluster starts no ordinary transaction, but a server is needed to free its space.
+        transaction.set_option(TransactionOption::PrioritySystemImmediate)?;
         match transaction.get_read_version().await {
             Ok(_) => return Ok(()),
             // A lock can last a long time, and retrying would misreport it as an unreachable

@@ -5,7 +5,9 @@
 
 mod options;
 
+use super::contact::Contact;
 use super::disk_cache::DiskCache;
+use super::space::Space;
 use super::{
     ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
     StoreError, Usage,
@@ -51,6 +53,14 @@ impl Fdb {
     /// Always fails, with an error that names the missing feature.
     pub async fn open(_: &Options) -> Result<Self, StoreError> {
         Err(unsupported())
+    }
+
+    pub(super) fn contact(&self) -> &Contact {
+        match self.0 {}
+    }
+
+    pub(super) fn space(&self) -> &Space {
+        match self.0 {}
     }
 
     pub(crate) fn report_load(&self) {

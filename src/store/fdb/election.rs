@@ -62,7 +62,15 @@ impl Elections {
             has_changed: false,
             last_written: None,
         };
-        crate::runtime::task::spawn(candidacy.run(std::sync::Arc::downgrade(&store.0), sender));
+        let election = candidacy.run(std::sync::Arc::downgrade(&store.0), sender);
+        // The election reads its record regularly, which shows whether the cluster responds.
+        let contact = store.0.contact.clone();
+        crate::runtime::task::spawn(async move {
+            tokio::select! {
+                () = election => {}
+                never = contact.expect_responses() => match never {},
+            }
+        });
         elections.insert(key.clone(), receiver.clone());
         receiver
     }
@@ -190,6 +198,7 @@ impl Candidacy {
     async fn tick(&mut self, store: &Fdb) -> Result<Leadership, StoreError> {
         let started_at = Instant::now();
         let (_, stored) = store.fresh_view(Mode::Urgent, Some(&self.key)).await?;
+        store.0.contact.note_response();
         let record = stored.clone().map(Record::decode).transpose()?;
         if self.last_seen.is_none_or(|(seen, _)| seen != record) {
             self.has_changed = self.last_seen.is_some();

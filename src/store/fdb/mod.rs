@@ -13,7 +13,7 @@
 //! - `election`: leader election through a heartbeat record.
 //! - `instances`: maps each instance to the directory `("kvtool", NAME)` in the directory layer.
 //! - `probe`: notices a lock, or coordinators that have moved.
-//! - `status`: the health of the cluster.
+//! - `status`: the health and the free space of the cluster.
 //! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
 #[cfg(test)]
@@ -45,7 +45,9 @@ mod unguarded;
 mod view;
 mod watches;
 
+use super::contact::Contact;
 use super::disk_cache::DiskCache;
+use super::space::Space;
 use super::{
     ApplyError, Batch, Consistency, Leadership, Limits, Op, Packing, StoreError, Usage, closed,
 };
@@ -98,6 +100,8 @@ struct Shared {
     elections: election::Elections,
     newest: Mutex<Option<Newest>>,
     status: status::LastStatus,
+    contact: Arc<Contact>,
+    space: Arc<Space>,
     closed: AtomicBool,
     #[cfg(test)]
     costs: call_counter::CallLog,
@@ -153,7 +157,7 @@ impl Shared {
         if mode != Mode::Buffered {
             transaction.set_option(TransactionOption::ReadYourWritesDisable)?;
         }
-        if mode == Mode::Urgent {
+        if mode == Mode::Urgent || self.space.uses_reserve() {
             return transaction.set_option(TransactionOption::PrioritySystemImmediate);
         }
 
@@ -401,7 +405,7 @@ impl Fdb {
     /// Fails as [`Connection::open`] does.
     pub async fn open(options: &Options) -> Result<Self, StoreError> {
         let connection = Connection::open(options).await?;
-        Ok(Self(Arc::new(Shared {
+        let store = Self(Arc::new(Shared {
             connection,
             tag: options.tag.clone(),
             reports_load: AtomicBool::new(false),
@@ -415,10 +419,23 @@ impl Fdb {
             elections: election::Elections::default(),
             newest: Mutex::new(None),
             status: status::LastStatus::default(),
+            contact: Arc::default(),
+            space: Arc::default(),
             closed: AtomicBool::new(false),
             #[cfg(test)]
             costs: call_counter::CallLog::default(),
-        })))
+        }));
+
+        store.follow_space().await;
+        Ok(store)
+    }
+
+    pub(super) fn contact(&self) -> &Contact {
+        &self.0.contact
+    }
+
+    pub(super) fn space(&self) -> &Space {
+        &self.0.space
     }
 
     /// Lets FoundationDB measure the load of the tag, for quotas and automatic throttling.
@@ -518,6 +535,7 @@ impl Fdb {
             .check_open()
             .map_err(|_| ApplyError::Fatal(closed()))?;
         LIMITS.check(&batch)?;
+        self.0.space.note_write(&batch.ops);
 
         let guard = batch.guard.as_ref();
         let writing = guard.map(|guard| self.0.guards.begin(guard));

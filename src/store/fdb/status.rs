@@ -1,12 +1,15 @@
-//! The health of the cluster, from its machine-readable status.
+//! The health and the free space of the cluster, from its machine-readable status.
 
 use super::{Fdb, Mode, network};
 use crate::pb::kvtool::admin::v1::FoundationDbStatus;
 use crate::runtime::timers;
+use crate::store::space::{Figures, Written};
 use foundationdb::options::TransactionOption;
 use parking_lot::Mutex;
 use serde_json::Value;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 const STATUS_KEY: &[u8] = b"\xff\xff/status/json";
@@ -15,6 +18,10 @@ const WAIT_MAX: Duration = Duration::from_secs(3);
 /// The timeout for reading a status, and how long the previous status is used while the next is
 /// being read. A cluster that throttles responds only after its latency probes have timed out.
 const AGE_MAX: Duration = Duration::from_secs(45);
+/// The least reserve of a log or storage process, and its share of the capacity. These are the
+/// defaults of FoundationDB's knobs `min_available_space` and `min_available_space_ratio`.
+const RESERVE_BYTES_MIN: u64 = 100_000_000;
+const RESERVE_PERCENT: u64 = 5;
 
 #[derive(Default)]
 pub(super) struct LastStatus {
@@ -48,6 +55,7 @@ impl Fdb {
         let mut status = self.0.status.within(AGE_MAX).unwrap_or_default();
         status.libraries = network::LIBRARIES.get().cloned().unwrap_or_default();
         status.is_available = matches!(urgent, Ok(Ok(_)));
+        status.rejects_puts = self.0.space.is_full();
         // Once the ratekeeper grants nothing at all, the cluster no longer reports why.
         if status.is_available && normal.is_err() {
             // FoundationDB reports `workload` when nothing but the clients limits it.
@@ -60,27 +68,63 @@ impl Fdb {
         status
     }
 
-    /// Returns `None` if the status is fresh, is already being read, or cannot be read.
-    async fn refresh_status(self) -> Option<()> {
+    /// Starts a task that reports the cluster's free space until the store is closed or dropped.
+    ///
+    /// A full cluster serves this store only after the first report. So this function waits for that
+    /// report, unless the cluster starts an ordinary transaction earlier.
+    pub(super) async fn follow_space(&self) {
+        let (reported, first_report) = oneshot::channel();
+        let shared = Arc::downgrade(&self.0);
+        let space = self.0.space.clone();
+        crate::runtime::task::spawn(async move {
+            let mut reported = Some(reported);
+            let mut included = Written::default();
+            while let Some(store) = shared.upgrade().map(Fdb)
+                && store.0.check_open().is_ok()
+            {
+                let document = store.read_status().await;
+                drop(store);
+                space.report(document.as_ref().and_then(parse_space), included);
+                if let Some(reported) = reported.take() {
+                    let _ = reported.send(());
+                }
+                included = space.report_due().await;
+            }
+        });
+
+        let Ok(transaction) = self.0.transaction(Mode::Direct) else {
+            return;
+        };
+        let version = transaction.get_read_version();
+        if timeout(WAIT_MAX, version).await.is_err() {
+            let _ = first_report.await;
+        }
+    }
+
+    /// Reads the status, unless the last one is fresh or the next one is already being read.
+    async fn refresh_status(self) {
         let last = &self.0.status;
         let is_due = last.within(timers::FDB_STATUS_INTERVAL.get()).is_none();
-        if !is_due {
-            return None;
+        if is_due && let Ok(_refresh_guard) = last.refresh_lock.try_lock() {
+            self.read_status().await;
         }
-        let _refresh_guard = last.refresh_lock.try_lock().ok()?;
+    }
 
+    /// Returns the status document, and keeps its summary as the last status.
+    async fn read_status(&self) -> Option<Value> {
         let transaction = self.0.transaction(Mode::Buffered).ok()?;
         let limit = TransactionOption::Timeout(AGE_MAX.as_millis() as i32);
         transaction.set_option(limit).ok()?;
         let document = transaction.get(STATUS_KEY, true).await.ok()??;
-        let status = parse(&serde_json::from_slice(&document).ok()?);
+        let document = serde_json::from_slice(&document).ok()?;
+        let status = parse(&document);
 
         // If the cluster does not respond, the client library returns a document without figures.
         if status == FoundationDbStatus::default() {
             return None;
         }
-        *last.received.lock() = Some((Instant::now(), status));
-        Some(())
+        *self.0.status.received.lock() = Some((Instant::now(), status));
+        Some(document)
     }
 }
 
@@ -89,15 +133,85 @@ fn parse(document: &Value) -> FoundationDbStatus {
     let tolerance = ["data", "availability"].map(|what| {
         cluster["fault_tolerance"][format!("max_zone_failures_without_losing_{what}")].as_i64()
     });
-    let space = ["log", "storage"]
-        .map(|role| cluster["data"][format!("least_operating_space_bytes_{role}_server")].as_u64());
     let limited_by = cluster["qos"]["performance_limited_by"]["name"].as_str();
     FoundationDbStatus {
         is_available: false,
+        rejects_puts: false,
         libraries: Vec::new(),
         fault_tolerance: tolerance.into_iter().flatten().min(),
         limited_by: limited_by.map(str::to_owned),
         commit_seconds: cluster["latency_probe"]["commit_seconds"].as_f64(),
-        free_bytes: space.into_iter().flatten().min(),
+        free_bytes: free_bytes(cluster),
+    }
+}
+
+/// Returns the least space that a log or storage process has outside its reserve.
+fn free_bytes(cluster: &Value) -> Option<u64> {
+    let space = ["log", "storage"]
+        .map(|role| cluster["data"][format!("least_operating_space_bytes_{role}_server")].as_u64());
+    space.into_iter().flatten().min()
+}
+
+fn parse_space(document: &Value) -> Option<Figures> {
+    let cluster = &document["cluster"];
+    // A storage process holds each write twice while that is in its queue.
+    let queue_bytes = cluster["qos"]["worst_queue_bytes_storage_server"].as_u64();
+
+    let mut capacities = Vec::new();
+    let mut last_resorts = Vec::new();
+    let processes = cluster["processes"].as_object().into_iter().flatten();
+    let roles = processes.filter_map(|(_, process)| process["roles"].as_array());
+    for role in roles.flatten() {
+        // Only log and storage processes have these figures.
+        if let Some(capacity) = role["kvstore_total_bytes"].as_u64()
+            && let Some(available) = role["kvstore_available_bytes"].as_u64()
+        {
+            let reserve = RESERVE_BYTES_MIN.max(capacity / 100 * RESERVE_PERCENT);
+            capacities.push(capacity);
+            last_resorts.push(available.saturating_sub(reserve / 2));
+        }
+    }
+
+    Some(Figures {
+        free_bytes: free_bytes(cluster)?,
+        queued_bytes: queue_bytes.unwrap_or(0) / 2,
+        capacity_bytes: capacities.into_iter().min(),
+        last_resort_bytes: last_resorts.into_iter().min(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn the_figures_are_those_of_the_worst_processes() {
+        let role = |capacity: u64, available: u64| {
+            json!({
+                "kvstore_total_bytes": capacity,
+                "kvstore_available_bytes": available,
+            })
+        };
+        let document = json!({"cluster": {
+            "data": {
+                "least_operating_space_bytes_log_server": 0,
+                "least_operating_space_bytes_storage_server": 700_000_000,
+            },
+            "qos": {"worst_queue_bytes_storage_server": 2000},
+            "processes": {
+                "a": {"roles": [{"role": "coordinator"}, role(1_000_000_000, 800_000_000)]},
+                "b": {"roles": [role(40_000_000_000, 1_500_000_000)]},
+            },
+        }});
+
+        let expected = Figures {
+            free_bytes: 0,
+            queued_bytes: 1000,
+            capacity_bytes: Some(1_000_000_000),
+            last_resort_bytes: Some(500_000_000),
+        };
+        assert_eq!(parse_space(&document), Some(expected));
+        assert_eq!(parse_space(&json!({"cluster": {}})), None);
     }
 }

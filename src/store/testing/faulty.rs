@@ -4,9 +4,11 @@
 
 use super::packed::appended;
 use crate::store::capabilities::Capabilities;
+use crate::store::contact::Contact;
 use crate::store::memory::MemoryView;
 use crate::store::packs::Appended;
 use crate::store::packs::read::ReadRecords;
+use crate::store::space::Space;
 use crate::store::{
     ApplyError, Batch, Consistency, Direction, Leadership, Limits, Op, Packing, Page, PageLimit,
     Store, StoreError, Usage, View,
@@ -20,6 +22,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// A zombie (a delayed batch) is applied within this many further calls.
 pub const ZOMBIE_CALLS_MAX: u32 = 4;
@@ -85,6 +88,9 @@ pub struct Faulty {
     plan: Arc<Mutex<Plan>>,
     /// The leadership set by [`Faulty::elect`].
     elected: Arc<Mutex<Option<watch::Sender<Leadership>>>>,
+    /// These two act as on FoundationDB once a test feeds them, as `remote.rs` does.
+    pub(in crate::store) contact: Arc<Contact>,
+    pub(in crate::store) space: Arc<Space>,
 }
 
 struct Plan {
@@ -99,6 +105,10 @@ struct Plan {
     failing_key: Option<(Bytes, Duration, StoreError)>,
     /// Number of reads after which every view expires, regardless of the rates.
     view_reads: Option<u32>,
+    /// Whether views expire with age.
+    views_age: bool,
+    /// Whether all calls fail, as they do without a connection.
+    is_disconnected: bool,
     /// The delay of scans and usage queries.
     delay: Duration,
     /// The delay before each batch is applied.
@@ -123,6 +133,9 @@ struct Zombie {
 
 impl Plan {
     fn next_fault(&mut self, ops: usize) -> Option<Fault> {
+        if self.is_disconnected {
+            return Some(Fault::UnknownLost);
+        }
         if ops > self.ops_max {
             return Some(Fault::Conflict);
         }
@@ -168,7 +181,7 @@ impl Plan {
     }
 
     fn check_available(&mut self) -> Result<(), StoreError> {
-        if self.random.random_bool(self.rates.unavailable) {
+        if self.is_disconnected || self.random.random_bool(self.rates.unavailable) {
             return Err(StoreError::Unavailable("injected".into()));
         }
         Ok(())
@@ -195,6 +208,8 @@ impl Faulty {
             zombies: Vec::new(),
             failing_key: None,
             view_reads: None,
+            views_age: false,
+            is_disconnected: false,
             delay: Duration::ZERO,
             commit_delay: Duration::ZERO,
             read_delay: Duration::ZERO,
@@ -208,6 +223,8 @@ impl Faulty {
             inner: Box::new(inner),
             plan: Arc::new(Mutex::new(plan)),
             elected: Arc::default(),
+            contact: Arc::default(),
+            space: Arc::default(),
         }
     }
 
@@ -267,6 +284,16 @@ impl Faulty {
         self.plan.lock().view_reads = Some(reads);
     }
 
+    /// Makes every view expire after five seconds, as on FoundationDB.
+    pub(crate) fn expire_with_age(&self) {
+        self.plan.lock().views_age = true;
+    }
+
+    /// Makes all reads and batches fail, or lets them work again.
+    pub(crate) fn set_disconnected(&self, is_disconnected: bool) {
+        self.plan.lock().is_disconnected = is_disconnected;
+    }
+
     /// Delays each scan page and each usage query.
     pub fn slow_down(&self, delay: Duration) {
         self.plan.lock().delay = delay;
@@ -311,6 +338,7 @@ impl Faulty {
             inner: self.inner_view(consistency).await?,
             packs: self.capabilities.packs,
             reads_left: Arc::new(Mutex::new(reads_left)),
+            opened_at: Instant::now(),
             plan: self.plan.clone(),
         })))
     }
@@ -335,6 +363,7 @@ impl Faulty {
         batch: Batch,
         packing: Packing,
     ) -> Result<(), ApplyError> {
+        self.space.note_write(&batch.ops);
         let commit = self.clone().commit(batch, packing);
         if !self.capabilities.orders_commits {
             return commit.await;
@@ -482,6 +511,7 @@ pub struct FaultyView {
     packs: bool,
     /// Reads left before expiry, shared by all clones. `None` means that the view never expires.
     reads_left: Arc<Mutex<Option<u32>>>,
+    opened_at: Instant,
     plan: Arc<Mutex<Plan>>,
 }
 
@@ -504,6 +534,9 @@ impl FaultyView {
     /// Counts a read, and fails it if the store is unavailable or the view has expired.
     fn check(&self) -> Result<(), StoreError> {
         self.plan.lock().check_available()?;
+        if self.plan.lock().views_age && self.opened_at.elapsed() > VIEW_TIME {
+            return Err(StoreError::ViewExpired);
+        }
         match self.reads_left.lock().as_mut() {
             None => Ok(()),
             Some(0) => Err(StoreError::ViewExpired),

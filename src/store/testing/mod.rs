@@ -3,4 +3,5 @@
 pub(crate) mod distant;
 pub mod faulty;
 mod packed;
+mod remote;
 mod suite;

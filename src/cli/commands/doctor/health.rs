@@ -73,6 +73,11 @@ const ASK_FOUNDATIONDB: Remedy<'_> = (
     "Run `status details` in fdbcli. The servers recover by themselves when FoundationDB does.",
     "kvtool status",
 );
+const FREE_FOUNDATIONDB: Remedy<'_> = (
+    "Give FoundationDB more disk space or storage memory. Or save a snapshot, delete the keys that you \
+     do not need, and discard the history. Puts resume by themselves.",
+    "kvtool compact --keep-last 1",
+);
 const FIND_READER: Remedy<'_> = (
     "Find the client in the server's log or in an audit log, and make it watch or read in pages.",
     TOP,
@@ -268,7 +273,12 @@ fn foundationdb_problem(member: &Member) -> Option<Finding> {
     let store = member.probes.foundationdb.as_ref()?;
     let problem = store.problem(member.state == LEADERLESS)?;
     let evidence = format!("{} reports that {problem}.", member.name);
-    Some(finding(Kind::FoundationDb, evidence, ASK_FOUNDATIONDB))
+    let remedy = if store.lacks_space() {
+        FREE_FOUNDATIONDB
+    } else {
+        ASK_FOUNDATIONDB
+    };
+    Some(finding(Kind::FoundationDb, evidence, remedy))
 }
 
 /// Returns the first that applies: a defragmentation, a stalled disk, slow syncs, or the member's
