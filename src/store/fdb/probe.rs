@@ -2,12 +2,16 @@
 
 use super::{Fdb, Mode, Probed, errors};
 use bytes::Bytes;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::time::timeout;
 
 /// How long the cluster has to respond.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The special key with the connection string that the client library uses now. Reading it needs no
+/// request to the cluster.
+const CONNECTION_STRING_KEY: &[u8] = b"\xff\xff/connection_string";
 /// Where the client library looks for a cluster file, after `FDB_CLUSTER_FILE`.
 const DEFAULT_FILES: [&str; 3] = [
     "fdb.cluster",
@@ -39,10 +43,57 @@ impl Fdb {
         }
     }
 
+    /// Returns whether the cluster file has changed to something that the client library does not
+    /// know. The library itself rewrites the file when it follows the cluster to new coordinators.
     async fn has_other_cluster_file(&self) -> bool {
-        match &self.0.connection.read_from {
-            Some((path, before)) => tokio::fs::read(path).await.is_ok_and(|now| now != *before),
-            None => false,
+        let Some((path, at_start)) = &self.0.connection.read_from else {
+            return false;
+        };
+        let Ok(contents) = tokio::fs::read(path).await else {
+            return false;
+        };
+        if is_same_cluster(&contents, at_start) {
+            return false;
+        }
+
+        let in_use = self.connection_string().await;
+        !in_use.is_some_and(|in_use| is_same_cluster(&contents, &in_use))
+    }
+
+    async fn connection_string(&self) -> Option<Vec<u8>> {
+        let transaction = self.0.transaction(Mode::Buffered).ok()?;
+        let read = transaction.get(CONNECTION_STRING_KEY, true);
+        let value = timeout(PROBE_TIMEOUT, read).await.ok()?.ok()??;
+        Some(value.to_vec())
+    }
+}
+
+/// Returns whether two cluster files have the same ID and coordinators. Comments, white space and the
+/// order of the coordinators do not matter.
+fn is_same_cluster(one: &[u8], other: &[u8]) -> bool {
+    let parts = |contents: &[u8]| {
+        let text = String::from_utf8_lossy(contents);
+        let lines = text.lines().filter_map(|line| line.split('#').next());
+        let connection = String::from_iter(lines.flat_map(str::split_whitespace));
+        BTreeSet::from_iter(connection.split(['@', ',']).map(str::to_owned))
+    };
+    parts(one) == parts(other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cluster_files_are_compared_by_their_meaning() {
+        let in_use = b"db:id@10.0.0.1:4500,10.0.0.2:4500";
+        for (file, is_same) in [
+            ("# Generated\ndb:id@10.0.0.1:4500,10.0.0.2:4500\n", true),
+            ("db:id@10.0.0.2:4500, 10.0.0.1:4500", true),
+            ("db:id@10.0.0.1:4500", false),
+            ("db:other@10.0.0.1:4500,10.0.0.2:4500", false),
+        ] {
+            assert_eq!(is_same_cluster(file.as_bytes(), in_use), is_same, "{file}");
         }
     }
 }
