@@ -74,7 +74,7 @@ pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
     if store.is_shared() {
         wait_to_rule_out_running_restore(store, &view, &layout).await?;
     }
-    delete_incomplete_copy(store, name, &view, &layout).await?;
+    delete_incomplete_copy(store, name, &layout).await?;
     Ok(false)
 }
 
@@ -101,13 +101,9 @@ async fn wait_to_rule_out_running_restore(
 
 /// Deletes the instance `name`. Its limits were set by an operator and are not part of the copy, so
 /// they move to a new, empty instance of the same name.
-async fn delete_incomplete_copy(
-    store: &Store,
-    name: &str,
-    view: &View,
-    layout: &Layout,
-) -> Result<()> {
-    let overrides = Overrides::load(view, layout).await?;
+async fn delete_incomplete_copy(store: &Store, name: &str, layout: &Layout) -> Result<()> {
+    let view = store.view(Consistency::Linearizable).await?;
+    let overrides = Overrides::load(&view, layout).await?;
     store.remove_instance(name).await?;
     if overrides != Overrides::default() {
         let new_layout = Layout::new(store.instance_prefix(name).await?);
@@ -535,7 +531,9 @@ mod tests {
     /// An instance's limits are set before the copy starts and are not part of it.
     #[tokio::test(start_paused = true)]
     async fn abandoned_copy_keeps_the_instance_limits() {
-        let store = Store::Memory(Memory::shared());
+        let faulty = Faulty::new(Store::Memory(Memory::shared()), 0, Rates::default());
+        faulty.expire_with_age();
+        let store = Store::Faulty(faulty);
         let overrides = Overrides {
             size_bytes: Some(7),
             ..Overrides::default()
