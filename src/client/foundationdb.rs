@@ -76,9 +76,10 @@ impl State {
     pub(crate) fn problem(&self, is_leaderless: bool) -> Option<String> {
         let text = match self {
             Self::Unavailable => "FoundationDB is unavailable: start or reconnect its processes",
-            Self::LittleSpace(free_bytes) => {
-                &format!("FoundationDB has only {} MiB of space left", free_bytes >> 20)
-            }
+            Self::LittleSpace(free_bytes) => &format!(
+                "FoundationDB has only {} MiB of space left",
+                free_bytes >> 20
+            ),
             Self::Full => "FoundationDB is out of space, so puts fail",
             Self::Throttling(Some(reason)) => {
                 &format!("FoundationDB limits transactions because of {reason}")

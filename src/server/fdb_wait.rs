@@ -9,6 +9,7 @@
 //! it serves, [`Witness::interrupted`] decides when it must stop. Afterwards, [`Witness::connect`]
 //! decides whether it may serve again.
 
+use super::namesake::Namesake;
 use super::settings::Settings;
 use super::storage::open_store;
 use crate::error::Error;
@@ -162,6 +163,7 @@ impl Witness {
         };
 
         let key = count_key(instance.layout(), name);
+        let mut namesake = Namesake::default();
         loop {
             match fdb.probe(&key).await {
                 Probed::Read(record) => {
@@ -172,6 +174,7 @@ impl Witness {
                     if record.is_some() && count < highest_count {
                         return Interruption::Vanished;
                     }
+                    instance.set_shares_name(namesake.observe(count));
                     self.raise_count(instance, &key, record).await;
                 }
                 Probed::Locked => return Interruption::Locked,

@@ -7,6 +7,7 @@
 // - `listeners`, `backend` and `serving`: the steps of a start. They bind the ports, open the
 //   store, and open and serve the keyspace.
 // - `fdb_wait`: lets a server outlast a restore or a failover of FoundationDB.
+// - `namesake`: notices another server on FoundationDB that has the same name.
 // - `storage`: opens a store that needs no peers, for a server or for a subcommand.
 // - `resources`: the memory limit, the threads and the audit log that all instances share.
 // - `memory_balance`: divides the memory limit while the server runs.
@@ -46,6 +47,7 @@ pub(super) mod member;
 mod memory_balance;
 mod memory_group;
 pub(crate) mod memory_limit;
+mod namesake;
 mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;

@@ -5,6 +5,7 @@ use crate::api::origin::Origin;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::Instance;
+use crate::mvcc::instance::SHARED_NAME;
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::snapshot::{Part, WARNING_HEADER};
@@ -27,9 +28,6 @@ use tonic::{Request, Response, Status, async_trait};
 /// How long `Status` waits for FoundationDB. It is shorter than a command's default timeout, so
 /// that the operator learns that FoundationDB is unavailable before the command gives up.
 const FDB_STATUS_TIMEOUT: Duration = Duration::from_secs(4);
-
-/// etcd's default quota. kvtool reports it when no quota is set, because clients expect one.
-const QUOTA_BYTES: i64 = 2 * 1024 * 1024 * 1024;
 
 /// Status, alarms, hashes, snapshots, defragmentation and downgrades.
 pub struct Maintenance {
@@ -178,7 +176,7 @@ impl maintenance_server::Maintenance for Maintenance {
         };
 
         let member_id = status.header.member_id;
-        let is_other_member = |leader: &u64| *leader != member_id;
+        let is_other_server = |leader: &u64| *leader != member_id || instance.shares_name();
         let leader = if status.leadership.leads() {
             member_id
         } else {
@@ -186,7 +184,7 @@ impl maintenance_server::Maintenance for Maintenance {
             status
                 .leadership
                 .leader
-                .filter(is_other_member)
+                .filter(is_other_server)
                 .unwrap_or(0)
         };
 
@@ -213,13 +211,17 @@ impl maintenance_server::Maintenance for Maintenance {
             errors.push("this member has a stalled disk".to_owned());
         }
         errors.extend(instance.standby_quota_error(&status));
+        if instance.shares_name() {
+            errors.push(SHARED_NAME.to_owned());
+        }
 
         let mut response = Response::new(StatusResponse {
             version: self.version.to_string(),
             storage_version: self.version.cluster_during(&status.downgrade).to_string(),
             db_size: signed_size(status.usage.allocated_bytes),
             db_size_in_use: signed_size(status.usage.live_bytes),
-            db_size_quota: status.quota_bytes.map_or(QUOTA_BYTES, signed_size),
+            // Clients know 0 from etcd before 3.6, which reports no quota.
+            db_size_quota: status.quota_bytes.map_or(0, signed_size),
             leader,
             raft_index: status.progress.committed,
             raft_applied_index: status.progress.applied,

@@ -8,10 +8,15 @@ use crate::pb::etcdserverpb::Member;
 use crate::store::raft::{self, Change, Raft};
 use crate::store::{Consistency, Store};
 use std::net::IpAddr;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// Pause before retrying to publish this member's attributes.
 const PUBLISH_PAUSE: Duration = Duration::from_secs(1);
+
+/// What a server says while another one has its name.
+pub(crate) const SHARED_NAME: &str = "another running server has the same name, which makes writes \
+    slower and hides one of the two from the member list: give each server its own --name";
 
 /// Publishes this member's name and client URLs to the cluster, retrying until they are applied.
 pub(super) async fn publish(store: Store, name: String, client_urls: Vec<String>) {
@@ -117,6 +122,21 @@ impl Instance {
             is_learner: false,
         };
         Ok(peers.into_iter().map(to_member).collect())
+    }
+
+    /// Returns whether another running server has this one's name, and therefore its member ID.
+    pub(crate) fn shares_name(&self) -> bool {
+        self.inner.shares_name.load(Ordering::Relaxed)
+    }
+
+    /// Records whether another running server has this one's name, and logs a change.
+    pub(crate) fn set_shares_name(&self, shares_name: bool) {
+        let shared_before = self.inner.shares_name.swap(shares_name, Ordering::Relaxed);
+        if shares_name && !shared_before {
+            tracing::warn!("{SHARED_NAME}");
+        } else if shared_before && !shares_name {
+            tracing::info!("the other server with this name has stopped");
+        }
     }
 
     /// Returns whether this server is a Raft learner.

@@ -26,6 +26,7 @@ pub(crate) mod standby;
 mod start;
 
 pub use maintenance::{InstanceStatus, SnapshotFile};
+pub(crate) use members::SHARED_NAME;
 pub use observe::Observation;
 pub use options::{Advertised, Options};
 
@@ -60,6 +61,7 @@ use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Replica, Store, View};
 use futures_util::future::ready;
 use futures_util::{FutureExt, Stream, StreamExt};
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::sync::{Semaphore, broadcast, watch as state_watch};
@@ -101,6 +103,8 @@ struct Inner {
     is_leaderless: bool,
     /// Whether the store's own copy lags, and no newer data arrives from elsewhere.
     is_stuck: state_watch::Sender<bool>,
+    /// Whether another running server has this one's name, and therefore its member ID.
+    shares_name: AtomicBool,
     store: Store,
     layout: Layout,
     options: Options,
@@ -398,6 +402,10 @@ impl Instance {
         }
         if let Some(id) = call.asks_time_left() {
             return Taken::Later(ready(Some(self.report_time_left(id))).boxed());
+        }
+        // The leader counts the writes of all servers, so it is the first to know that space is short.
+        if self.inner.store.is_remote_full() && call.request.cost() > 0 {
+            return Taken::Later(ready(Some(Err(Error::NoSpace))).boxed());
         }
 
         *self.inner.forwarded_at.lock() = Some(call.since);

@@ -284,6 +284,7 @@ impl Inner {
             name: name.to_owned(),
             is_leaderless: false,
             is_stuck: watch::Sender::new(false),
+            shares_name: Default::default(),
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,

@@ -107,7 +107,8 @@ async fn simulate(seed: u64, compaction_steps: u32) -> (u64, u32) {
         published: empty,
     }));
 
-    let servers = Vec::from_iter((0..random.random_range(1..=3)).map(|_| Arc::new(Space::default())));
+    let servers =
+        Vec::from_iter((0..random.random_range(1..=3)).map(|_| Arc::new(Space::default())));
     let mut reporters = tokio::task::JoinSet::<()>::new();
     for space in &servers {
         let space = Arc::clone(space);
