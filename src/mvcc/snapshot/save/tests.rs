@@ -7,6 +7,8 @@ use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
 use futures_util::FutureExt;
 use rustix::io::Errno;
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -15,21 +17,30 @@ use tokio::sync::Mutex;
 const LIVE_KEYS: u64 = 300;
 const KEPT_REVISIONS: i64 = 1000;
 
-/// Puts and deletes each key once, and compacts regularly. Holding `lock` pauses it.
-async fn write(instance: Instance, lock: Arc<Mutex<()>>) {
+/// The revisions at which each key exists. Unlike the store's history, this is never compacted.
+type Lifetimes = BTreeMap<Bytes, Range<i64>>;
+
+/// Puts and deletes each key once, and compacts regularly. Locking `lifetimes` pauses it.
+async fn write(instance: Instance, lifetimes: Arc<Mutex<Lifetimes>>) {
     for number in LIVE_KEYS.. {
-        let _writing = lock.lock().await;
+        let mut lifetimes = lifetimes.lock().await;
         let key = |number: u64| Bytes::copy_from_slice(&number.to_be_bytes());
         let put = PutRequest {
             key: key(number),
             ..Default::default()
         };
-        instance.put(put).await.unwrap();
+        let created = instance.put(put).await.unwrap().header.unwrap().revision;
+        lifetimes.insert(key(number), created..i64::MAX);
+
         let delete = DeleteRangeRequest {
             key: key(number - LIVE_KEYS),
             ..Default::default()
         };
-        instance.delete_range(delete).await.unwrap();
+        let deleted = instance.delete_range(delete).await.unwrap();
+        if let Some(lifetime) = lifetimes.get_mut(&key(number - LIVE_KEYS)) {
+            lifetime.end = deleted.header.unwrap().revision;
+        }
+
         let revision = instance.state().revision - KEPT_REVISIONS;
         if number % 10 == 0 && revision > 0 {
             let compaction = CompactionRequest {
@@ -41,14 +52,17 @@ async fn write(instance: Instance, lock: Arc<Mutex<()>>) {
     }
 }
 
-async fn live(instance: &Instance, revision: i64) -> Vec<crate::pb::mvccpb::KeyValue> {
+/// Returns the keys that exist, each with the revision that wrote it.
+async fn live(instance: &Instance) -> Vec<(Bytes, i64)> {
     let everything = RangeRequest {
         key: vec![0].into(),
         range_end: vec![0].into(),
-        revision,
         ..Default::default()
     };
-    instance.range(everything).await.unwrap().kvs
+    let kvs = instance.range(everything).await.unwrap().kvs;
+    kvs.into_iter()
+        .map(|kv| (kv.key, kv.mod_revision))
+        .collect()
 }
 
 fn about() -> SnapshotMeta {
@@ -177,14 +191,14 @@ async fn concurrent_compaction_does_not_resurrect_deleted_keys() {
         ..Rates::default()
     };
     let brief = Store::Faulty(Faulty::new(store.clone(), 1, rates));
-    let lock = Arc::new(Mutex::new(()));
-    let writing = crate::runtime::task::spawn(write(instance.clone(), lock.clone()));
+    let lifetimes = Arc::new(Mutex::new(Lifetimes::new()));
+    let writing = crate::runtime::task::spawn(write(instance.clone(), lifetimes.clone()));
     while instance.state().revision < 3 * KEPT_REVISIONS {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     for round in 0..20 {
         let file = save(&brief, &layout, &about(), &std::env::temp_dir()).await;
-        let _reading = lock.lock().await;
+        let lifetimes = lifetimes.lock().await;
         let file = file.unwrap();
         let bytes = file.metadata().unwrap().len();
         let database = Arc::new(Database::open(file, bytes).unwrap());
@@ -192,9 +206,15 @@ async fn concurrent_compaction_does_not_resurrect_deleted_keys() {
         let restored = restore(&other, "restored", database, Bump::default());
         let restored = restored.await.unwrap();
         let again = open(&other, "restored").await.unwrap();
-        let found = live(&again, 0).await;
-        assert!(!found.is_empty());
-        assert_eq!(found, live(&instance, restored.revision).await, "{round}");
+
+        // The source may have compacted the snapshot's revision while the snapshot was being saved.
+        let expected: Vec<(Bytes, i64)> = lifetimes
+            .iter()
+            .filter(|(_, lifetime)| lifetime.contains(&restored.revision))
+            .map(|(key, lifetime)| (key.clone(), lifetime.start))
+            .collect();
+        assert!(!expected.is_empty());
+        assert_eq!(live(&again).await, expected, "{round}");
     }
     writing.abort();
 }
