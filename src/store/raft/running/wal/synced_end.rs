@@ -118,8 +118,7 @@ impl SyncedBatch {
     /// Returns whether another process has replaced this batch. `cp` overwrites a file in place,
     /// which changes the checksum, while rsync and tar put a new file under its name.
     fn is_gone(&self) -> bool {
-        let metadata = self.file.path.metadata();
-        if metadata.is_ok_and(|metadata| metadata.ino() != self.file.inode) {
+        if inode_of(&self.file.path).is_ok_and(|inode| inode != self.file.inode) {
             return true;
         }
 
@@ -128,6 +127,26 @@ impl SyncedBatch {
             Err(error) => error.kind() == ErrorKind::UnexpectedEof,
         }
     }
+}
+
+/// Returns the inode number of a file, without asking for its times.
+///
+/// Once a file's times have been read, Linux updates them precisely at the next write. That makes
+/// the next sync write the inode too, which took about 15 % of the time of a put.
+#[cfg(target_os = "linux")]
+fn inode_of(path: &Path) -> io::Result<u64> {
+    use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+
+    match statx(CWD, path, AtFlags::empty(), StatxFlags::INO) {
+        Ok(status) => Ok(status.stx_ino),
+        // Old kernels and some sandboxes lack `statx`.
+        Err(_) => Ok(path.metadata()?.ino()),
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+fn inode_of(path: &Path) -> io::Result<u64> {
+    Ok(path.metadata()?.ino())
 }
 
 impl OpenFile {
