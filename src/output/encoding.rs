@@ -108,7 +108,7 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
         }
         line.extend(chunk.invalid().escape_ascii().map(char::from));
         // A character has at most four bytes, so the rest would be truncated anyway.
-        if line.len() > 4 * max_chars {
+        if line.len() > max_chars.saturating_mul(4) {
             break;
         }
     }
@@ -117,6 +117,11 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
         Some((at, _)) => format!("{}...", &line[..at]),
         None => line,
     }
+}
+
+/// Formats a key like [`printable`], but whole, because two keys may differ only at their ends.
+pub(crate) fn printable_key(key: &[u8]) -> String {
+    printable(key, usize::MAX)
 }
 
 /// Formats text as one shell argument without control characters.

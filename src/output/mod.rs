@@ -1,15 +1,18 @@
 //! Command output: tables for people, and JSON or YAML for scripts.
 
+mod columns;
 pub mod encoding;
 pub(crate) mod html;
 pub(crate) mod manifest;
 pub(crate) mod objects;
 pub mod progress;
 pub mod records;
+pub(crate) mod terminal;
+
+pub use columns::{Table, table};
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};
-use comfy_table::{CellAlignment, presets};
 use serde::Serialize;
 use serde_yaml::Value;
 use std::io::{self, Write};
@@ -109,86 +112,6 @@ pub fn one_line(value: impl Serialize) -> String {
     line
 }
 
-/// A text table.
-///
-/// It has no borders, so that `awk` and `cut` can parse it. If the terminal is too narrow, each row
-/// is printed as a block with one line per cell.
-#[derive(Debug)]
-pub struct Table {
-    columns: Vec<Column>,
-    rows: Vec<Vec<String>>,
-}
-
-#[derive(Debug)]
-struct Column {
-    name: String,
-    number: bool,
-}
-
-/// Returns an empty table. Columns listed in `numbers` are right-aligned.
-pub fn table(columns: &[&str], numbers: &[&str]) -> Table {
-    let column = |name: &&str| Column {
-        name: (*name).to_owned(),
-        number: numbers.contains(name),
-    };
-    Table {
-        columns: columns.iter().map(column).collect(),
-        rows: Vec::new(),
-    }
-}
-
-impl Table {
-    /// Adds a row: one cell per column.
-    pub fn add_row<C: Into<String>>(&mut self, cells: impl IntoIterator<Item = C>) -> &mut Self {
-        self.rows.push(cells.into_iter().map(Into::into).collect());
-        self
-    }
-
-    /// Renders the table, fitted to the terminal if stdout is one.
-    pub fn draw(&self) -> String {
-        let terminal = console::Term::stdout();
-        let width = terminal.size_checked().map(|(_, columns)| columns.into());
-        self.draw_within(width)
-    }
-
-    fn draw_within(&self, width: Option<usize>) -> String {
-        let lines = self.lines();
-        let widest = lines.lines().map(|line| line.chars().count()).max();
-        match width {
-            Some(width) if widest > Some(width) => self.blocks(),
-            _ => lines,
-        }
-    }
-
-    fn lines(&self) -> String {
-        let mut table = comfy_table::Table::new();
-        table
-            .load_style(presets::NOTHING)
-            .set_header(self.columns.iter().map(|column| &column.name))
-            .add_rows(&self.rows);
-        for (drawn, column) in table.column_iter_mut().zip(&self.columns) {
-            drawn.set_padding((0, 2));
-            if column.number {
-                drawn.set_cell_alignment(CellAlignment::Right);
-            }
-        }
-        table.trim_fmt()
-    }
-
-    fn blocks(&self) -> String {
-        let widest = self.columns.iter().map(|column| column.name.len()).max();
-        let width = widest.unwrap_or_default();
-        let block = |row: &Vec<String>| {
-            let cells = self.columns.iter().zip(row);
-            cells
-                .map(|(column, cell)| format!("{:width$}  {cell}\n", column.name))
-                .collect::<String>()
-        };
-        let blocks: Vec<String> = self.rows.iter().map(block).collect();
-        blocks.join("\n")
-    }
-}
-
 /// Formats a size with a binary unit, such as `1.5 MiB`.
 pub fn bytes(count: u64) -> String {
     const UNITS: [&str; 5] = ["KiB", "MiB", "GiB", "TiB", "PiB"];
@@ -286,30 +209,5 @@ mod tests {
         assert_eq!(round(1234.5, 0), 1235.0);
         let small = [4e-8, 1.2e-5].map(|value| round(value, 5));
         assert_eq!(one_line(small), "[0.0,0.00001]");
-    }
-
-    #[test]
-    fn numbers_are_aligned_right() {
-        assert_eq!(
-            sample().draw_within(None),
-            "NAME  KEYS  NOTE\na        7  -\nb     1234  long"
-        );
-    }
-
-    #[test]
-    fn a_narrow_terminal_gets_one_line_per_cell() {
-        assert!(sample().draw_within(Some(16)).starts_with("NAME  KEYS"));
-        assert_eq!(
-            sample().draw_within(Some(15)),
-            "NAME  a\nKEYS  7\nNOTE  -\n\nNAME  b\nKEYS  1234\nNOTE  long\n"
-        );
-    }
-
-    fn sample() -> Table {
-        let mut table = table(&["NAME", "KEYS", "NOTE"], &["KEYS"]);
-        table
-            .add_row(["a", "7", "-"])
-            .add_row(["b", "1234", "long"]);
-        table
     }
 }

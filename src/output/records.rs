@@ -1,6 +1,6 @@
 //! Streaming output of key-value records.
 
-use super::encoding::{Encoded, Encoding, printable};
+use super::encoding::{Encoded, Encoding, printable, printable_key};
 use super::objects::ObjectArgs;
 use super::{manifest, yaml};
 use crate::kubernetes::Decoded;
@@ -13,9 +13,18 @@ use serde::{Serialize, Serializer};
 use std::collections::HashMap;
 use std::io::{self, Write};
 
-const KEY_COLUMN_CHARS_MAX: usize = 60;
+/// The widest that the key column gets. A longer key pushes only its own value to the right.
+const KEY_COLUMN_CHARS_MAX: usize = 120;
 const VALUE_COLUMN_CHARS_MAX: usize = 60;
-/// How much of a key, or of the description of an object, a comment or a cell shows.
+/// The room that a narrow terminal keeps for values.
+const VALUE_COLUMN_CHARS_MIN: usize = 20;
+/// The names and widths of the columns before the key.
+const NUMBER_COLUMNS: [(&str, usize); 4] =
+    [("MODIFIED", 10), ("VERSION", 8), ("LEASE", 16), ("BYTES", 8)];
+/// The order in which a narrow terminal drops columns.
+const LEAST_IMPORTANT: [&str; 3] = ["LEASE", "VERSION", "BYTES"];
+const GAP: &str = "  ";
+/// How much of the description of an object a comment or a cell shows.
 const TEXT_CHARS_MAX: usize = 1000;
 const DELETED: &str = "(deleted)";
 
@@ -28,7 +37,7 @@ pub enum RecordFormat {
     Json,
     /// One YAML document
     Yaml,
-    /// Aligned columns; long keys and values are truncated
+    /// Aligned columns; long values are truncated
     Table,
 }
 
@@ -46,6 +55,10 @@ pub struct Printer<W> {
     /// The number of records written so far.
     written: u64,
     key_width: usize,
+    /// The width of the terminal that shows a table, or `None` for a file or a pipe.
+    terminal_width: Option<usize>,
+    /// The columns for which the terminal has no room.
+    dropped_columns: Vec<&'static str>,
     /// Whether a record with the version 0 is a deletion.
     is_history: bool,
     /// How Kubernetes objects are shown, or `None` if values are not decoded.
@@ -68,6 +81,8 @@ impl<W: Write> Printer<W> {
             opened: false,
             written: 0,
             key_width: 0,
+            terminal_width: None,
+            dropped_columns: Vec::new(),
             is_history: false,
             objects: None,
             hides_secrets: false,
@@ -78,6 +93,12 @@ impl<W: Write> Printer<W> {
     /// Omits values from all records.
     pub fn without_values(mut self) -> Self {
         self.values = false;
+        self
+    }
+
+    /// Fits a table into a terminal of this width, if there is one.
+    pub(crate) fn within(mut self, terminal_width: Option<usize>) -> Self {
+        self.terminal_width = terminal_width;
         self
     }
 
@@ -144,6 +165,10 @@ impl<W: Write> Printer<W> {
             RecordFormat::Json => self.out.write_all(b"\n]}\n")?,
             RecordFormat::Yaml if self.written == 0 && self.objects.is_none() => {
                 self.out.write_all(b" []\n")?
+            }
+            RecordFormat::Table if !self.dropped_columns.is_empty() => {
+                let names = self.dropped_columns.join(", ");
+                writeln!(self.out, "(no room for {names})")?;
             }
             _ => {}
         }
@@ -213,7 +238,7 @@ impl<W: Write> Printer<W> {
         } else {
             summary(kv, decoded.as_ref())
         };
-        let key = printable(&kv.key, TEXT_CHARS_MAX);
+        let key = printable_key(&kv.key);
         let comment =
             manifest::comment(&format!("{key} at revision {}: {summary}", kv.mod_revision));
 
@@ -229,10 +254,40 @@ impl<W: Write> Printer<W> {
     /// Writes the table header. Later rows are not known yet, so the first batch sets the key
     /// column's width.
     fn write_table_header(&mut self, first_batch: &[KeyValue]) -> Result<()> {
-        let widths = first_batch.iter().map(|kv| key_cell(kv).chars().count());
-        self.key_width = widths.chain(["KEY".len()]).max().unwrap_or_default();
+        let keys = first_batch.iter().map(|kv| printable_key(&kv.key));
+        let widest_key = keys.map(|key| key.chars().count()).max().unwrap_or(0);
+        self.key_width = widest_key.clamp("KEY".len(), KEY_COLUMN_CHARS_MAX);
+        if let Some(width) = self.terminal_width {
+            self.drop_columns(width);
+        }
+
         let value = if self.values { "VALUE" } else { "" };
-        self.write_line(["MODIFIED", "VERSION", "LEASE", "BYTES"], "KEY", value)
+        self.write_line(NUMBER_COLUMNS.map(|(name, _)| name), "KEY", value)
+    }
+
+    /// Drops columns of numbers until the keys and the start of the values fit into `width`.
+    fn drop_columns(&mut self, width: usize) {
+        let mut text_width = self.key_width;
+        if self.values {
+            text_width += GAP.len() + VALUE_COLUMN_CHARS_MIN;
+        }
+
+        for name in LEAST_IMPORTANT {
+            if self.number_cells([""; 4]).len() + text_width > width {
+                self.dropped_columns.push(name);
+            }
+        }
+    }
+
+    /// Returns the start of a line, up to the key.
+    fn number_cells(&self, numbers: [&str; 4]) -> String {
+        let mut cells = String::new();
+        for ((name, width), number) in NUMBER_COLUMNS.into_iter().zip(numbers) {
+            if !self.dropped_columns.contains(&name) {
+                cells += &format!("{number:>width$}{GAP}");
+            }
+        }
+        cells
     }
 
     fn write_row(&mut self, kv: &KeyValue) -> Result<()> {
@@ -254,18 +309,25 @@ impl<W: Write> Printer<W> {
             &lease,
             &bytes,
         ];
-        self.write_line(numbers.map(String::as_str), &key_cell(kv), &value)
+        self.write_line(numbers.map(String::as_str), &printable_key(&kv.key), &value)
     }
 
-    fn write_line(
-        &mut self,
-        [modified, version, lease, bytes]: [&str; 4],
-        key: &str,
-        value: &str,
-    ) -> Result<()> {
-        let width = self.key_width;
-        let line =
-            format!("{modified:>10}  {version:>8}  {lease:>16}  {bytes:>8}  {key:width$}  {value}");
+    fn write_line(&mut self, numbers: [&str; 4], key: &str, value: &str) -> Result<()> {
+        let key_width = self.key_width;
+        let mut line = format!("{}{key:key_width$}{GAP}", self.number_cells(numbers));
+
+        // The value ends at the edge of a terminal, unless the key leaves it almost no room.
+        let room = self.terminal_width.map_or(usize::MAX, |width| {
+            let left = width.saturating_sub(line.chars().count());
+            left.max(VALUE_COLUMN_CHARS_MIN)
+        });
+        if value.chars().count() > room {
+            line.extend(value.chars().take(room - "...".len()));
+            line += "...";
+        } else {
+            line += value;
+        }
+
         writeln!(self.out, "{}", line.trim_end())?;
         Ok(())
     }
@@ -332,10 +394,6 @@ fn summary(kv: &KeyValue, decoded: Option<&Decoded>) -> String {
         Some(decoded) => printable(decoded.summary().as_bytes(), TEXT_CHARS_MAX),
         None => printable(&kv.value, VALUE_COLUMN_CHARS_MAX),
     }
-}
-
-fn key_cell(kv: &KeyValue) -> String {
-    printable(&kv.key, KEY_COLUMN_CHARS_MAX)
 }
 
 #[cfg(test)]
@@ -427,6 +485,23 @@ mod tests {
                 "         3         4                 -         1  a    1\n",
                 "         3         4              694d         1  b    \\xff\n",
                 "         3         4                 -         0  c\\n\n",
+            )
+        );
+    }
+
+    #[test]
+    fn a_table_in_a_narrow_terminal_gives_up_numbers_and_the_ends_of_values() {
+        let mut out = Vec::new();
+        let mut printer =
+            Printer::new(&mut out, RecordFormat::Table, Encoding::Auto, 9).within(Some(60));
+        printer.print(&[kv(b"/app/config", &[b'v'; 50], 0)]).unwrap();
+        printer.finish().unwrap();
+        assert_eq!(
+            String::from_utf8(out).unwrap(),
+            concat!(
+                "  MODIFIED     BYTES  KEY          VALUE\n",
+                "         3        50  /app/config  vvvvvvvvvvvvvvvvvvvvvv...\n",
+                "(no room for LEASE, VERSION)\n",
             )
         );
     }

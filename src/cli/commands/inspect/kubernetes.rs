@@ -4,7 +4,7 @@ use super::prefixes::{Largest, size};
 use super::{InspectArgs, Large, Reader, Sort};
 use crate::client::ServerKind;
 use crate::kubernetes::key;
-use crate::output::encoding::{NAME_CHARS_MAX, Name, printable};
+use crate::output::encoding::{Name, printable_key};
 use crate::output::{bytes, progress, table};
 use anyhow::Result;
 use serde::Serialize;
@@ -198,7 +198,7 @@ fn draw(report: &Report) -> String {
     const NUMBERS: [&str; 6] = ["OBJECTS", "BYTES", "SHARE", "WRITES", "VERSIONS", "HISTORY"];
     let shown = |name: &[u8]| match name {
         [] => "-".to_owned(),
-        name => printable(name, NAME_CHARS_MAX),
+        name => printable_key(name),
     };
 
     let total = report.total;

@@ -9,7 +9,7 @@ use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, ServerKind};
 use crate::kubernetes::key::DEFAULT_PREFIX;
-use crate::output::encoding::{Name, printable};
+use crate::output::encoding::{Name, printable_key};
 use crate::output::{OutputArgs, bytes, progress, table};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Head, Query, Source, SourceArgs, Values};
@@ -21,7 +21,6 @@ use std::cmp::Reverse;
 use std::path::PathBuf;
 use std::time::Duration;
 
-const PREFIX_CHARS_MAX: usize = 60;
 
 /// Show key counts and sizes by prefix, and the largest keys
 ///
@@ -428,7 +427,7 @@ fn draw(report: &Report) -> String {
 fn name(name: &Name) -> String {
     match name.bytes() {
         [] => "(top level)".to_owned(),
-        bytes => printable(bytes, PREFIX_CHARS_MAX),
+        bytes => printable_key(bytes),
     }
 }
 

@@ -2,10 +2,9 @@
 //! the terminal.
 
 use super::Sample;
-use crate::output::encoding::printable;
+use crate::output::encoding::{NAME_CHARS_MAX, printable, printable_key};
 use crate::output::{bytes, or_dash, table, time};
 
-const NAME_CHARS_MAX: usize = 60;
 /// The limit is high because a problem may be a server's advice. That ends with commands and with
 /// what data they discard, which must not be cut off.
 const PROBLEM_CHARS_MAX: usize = 8192;
@@ -143,7 +142,7 @@ pub fn prefixes(sample: &Sample) -> Grid {
         vec![
             match row.prefix.bytes() {
                 [] => "(top level)".to_owned(),
-                prefix => printable(prefix, NAME_CHARS_MAX),
+                prefix => printable_key(prefix),
             },
             rate(row.puts_per_second),
             rate(row.deletes_per_second),
