@@ -5,6 +5,7 @@ use crate::client::{ConnectError, is_too_many};
 use crate::error::retry::{broken_connection, timed_out};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 pub use crate::error::{Interrupted, UsageError};
+use crate::output::terminal;
 use crate::upstream::SourceError;
 use std::error::Error as StdError;
 use std::io::{self, Write};
@@ -27,15 +28,20 @@ Exit codes:
 
 /// Prints the error, if any, and returns the exit code.
 pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
+    ExitCode::from(print_error(result))
+}
+
+/// Like [`report`], but returns the exit code as a number.
+pub(super) fn print_error(result: anyhow::Result<()>) -> u8 {
     let Err(error) = result else {
-        return ExitCode::SUCCESS;
+        return 0;
     };
     let code = exit_code(&error);
     if code != 0 {
         // The write fails if the terminal is gone, and there is nowhere to report that.
         let _ = writeln!(io::stderr(), "kvtool: {}", error_message(&error));
     }
-    ExitCode::from(code)
+    code
 }
 
 /// Returns whether the error means that no server was reachable or available.
@@ -64,8 +70,10 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
     }
 
     if let Some(error) = cause.downcast_ref::<io::Error>() {
-        // The reader closed the pipe, as `head` does. That is not a failure.
-        return (error.kind() == io::ErrorKind::BrokenPipe).then_some(0);
+        // It is no failure if the reader of stdout has had enough, as `head` does. But a socket or
+        // another pipe that breaks gives the same error, and there the work is not done.
+        let is_broken_pipe = error.kind() == io::ErrorKind::BrokenPipe;
+        return (is_broken_pipe && terminal::is_stdout_closed()).then_some(0);
     }
 
     if let Some(status) = cause.downcast_ref::<Status>() {
@@ -151,12 +159,10 @@ mod tests {
     }
 
     #[test]
-    fn broken_pipe_is_success_but_other_io_errors_fail() {
-        assert_eq!(code(io::Error::from(io::ErrorKind::BrokenPipe)), 0);
-        assert_eq!(
-            code(io::Error::from(io::ErrorKind::StorageFull)),
-            EXIT_FAILURE
-        );
+    fn io_errors_fail_while_stdout_is_open() {
+        for kind in [io::ErrorKind::BrokenPipe, io::ErrorKind::StorageFull] {
+            assert_eq!(code(io::Error::from(kind)), EXIT_FAILURE);
+        }
     }
 
     #[test]

@@ -6,8 +6,10 @@
 //! - A subcommand with connection flags also takes `--node`, `--password-file`, `--etcdctl-env` and
 //!   `--tenant`.
 //! - Connection and output flags may precede the subcommand.
+//! - `snapshot status` and `snapshot restore` tolerate connection flags.
 
 use super::node;
+use super::typed::Typed;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::files::input::password;
@@ -186,6 +188,48 @@ pub(super) fn reorder(
     }
     ordered.extend(args);
     ordered
+}
+
+/// Removes etcdctl's connection flags, with a note, from the commands that it too runs without a
+/// server. Scripts often keep those flags in one variable, and give it to every command.
+pub(super) fn without_unused_connection_flags(
+    root: &Command,
+    args: Vec<OsString>,
+) -> Vec<OsString> {
+    let typed = Typed::split(root, &args);
+    if !matches!(typed.path[..], ["snapshot", "status" | "restore"]) {
+        return args;
+    }
+
+    let connection = ClientArgs::augment_args(Command::new("connection"));
+    let mut kept = args[..args.len() - typed.rest.len()].to_vec();
+    let mut ignored = Vec::new();
+    let mut words = typed.rest.iter().cloned();
+    while let Some(word) = words.next() {
+        let text = word.to_string_lossy().into_owned();
+        let is_own = find_flag(typed.command, &text).is_some();
+        match find_flag(&connection, &text) {
+            Some((flag, has_value)) if !is_own => {
+                ignored.push(format!("--{}", flag.get_long().unwrap_or_default()));
+                if needs_next_word(flag) && !has_value {
+                    words.next();
+                }
+            }
+            _ => kept.push(word),
+        }
+        if text == "--" {
+            break;
+        }
+    }
+    kept.extend(words);
+
+    if !ignored.is_empty() {
+        progress::note(format_args!(
+            "ignoring {}, because this command uses no server",
+            ignored.join(", ")
+        ));
+    }
+    kept
 }
 
 /// Returns a command with the flags that may precede a subcommand.

@@ -6,8 +6,11 @@
 // - `exit`: reports a command's error on stderr and chooses the exit code.
 // - `flag_values`: keeps a flag's value from becoming a positional argument.
 // - `habits`: etcdctl's flag spellings, flag order and variables, for all subcommands.
-// - `help`: the order of the parts of a help text.
+// - `help`: the help of each command, and the topics that they share.
+// - `mistakes`: says what to type instead of an unknown or incomplete command.
 // - `node`: the connection flags that `--node` stands for.
+// - `pipes`: refuses `-` where it would be taken for the name of a file.
+// - `typed`: finds the subcommand in a command line that clap has not parsed.
 
 mod causes;
 #[cfg_attr(doc, doc(hidden))]
@@ -19,12 +22,16 @@ pub mod exit;
 mod flag_values;
 mod habits;
 mod help;
+mod mistakes;
 mod node;
+mod pipes;
+mod typed;
 
 use crate::bench;
-use crate::error::{EXIT_INTERRUPTED, Interrupted, UsageError};
-use crate::server::signals::{Signals, hangup};
+use crate::error::{EXIT_USAGE, Interrupted, UsageError};
+use crate::server::signals::{Signals, ctrl_c, exit_interrupted, hangup};
 use anyhow::{Context, Result};
+use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
 use commands::keys::{del, get, put, watch};
 use commands::{
@@ -40,6 +47,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::Signal;
+use typed::Typed;
 
 #[doc(hidden)]
 pub use compat::in_cli::*;
@@ -108,19 +116,21 @@ pub fn main() -> ExitCode {
     let mut args = std::env::args_os();
     let program = args.next().unwrap_or_default();
     let name = Path::new(&program).file_name().and_then(OsStr::to_str);
-    if name == Some(etcd_compat::NAME) {
-        return etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()));
-    }
+    let code = if name == Some(etcd_compat::NAME) {
+        etcd_compat::main(args.map(|arg| arg.to_string_lossy().into_owned()))
+    } else if let Some(program) = STANDALONE.into_iter().find(|known| name == Some(known)) {
+        main_for(program)
+    } else {
+        execute(std::env::args_os())
+    };
 
-    match STANDALONE.into_iter().find(|known| name == Some(known)) {
-        Some(program) => main_for(program),
-        None => execute(std::env::args_os()),
-    }
+    ctrl_c::pass_on();
+    code
 }
 
 /// Returns the complete command tree.
 fn command() -> Command {
-    help::group(help::arrange(habits::extend(Cli::command())))
+    help::prepare(habits::extend(Cli::command()))
 }
 
 /// Returns the parser and the reordered arguments for a command line of `command`.
@@ -129,6 +139,7 @@ fn prepare(
     args: impl Iterator<Item = OsString>,
 ) -> Result<(Command, Vec<OsString>), UsageError> {
     let args = habits::reorder(&command, flag_values::attach(&command, args)?);
+    let args = habits::without_unused_connection_flags(&command, args);
     let command = habits::with_etcdctl_variables(command, &args);
     Ok((habits::mut_all_args(command, &without_empty_variable), args))
 }
@@ -137,7 +148,8 @@ fn prepare(
 /// flags, and after a password has been read from a file or from etcdctl's variable.
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
     let (command, mut args) = prepare(command(), args)?;
-    let mut matches = command.clone().get_matches_from(&args);
+    let mut matches = matches_or_help(&command, &args)?;
+    pipes::check(&command, &matches)?;
 
     if habits::expand_node(&matches, &mut args)? {
         matches = command.clone().get_matches_from(&args);
@@ -148,6 +160,38 @@ fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError>
 
     habits::check_ignored_endpoints(&matches)?;
     Ok(matches)
+}
+
+/// Parses `args`. Like clap, this exits the process once it has printed help or clap's own error.
+fn matches_or_help(command: &Command, args: &[OsString]) -> Result<ArgMatches, UsageError> {
+    let error = match command.clone().try_get_matches_from(args) {
+        Ok(matches) => return Ok(matches),
+        Err(error) => error,
+    };
+
+    let mut built = command.clone().disable_help_subcommand(true);
+    built.build();
+    let typed = Typed::split(&built, args);
+
+    if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
+        let mut page = help::Page::new(&io::stderr());
+        help::summary(&mut page, typed.command);
+        // The write fails if the terminal is gone, and there is nowhere to report that.
+        let _ = page.print(&mut io::stderr());
+        std::process::exit(EXIT_USAGE.into());
+    }
+
+    let mut page = help::Page::new(&io::stdout());
+    match typed.leading_words().as_slice() {
+        ["help", words @ ..] if typed.command.has_subcommands() => {
+            help::look_up(&mut page, typed.command, words)?;
+        }
+        _ if error.kind() == ErrorKind::DisplayHelp => help::summary(&mut page, typed.command),
+        _ => return Err(mistakes::explain(&typed, &error).unwrap_or_else(|| error.exit())),
+    }
+
+    let printed = page.print(&mut io::stdout()).context("cannot write");
+    std::process::exit(exit::print_error(printed).into())
 }
 
 /// Parses and runs a command line, and reports its error.
@@ -190,15 +234,16 @@ pub fn main_for(program: &'static str) -> ExitCode {
     if let Some(command) = command().find_subcommand(subcommand) {
         let command = command.clone().name(program).bin_name(program);
         let words = std::iter::once(program.into()).chain(args());
-        let (command, args) = match prepare(command, words) {
-            Ok(prepared) => prepared,
-            Err(error) => return exit::report(Err(error.into())),
-        };
-        // The matches are not needed: clap exits here if it prints help or a usage error.
-        command
+        let command = command
             .version(env!("CARGO_PKG_VERSION"))
-            .long_version(env!("KVTOOL_LONG_VERSION"))
-            .get_matches_from(args);
+            .long_version(env!("KVTOOL_LONG_VERSION"));
+
+        // The matches are not needed: this step is only for the help and the usage errors.
+        let parsed =
+            prepare(command, words).and_then(|(command, args)| matches_or_help(&command, &args));
+        if let Err(error) = parsed {
+            return exit::report(Err(error.into()));
+        }
     }
 
     let prefix: [OsString; 2] = ["kvtool".into(), subcommand.into()];
@@ -271,7 +316,8 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Snapshot(args) => snapshot::run(args).await,
             #[cfg(feature = "backup")]
             CliCommand::Backup(args) => commands::backup::run(args).await,
-            CliCommand::Migrate(args) => migrate::run(*args).await,
+            // Ctrl-C is how the user asks for the cut-over, so a script goes on if that succeeds.
+            CliCommand::Migrate(args) => migrate::run(*args).await.inspect(|()| ctrl_c::forget()),
             CliCommand::Promote(args) => promote::run(*args).await,
             CliCommand::Resync(args) => commands::resync::run(*args).await,
             CliCommand::Shard(args) => shard::run(*args).await,
@@ -317,7 +363,7 @@ async fn interrupted<T>(grace: Duration) -> Result<T> {
         // Force the exit, because the subcommand may block its thread, for example on a full pipe.
         crate::runtime::task::spawn(async move {
             tokio::time::sleep(grace).await;
-            std::process::exit(i32::from(EXIT_INTERRUPTED));
+            exit_interrupted();
         });
     });
 

@@ -42,7 +42,8 @@ impl OutputArgs {
     ///
     /// # Errors
     ///
-    /// Fails if the value cannot be serialized or stdout cannot be written.
+    /// Fails if the value cannot be serialized or stdout cannot be written. A reader that has closed
+    /// the pipe, as `head` does, is no error: the command must go on to its verdict and exit code.
     pub fn print<T: Serialize>(
         &self,
         output: &T,
@@ -55,8 +56,10 @@ impl OutputArgs {
         };
 
         let mut out = io::stdout().lock();
-        let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
-        written.context("cannot write")
+        match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            written => written.context("cannot write"),
+        }
     }
 }
 

@@ -19,8 +19,12 @@ const VALUE_COLUMN_CHARS_MAX: usize = 60;
 /// The room that a narrow terminal keeps for values.
 const VALUE_COLUMN_CHARS_MIN: usize = 20;
 /// The names and widths of the columns before the key.
-const NUMBER_COLUMNS: [(&str, usize); 4] =
-    [("MODIFIED", 10), ("VERSION", 8), ("LEASE", 16), ("BYTES", 8)];
+const NUMBER_COLUMNS: [(&str, usize); 4] = [
+    ("MODIFIED", 10),
+    ("VERSION", 8),
+    ("LEASE", 16),
+    ("BYTES", 8),
+];
 /// The order in which a narrow terminal drops columns.
 const LEAST_IMPORTANT: [&str; 3] = ["LEASE", "VERSION", "BYTES"];
 const GAP: &str = "  ";
@@ -494,7 +498,9 @@ mod tests {
         let mut out = Vec::new();
         let mut printer =
             Printer::new(&mut out, RecordFormat::Table, Encoding::Auto, 9).within(Some(60));
-        printer.print(&[kv(b"/app/config", &[b'v'; 50], 0)]).unwrap();
+        printer
+            .print(&[kv(b"/app/config", &[b'v'; 50], 0)])
+            .unwrap();
         printer.finish().unwrap();
         assert_eq!(
             String::from_utf8(out).unwrap(),

@@ -4,6 +4,7 @@ use super::library_log;
 use super::log_file::{LogFile, Rotation};
 use super::settings::{Log, Output};
 use crate::logs::line_queue::LineQueue;
+use crate::output::terminal;
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 use std::fmt::Debug;
@@ -53,7 +54,7 @@ pub fn start_rotating(log: &Log, rotation: Option<Rotation>) -> Result<()> {
         .map(|output| open(output, rotation, log.json));
     let sinks = Sinks(opened.collect::<Result<_>>()?);
     let builder = tracing_subscriber::fmt()
-        .with_ansi(log.outputs.iter().all(is_terminal))
+        .with_ansi(terminal::allows_color() && log.outputs.iter().all(is_terminal))
         .with_env_filter(filter)
         // Internal errors are printed to stderr, which would end the process if stderr is closed.
         .log_internal_errors(false)

@@ -1,5 +1,7 @@
 //! The signals that stop a server or a subcommand.
 
+pub(crate) mod ctrl_c;
+
 use crate::error::EXIT_INTERRUPTED;
 use anyhow::{Context, Result};
 use std::fs;
@@ -15,8 +17,10 @@ impl Signals {
     /// Installs the signal handlers.
     pub(crate) fn listen() -> Result<Self> {
         let listen = |kind| signal(kind).context("cannot listen for signals");
+        let terminate = listen(SignalKind::terminate())?;
+        ctrl_c::record_sender();
         Ok(Self {
-            terminate: listen(SignalKind::terminate())?,
+            terminate,
             interrupt: listen(SignalKind::interrupt())?,
         })
     }
@@ -35,9 +39,15 @@ impl Signals {
         tracing::info!("shutting down; send a second signal to exit immediately");
         crate::runtime::task::spawn(async move {
             self.next().await;
-            std::process::exit(i32::from(EXIT_INTERRUPTED));
+            exit_interrupted();
         });
     }
+}
+
+/// Ends the process at once, as one that a signal has interrupted.
+pub(crate) fn exit_interrupted() -> ! {
+    ctrl_c::pass_on();
+    std::process::exit(i32::from(EXIT_INTERRUPTED))
 }
 
 /// Listens for SIGHUP. Returns `None` if the signal is ignored, as under `nohup`.

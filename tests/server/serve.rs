@@ -532,17 +532,6 @@ fn variables_of_etcd_are_reported_without_their_values() {
     );
 }
 
-#[test]
-fn short_help_has_only_the_common_flags() {
-    let help = |flag| String::from_utf8(kvtool(&[flag]).output().unwrap().stdout).unwrap();
-    let short = help("-h");
-    assert!(
-        short.lines().count() <= 80 && short.contains("--cluster-size <"),
-        "{short}"
-    );
-    assert!(help("--help").contains("--bcrypt-cost"));
-}
-
 #[tokio::test]
 async fn without_fsync_the_log_is_not_synced_and_survives_a_kill() {
     use crate::support::client::{Client, get};

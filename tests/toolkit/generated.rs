@@ -47,7 +47,7 @@ fn completions_and_man_pages_are_up_to_date() {
 fn reference() -> String {
     let tree = kvtool::cli::Cli::command();
     let mut page = "# Commands\n\n<!-- tests/toolkit/generated.rs generates this page. -->\n\n\
-        `kvtool COMMAND --help` and the man pages say more about each flag.\n\n\
+        `kvtool help COMMAND` and the man pages say more about each flag.\n\n\
         | Command | Purpose |\n|---|---|\n"
         .to_owned();
     for command in tree.get_subcommands() {
@@ -56,7 +56,11 @@ fn reference() -> String {
     }
     // Only the program knows the flags that it adds to every command.
     let mut help = support::kvtool();
-    let help = help.env_clear().args(["get", "-h"]).output().unwrap();
+    let help = help
+        .env_clear()
+        .args(["help", "connection"])
+        .output()
+        .unwrap();
     let help = String::from_utf8(help.stdout).unwrap();
     let shared = help.split("\n\n").find(|it| it.starts_with("Connection:"));
     let (shared, codes) = (shared.unwrap(), tree.get_after_help().unwrap());

@@ -38,6 +38,7 @@ use flag_type::Kind;
 use flags::{Invalid, Meaning};
 use std::collections::BTreeMap;
 use std::env;
+use std::io::{self, Write};
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -118,12 +119,10 @@ pub(crate) fn main(args: impl IntoIterator<Item = String>) -> ExitCode {
             .any(|(flag, value)| flag == name && value == "true")
     };
     if is_switched_on("help") || is_switched_on("h") {
-        print!("{USAGE}{}", help());
-        return ExitCode::SUCCESS;
+        return print(&format!("{USAGE}{}", help()));
     }
     if is_switched_on("version") {
-        print!("{}", version());
-        return ExitCode::SUCCESS;
+        return print(&version());
     }
 
     let (config, layers) = match prepare(parsed_flags) {
@@ -175,6 +174,12 @@ fn version() -> String {
     )
 }
 
+/// Prints to stdout. `print!` would panic in `etcd --version | head -1`.
+fn print(text: &str) -> ExitCode {
+    let written = io::stdout().write_all(text.as_bytes());
+    super::exit::report(written.map_err(Into::into))
+}
+
 /// Returns the flag list of `etcd --help`, one line per flag.
 fn help() -> String {
     let mut lines = String::from("\nFlags:\n");
@@ -191,7 +196,7 @@ fn help() -> String {
     }
     lines
         + "\nFor settings that etcd lacks, use the KVTOOL_ variables described in `kvtool \
-         serve --help`.\n"
+         help serve`.\n"
 }
 
 /// A setting that etcd accepts, but that has no effect here. It is logged as a warning.

@@ -205,7 +205,7 @@ fn canonical_key(key: &str) -> Result<&'static str, String> {
     let key = alias.map_or(key, |(_, name)| name);
     let found = DEFAULTS.iter().find(|(name, _)| *name == key);
     found.map(|(name, _)| *name).ok_or_else(|| {
-        format!("unknown setting '{key}': valid keys are the flags in 'kvtool serve --help'")
+        format!("unknown setting '{key}': valid keys are the flags in 'kvtool help serve'")
     })
 }
 

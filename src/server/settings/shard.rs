@@ -54,7 +54,7 @@ pub(super) struct ShardArgs {
     shard_password_file: Option<String>,
     /// YAML file with the tokens and certificates of clients
     ///
-    /// See --auth-file in `kvtool shard serve --help`. The file does not protect the etcd API on
+    /// See --auth-file in `kvtool help shard serve`. The file does not protect the etcd API on
     /// the same ports: enable etcd's authentication for that.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
     shard_auth_file: Option<String>,

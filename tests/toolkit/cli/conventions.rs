@@ -1,9 +1,44 @@
 //! Tests of what all commands share: the help, the temporary directory and the quoting of advice.
 
+mod help;
+mod manners;
+
 use super::{Keyspace, kvtool, path_in, succeeded};
 use crate::support::server::Program;
 use clap::CommandFactory;
 use std::process::Command;
+
+/// A command that has no subcommands.
+struct Leaf {
+    /// The words that name it, such as `member add`.
+    path: Vec<String>,
+    command: clap::Command,
+}
+
+/// Returns every command that can be run.
+fn leaves() -> Vec<Leaf> {
+    let mut command = kvtool::cli::Cli::command().disable_help_subcommand(true);
+    command.build();
+    let mut unvisited = vec![Leaf {
+        path: Vec::new(),
+        command,
+    }];
+
+    let mut leaves = Vec::new();
+    while let Some(parent) = unvisited.pop() {
+        for inner in parent.command.get_subcommands() {
+            if !inner.is_hide_set() {
+                let path = [parent.path.clone(), vec![inner.get_name().to_owned()]].concat();
+                let command = inner.clone();
+                unvisited.push(Leaf { path, command });
+            }
+        }
+        if !parent.command.has_subcommands() {
+            leaves.push(parent);
+        }
+    }
+    leaves
+}
 
 #[test]
 fn the_help_lists_each_command_under_one_job() {

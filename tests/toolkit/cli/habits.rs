@@ -249,7 +249,8 @@ fn help_has_examples_and_own_flags_before_the_connection_flags() {
         ("bench put -h", "\nServers:"),
     ] {
         let help = succeeded(command("kvtool", &Vec::from_iter(line.split(' '))));
-        let positions = ["\nExamples:", own, "\nConnection:"].map(|it| help.find(it).expect(it));
+        let parts = ["\nExamples:", own, "kvtool help connection"];
+        let positions = parts.map(|part| help.find(part).expect(part));
         assert!(positions.is_sorted(), "{help}");
     }
 }

@@ -21,7 +21,6 @@ use std::cmp::Reverse;
 use std::path::PathBuf;
 use std::time::Duration;
 
-
 /// Show key counts and sizes by prefix, and the largest keys
 ///
 /// Reads every key under --prefix once, at a single revision. A snapshot's hash is not verified:

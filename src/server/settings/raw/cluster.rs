@@ -52,18 +52,18 @@ pub(super) struct ClusterFlags {
     ///
     /// This is the URL that `kvtool backup run` writes to, or a snapshot file. Requires
     /// --cluster-size.
-    #[arg(long, value_name = "URL", help_heading = "Cluster")]
+    #[arg(long, value_name = "URL", help_heading = "Restore")]
     restore_from: Option<String>,
     /// Restore this time or revision, or `latest`, as a copy
     ///
     /// The copy does not inherit the archive: its backup needs another URL, or --take-over.
-    #[arg(long, value_name = "WHEN", help_heading = "Cluster")]
+    #[arg(long, value_name = "WHEN", help_heading = "Restore")]
     restore_at: Option<String>,
     /// File with the age secret keys of an encrypted --restore-from
-    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Cluster")]
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Restore")]
     restore_identity: Option<String>,
     /// Let --restore-from use the cloud's metadata service [default: false]
-    #[arg(long, boolean(), help_heading = "Cluster")]
+    #[arg(long, boolean(), help_heading = "Restore")]
     restore_instance_credentials: Option<String>,
     /// Raft heartbeat interval in milliseconds [default: 100]
     ///

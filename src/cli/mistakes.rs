@@ -1,0 +1,120 @@
+//! Says what to type instead, where clap would only say what is wrong.
+
+use super::help;
+use super::typed::Typed;
+use crate::error::UsageError;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+/// The commands of etcdctl and of other tools that have another name here. The first match counts.
+const EQUIVALENTS: [(&str, &str); 20] = [
+    ("endpoint health", "`kvtool status --check`"),
+    ("endpoint hashkv", "`kvtool check`"),
+    ("endpoint", "`kvtool status`"),
+    ("health", "`kvtool status --check`"),
+    ("hashkv", "`kvtool check`"),
+    (
+        "version",
+        "`kvtool --version`, or `kvtool status` for the versions of the servers",
+    ),
+    ("compaction", "`kvtool compact --revision REVISION`"),
+    ("check perf", "`kvtool bench put`"),
+    ("check datascale", "`kvtool bench memory`"),
+    (
+        "make-mirror",
+        "`kvtool migrate --follow`, or `kvtool serve --follow` for a standby",
+    ),
+    (
+        "restore",
+        "`kvtool snapshot restore` or `kvtool backup restore`",
+    ),
+    ("export", "`kvtool dump`"),
+    ("import", "`kvtool load`"),
+    ("set", "`kvtool put`"),
+    ("rm", "`kvtool del`"),
+    ("delete", "`kvtool del`"),
+    ("ls", "`kvtool get PREFIX --prefix --keys-only`"),
+    ("list", "`kvtool get PREFIX --prefix --keys-only`"),
+    ("start", "`kvtool serve`"),
+    ("run", "`kvtool serve`"),
+];
+
+/// The commands that kvtool leaves to etcdctl.
+const ONLY_IN_ETCDCTL: [&str; 7] = ["user", "role", "auth", "lease", "txn", "lock", "elect"];
+
+/// The number of examples that follow a message about a missing argument.
+const EXAMPLES_MAX: usize = 2;
+
+/// Returns a better error than clap's, if there is one.
+pub(super) fn explain(typed: &Typed<'_>, error: &clap::Error) -> Option<UsageError> {
+    let message = match (error.kind(), error.get(ContextKind::InvalidArg)) {
+        (ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument, _) => other_command(typed)?,
+        (ErrorKind::MissingRequiredArgument, Some(ContextValue::Strings(missing))) => {
+            missing_arguments(typed, missing)
+        }
+        _ => return None,
+    };
+    Some(UsageError::new(message))
+}
+
+/// Names the command to use for one that kvtool lacks.
+fn other_command(typed: &Typed<'_>) -> Option<String> {
+    let words = [typed.path.clone(), typed.leading_words()].concat();
+    let is_typed = |name: &str| words.starts_with(&Vec::from_iter(name.split(' ')));
+
+    // `kvtool-bench` is a program of its own, whose first word is a workload.
+    if !help::full_name(typed.command)
+        .split(' ')
+        .any(|word| word == "kvtool")
+    {
+        return None;
+    }
+
+    if let Some((name, equivalent)) = EQUIVALENTS.into_iter().find(|(name, _)| is_typed(name)) {
+        return Some(format!("there is no command `{name}`: use {equivalent}"));
+    }
+    let name = ONLY_IN_ETCDCTL.into_iter().find(|name| is_typed(name))?;
+    Some(format!(
+        "there is no command `{name}`: use `etcdctl {name}`, which works with kvtool's servers too"
+    ))
+}
+
+/// Says in one sentence what is missing, and shows examples that have it. Each of `missing` is in
+/// clap's notation: `<KEY>`, `--key <FILE>`, or `<--a <A>|--b>` for a choice.
+fn missing_arguments(typed: &Typed<'_>, missing: &[String]) -> String {
+    let choices = Vec::from_iter(missing.iter().map(|notation| alternatives(notation)));
+    let needs = Vec::from_iter(choices.iter().map(|names| one_of(names)));
+    let command = help::full_name(typed.command);
+    let mut message = format!("`{command}` needs {}", needs.join(", and "));
+
+    // Every example has the required positional arguments.
+    let is_shown_by = |example: &str, name: &str| !name.starts_with("--") || example.contains(name);
+    let mut examples = help::example_commands(typed.command);
+    examples.retain(|example| {
+        let has_one_of = |names: &Vec<&str>| names.iter().any(|name| is_shown_by(example, name));
+        choices.iter().all(has_one_of)
+    });
+
+    if !examples.is_empty() {
+        examples.truncate(EXAMPLES_MAX);
+        message += &format!("\n\nFor example:\n{}", examples.join("\n"));
+    }
+    format!("{message}\n\nSee `{command} --help`.")
+}
+
+/// Returns the names of the flags or positional arguments in clap's notation.
+fn alternatives(notation: &str) -> Vec<&str> {
+    let words = notation
+        .split('|')
+        .filter_map(|part| part.split(' ').next());
+    words
+        .map(|word| word.trim_matches(['<', '>', '.']))
+        .collect()
+}
+
+/// Joins names as in "a, b or c".
+fn one_of(names: &[&str]) -> String {
+    match names {
+        [others @ .., last] if !others.is_empty() => format!("{} or {last}", others.join(", ")),
+        _ => names.concat(),
+    }
+}
