@@ -320,8 +320,15 @@ async fn variables(State(probe): State<ProbeState>) -> Response {
 
 async fn version_body(version: EtcdVersion, instance: Instance) -> Response {
     let cluster = version.cluster_during(&instance.downgrade_or_default().await);
-    let body =
-        format!(r#"{{"etcdserver":"{version}","etcdcluster":"{cluster}","storage":"{cluster}"}}"#);
+
+    // Some clients of older releases fail on a field that they do not know.
+    let storage = if version.reports_storage() {
+        format!(r#","storage":"{cluster}""#)
+    } else {
+        String::new()
+    };
+
+    let body = format!(r#"{{"etcdserver":"{version}","etcdcluster":"{cluster}"{storage}}}"#);
     ([(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
 

@@ -30,6 +30,11 @@ impl EtcdVersion {
         })
     }
 
+    /// Returns whether this release reports a storage version, as etcd does from 3.6 on.
+    pub(crate) fn reports_storage(self) -> bool {
+        (self.major, self.minor) >= (3, 6)
+    }
+
     /// Returns the cluster version, which is the target version while a downgrade is in progress.
     pub fn cluster_during(self, downgrade: &DowngradeInfo) -> Self {
         Self::of_cluster(&downgrade.target_version).unwrap_or(self.cluster())
