@@ -35,6 +35,10 @@ pub(super) const INDEX: &str = "index";
 const NUMBER_DIGITS: usize = 12;
 /// How often an object is sent if the store keeps reporting a conflict but has no such object.
 const CONFLICTS_MAX: usize = 5;
+/// Google Cloud Storage and Cloudflare R2 allow one write per second to an object's name.
+const WRITE_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a write waits for that interval before its error is reported.
+const WRITE_WAITS_MAX: usize = 2;
 
 type Result<T, E = ArchiveError> = std::result::Result<T, E>;
 
@@ -123,6 +127,22 @@ pub(super) fn create_folders(url: &str) -> std::io::Result<()> {
     Ok(())
 }
 
+/// Sends a write, and repeats it after a pause if the store refuses it as too frequent. The retries
+/// of `object_store` follow each other too quickly for that limit.
+async fn write_paced<T, F>(write: impl Fn() -> F) -> object_store::Result<T>
+where
+    F: Future<Output = object_store::Result<T>>,
+{
+    for _ in 0..WRITE_WAITS_MAX {
+        match with_refusal(write()).await {
+            Err(error) if Refusal::of(&error) == Some(Refusal::Status(429)) => {}
+            result => return result,
+        }
+        tokio::time::sleep(WRITE_INTERVAL).await;
+    }
+    with_refusal(write()).await
+}
+
 impl Archive {
     /// Opens an archive without sending a request.
     pub(crate) fn open(url: &str, credentials: CredentialArgs) -> anyhow::Result<Self> {
@@ -168,7 +188,9 @@ impl Archive {
 
     /// Creates or replaces an object.
     pub(super) async fn overwrite(&self, object: &str, text: String) -> Result<()> {
-        with_refusal(self.store.put(&object.into(), text.into())).await?;
+        let path = Path::from(object);
+        let payload = PutPayload::from(text);
+        write_paced(|| self.store.put(&path, payload.clone())).await?;
         Ok(())
     }
 
@@ -202,8 +224,11 @@ impl Archive {
     /// Creates an object. Returns `false` if it exists.
     pub(super) async fn put_if_absent(&self, path: &Path, payload: PutPayload) -> Result<bool> {
         for _ in 0..CONFLICTS_MAX {
-            let mode = PutMode::Create.into();
-            match with_refusal(self.store.put_opts(path, payload.clone(), mode)).await {
+            let create = || {
+                self.store
+                    .put_opts(path, payload.clone(), PutMode::Create.into())
+            };
+            match write_paced(create).await {
                 Ok(_) => return Ok(true),
                 Err(object_store::Error::AlreadyExists { .. }) => {}
                 Err(error) => return Err(error.into()),

@@ -25,6 +25,8 @@ pub struct Bucket {
     pub conflicted: Option<HashSet<String>>,
     /// The number of further requests for segments that get 503.
     pub throttled: usize,
+    /// The number of further writes to an existing probe that get 429, as if they came too soon.
+    pub early_probes: usize,
     /// Whether every download is cut off.
     pub cuts: bool,
     /// The objects that can be listed but not read.
@@ -96,6 +98,12 @@ async fn serve(
     if bucket.throttled > 0 && key.contains("/log/") {
         bucket.throttled -= 1;
         return refuse(503, "SlowDown");
+    }
+    let rewrites_probe =
+        method == Method::PUT && key.ends_with("kvtool-probe") && bucket.objects.contains_key(key);
+    if rewrites_probe && bucket.early_probes > 0 {
+        bucket.early_probes -= 1;
+        return refuse(429, "TooManyRequests");
     }
     if let Some(response) = bucket.authorize(key, &headers, &body) {
         return response;

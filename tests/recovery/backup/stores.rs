@@ -158,3 +158,15 @@ fn local_time_is_refused_if_the_zone_is_unknown() {
         );
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_starts_on_a_store_that_limits_the_writes_to_one_name() {
+    let store = MockS3::start().await;
+    let source = Source::start(&Program::Kvtool).await;
+    let archive = archive_at(store.port);
+    // The store's client library gives up after five attempts.
+    store.bucket().early_probes = 5;
+
+    assert!(archive.run(&source.server, &[]).terminate().success());
+    assert_eq!(store.bucket().early_probes, 0);
+}
