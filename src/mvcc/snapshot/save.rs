@@ -169,7 +169,7 @@ async fn measure(
         };
         match attempt.await {
             Ok(others) => {
-                let pages = changes.finish(others.clone())?;
+                let pages = changes.finish(state.revision, others.clone())?;
                 let outline = Outline {
                     revision: state.revision,
                     bytes: pages.bytes,
@@ -220,7 +220,7 @@ async fn send_measured(
         }
     }
 
-    let mut pages = changes.finish(others)?;
+    let mut pages = changes.finish(*revision, others)?;
     if pages.bytes != *bytes || pages.meta != *meta_pages {
         return Err(overtaken());
     }
@@ -298,6 +298,8 @@ struct Changes {
     out: Writer<Pages>,
     /// The history key of the next change to copy.
     from: Bytes,
+    /// The revision of the last change that was copied, or that of an empty keyspace.
+    newest: i64,
 }
 
 impl Changes {
@@ -305,7 +307,11 @@ impl Changes {
         let mut out = Writer::new(Pages::default()).map_err(write_error)?;
         out.bucket(bucket::KEY).map_err(write_error)?;
         let from = layout.history(Revision::first_of(0));
-        Ok(Self { out, from })
+        Ok(Self {
+            out,
+            from,
+            newest: 1,
+        })
     }
 
     /// Copies the changes through revision `until`. If the view expires, a later call resumes the
@@ -347,6 +353,7 @@ impl Changes {
                     .put(key, stored.encode_to_vec())
                     .map_err(write_error)?;
                 self.from = layout.history(at.next());
+                self.newest = at.main;
                 match outlet {
                     Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
                     None => self.out.file_mut().unsent.clear(),
@@ -361,8 +368,22 @@ impl Changes {
         Ok(())
     }
 
-    /// Writes the remaining buckets and the meta pages.
-    fn finish(mut self, others: OtherBuckets) -> Result<Pages> {
+    /// Ends the history at `revision`, and writes the remaining buckets and the meta pages.
+    fn finish(mut self, revision: i64, others: OtherBuckets) -> Result<Pages> {
+        // A revision that was raised has no change. But etcdutl takes the revision of a snapshot
+        // from its last record, and would add a bump to that lower one. So a record without a key
+        // marks the revision. It is not empty, because an empty one stands for a bump of etcdutl,
+        // after which a takeover raises the revision again.
+        if self.newest < revision {
+            let marker = KeyValue {
+                mod_revision: revision,
+                ..KeyValue::default()
+            };
+            self.out
+                .put(revision_key(revision, 0, false), marker.encode_to_vec())
+                .map_err(write_error)?;
+        }
+
         for (name, records) in others {
             self.out.bucket(name).map_err(write_error)?;
             for (key, value) in records {

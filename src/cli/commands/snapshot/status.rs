@@ -76,7 +76,8 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
                 let is_tombstone = key.ends_with(b"t") && key.len() == 18;
                 if is_tombstone {
                     live.remove(&stored.key);
-                } else {
+                } else if !stored.key.is_empty() {
+                    // A record without a key only marks a raised revision.
                     live.insert(stored.key);
                 }
             }
