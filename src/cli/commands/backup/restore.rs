@@ -5,6 +5,7 @@ use crate::backup::restore::{Needed, Restored, plan, restore};
 use crate::backup::{IdentityArgs, Target, Time};
 use crate::cli::commands::snapshot::create_output;
 use crate::error::UsageError;
+use crate::files::output::{check_writable, directory_of};
 use crate::output::{self, OutputArgs};
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -44,6 +45,9 @@ pub(super) struct RestoreArgs {
     #[arg(long, value_name = "NUMBER")]
     timeline: Option<u64>,
     /// List the base and the segments that the restore needs, and write nothing
+    ///
+    /// This checks the output file too. It downloads no data, so it cannot tell whether the objects
+    /// are intact or --identity fits; `kvtool backup verify` does that.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -95,36 +99,39 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     let target = target
         .or(args.to_revision.map(Target::Revision))
         .unwrap_or_default();
-    if args.dry_run {
-        return print_plan(&args, target).await;
-    }
 
     let shown = args.file.display();
     // An existing file is never replaced, because it could be the database of a running etcd, or
     // the secret key of the archive.
-    if args.file.exists() || args.file == Path::new("-") {
+    if args.file.symlink_metadata().is_ok() || args.file == Path::new("-") {
         bail!(UsageError::new(format!(
             "{shown} is not a new file: choose another name"
         )));
     }
 
-    let archive = args.archive.open()?;
     let identities = args.identities.load()?;
-    let (file, path) = create_output(&args.file)?;
-    let restoring = restore(archive, identities, args.timeline, target, file.reopen()?);
+    let write_context = || format!("cannot write {shown}");
+    if args.dry_run {
+        check_writable(directory_of(&args.file)).with_context(write_context)?;
+        return print_plan(&args, target).await;
+    }
+
+    let archive = args.archive.open()?;
+    let file = create_output(&args.file)?;
+    let restoring = restore(archive, identities, args.timeline, target, file.open()?);
     let restored = restoring.await.map_err(anyhow::Error::from);
     let restored = restored.context("nothing was restored")?;
 
-    let write_context = || format!("cannot write {shown}");
-    tokio::fs::File::from_std(file.reopen()?)
+    // The long sync runs on another thread, so that an interrupt can still remove the file.
+    tokio::fs::File::from_std(file.open()?)
         .sync_all()
         .await
         .with_context(write_context)?;
-    let file = file.persist(path).with_context(write_context)?;
+    let total_size = file.finish_new().with_context(write_context)?;
 
     let report = Report {
         file: shown.to_string(),
-        total_size: file.metadata()?.len(),
+        total_size,
         restored,
     };
     args.output.print(&report, |Report { restored, .. }| {

@@ -1,5 +1,6 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
+mod directory;
 mod restore;
 mod save;
 mod status;
@@ -7,15 +8,15 @@ mod stopped;
 
 use crate::cli::{interrupted, interruptible};
 use crate::error::UsageError;
+use crate::files::output::PartialFile;
 use crate::output::progress;
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use restore::{RestoreArgs, restore_file};
 use save::{SaveArgs, save};
 use status::{StatusArgs, status};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
-use tempfile::NamedTempFile;
 
 /// How long an interrupted restore may take to remove its partial output.
 pub(super) const REMOVAL_GRACE: Duration = Duration::from_secs(60);
@@ -54,8 +55,8 @@ pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     }
 }
 
-/// Returns a temporary file next to `output`, and the path that it must get once it is complete.
-pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
+/// Returns the file that becomes `output` once it is complete.
+pub(super) fn create_output(output: &Path) -> Result<PartialFile> {
     let shown = output.display();
 
     // The snapshot replaces the existing file, following symlinks, but must not replace a device.
@@ -64,14 +65,8 @@ pub(super) fn create_output(output: &Path) -> Result<(NamedTempFile, PathBuf)> {
         return Err(UsageError::new(format!("{shown} is not a regular file")).into());
     }
 
-    let directory = match path.parent() {
-        Some(directory) if directory != Path::new("") => directory,
-        _ => Path::new("."),
-    };
-    let created = NamedTempFile::new_in(directory);
-    let file =
-        created.with_context(|| format!("cannot create a temporary file next to {shown}"))?;
-    Ok((file, path))
+    PartialFile::create(&path)
+        .with_context(|| format!("cannot create a temporary file next to {shown}"))
 }
 
 /// Returns a quota under which etcd can still write after it has restored a snapshot of `bytes`.

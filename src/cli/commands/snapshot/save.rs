@@ -1,5 +1,6 @@
 //! `kvtool snapshot save`.
 
+use super::directory::PartialDirectory;
 use super::{create_output, etcd_quota, note_quota, stopped};
 use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
 use crate::client::endpoint::ClientArgs;
@@ -9,13 +10,11 @@ use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::source::EndpointsFlag;
 use crate::upstream::snapshot::download;
-use crate::upstream::tenants::{MANIFEST, Manifest, list_available, path_of, warn_of_others};
+use crate::upstream::tenants::{Manifest, list_available, path_of, warn_of_others};
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use serde::Serialize;
-use std::fs::{DirBuilder, File};
-use std::io::Write;
-use std::os::unix::fs::DirBuilderExt;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 
 /// Save a snapshot of a server or of its data directory
@@ -102,43 +101,20 @@ async fn save_data_dir(args: &SaveArgs, directory: &Path) -> Result<()> {
 }
 
 /// Saves a manifest, and a snapshot of each instance that it lists.
-///
-/// The directory must be new or empty, so that the snapshots of two runs do not get mixed.
 async fn save_all_tenants(args: &SaveArgs) -> Result<()> {
     let manifest = Manifest::of(&list_available(&Client::connect(&args.client).await?).await?);
-
-    let directory = &args.file;
-    let shown = directory.display();
-    if directory.exists() && !is_empty_directory(directory) {
-        bail!(UsageError::new(format!(
-            "{shown} is not a new or empty directory: choose another one"
-        )));
-    }
-    write_manifest(directory, &manifest).with_context(|| format!("cannot write {shown}"))?;
+    let directory = PartialDirectory::begin(&args.file, &manifest)?;
 
     let save_one = async |name: &str| {
-        let file = directory.join(path_of(name) + ".db");
+        let file = args.file.join(path_of(name) + ".db");
         let saved = save_from_server(&file, &args.client).await?;
         Ok((saved, Ok(())))
     };
-    all_tenants::each(&manifest, &args.output, draw_saved, save_one).await
-}
+    let saved = all_tenants::each(&manifest, &args.output, draw_saved, save_one).await;
 
-fn is_empty_directory(path: &Path) -> bool {
-    path.read_dir()
-        .is_ok_and(|mut entries| entries.next().is_none())
-}
-
-/// Creates the directories for the snapshots of all tenants, and writes the manifest.
-fn write_manifest(directory: &Path, manifest: &Manifest) -> Result<()> {
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(directory.join(path_of("")))?;
-
-    let mut file = File::create(directory.join(MANIFEST))?;
-    file.write_all(manifest.encode()?.as_bytes())?;
-    Ok(file.sync_all()?)
+    // A tenant that has failed must not make the snapshots of the others unusable.
+    let finished = directory.finish();
+    saved.and(finished)
 }
 
 async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
@@ -231,14 +207,14 @@ async fn save_with(
     write: impl AsyncFnOnce(File) -> Result<Option<String>>,
 ) -> Result<Saved> {
     let shown = output.display();
-    let (mut file, path) = create_output(output)?;
-    let warning = write(file.reopen()?).await?;
-    let etcd_quota_bytes = etcd_quota(file.as_file().metadata()?.len());
+    let mut file = create_output(output)?;
+    let warning = write(file.open()?).await?;
+    let etcd_quota_bytes = etcd_quota(file.open()?.metadata()?.len());
 
     if let Some(compression) = Compression::for_file(output) {
-        let plain = file.reopen()?;
-        file = create_output(output)?.0;
-        let compressed = file.reopen()?;
+        let plain = file.open()?;
+        file = create_output(output)?;
+        let compressed = file.open()?;
         let compress_task = crate::runtime::task::spawn_blocking(move || {
             compress(&plain, &compressed, compression)
         });
@@ -247,11 +223,12 @@ async fn save_with(
             .with_context(|| format!("cannot compress {shown}"))?;
     }
 
-    file.persist(&path)
+    let total_size = file
+        .replace()
         .with_context(|| format!("cannot write {shown}"))?;
     Ok(Saved {
         file: shown.to_string(),
-        total_size: path.metadata()?.len(),
+        total_size,
         etcd_quota_bytes,
         warning,
     })

@@ -1,0 +1,131 @@
+//! Writes a file so that its name never stands for a part of it.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use tempfile::NamedTempFile;
+
+/// A file that has a temporary name until it is complete. It is deleted if it is dropped earlier.
+///
+/// A process that is killed cannot delete its file. So the temporary name is derived from the final
+/// one, and the next attempt deletes what it finds. A lock shows which files are still being written.
+pub(crate) struct PartialFile {
+    file: NamedTempFile,
+    path: PathBuf,
+}
+
+impl PartialFile {
+    /// Creates a private file that is to get the name `path`.
+    pub(crate) fn create(path: &Path) -> io::Result<Self> {
+        let directory = directory_of(path);
+        // The name itself may be too long for any addition.
+        let name = path.file_name().unwrap_or_default();
+        let prefix = format!(".kvtool-partial-{:08x}-", crc32c::crc32c(name.as_bytes()));
+        remove_abandoned(directory, &prefix);
+
+        let file = NamedTempFile::with_prefix_in(prefix, directory)?;
+        // If the file system has no locks, no other process can take this file for abandoned either.
+        let _ = file.as_file().try_lock();
+        Ok(Self {
+            file,
+            path: path.to_owned(),
+        })
+    }
+
+    /// Opens the file at its start, for reading and writing.
+    pub(crate) fn open(&self) -> io::Result<File> {
+        self.file.reopen()
+    }
+
+    /// Durably gives the file its name, in place of any other file. Returns its size.
+    pub(crate) fn replace(self) -> io::Result<u64> {
+        self.file.as_file().sync_all()?;
+        let file = self.file.persist(&self.path)?;
+        sync_name(&self.path)?;
+        Ok(file.metadata()?.len())
+    }
+
+    /// Like [`replace`](Self::replace), but fails if another file has the name.
+    #[cfg(any(feature = "backup", test))]
+    pub(crate) fn finish_new(self) -> io::Result<u64> {
+        self.file.as_file().sync_all()?;
+        let file = match self.file.persist_noclobber(&self.path) {
+            // Some file systems have neither hard links nor a rename that refuses to replace.
+            Err(failed) if self.path.symlink_metadata().is_err() => {
+                failed.file.persist(&self.path)?
+            }
+            persisted => persisted?,
+        };
+        sync_name(&self.path)?;
+        Ok(file.metadata()?.len())
+    }
+}
+
+/// Returns the directory that contains `path`.
+pub(crate) fn directory_of(path: &Path) -> &Path {
+    match path.parent() {
+        Some(directory) if !directory.as_os_str().is_empty() => directory,
+        _ => Path::new("."),
+    }
+}
+
+/// Makes the name `path` durable. Without that, a power loss can undo a rename.
+pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
+    // A directory that this user may not read, or one on some network file systems, cannot be synced.
+    const IMPOSSIBLE: [ErrorKind; 3] = [
+        ErrorKind::PermissionDenied,
+        ErrorKind::InvalidInput,
+        ErrorKind::Unsupported,
+    ];
+    match File::open(directory_of(path)).and_then(|directory| directory.sync_all()) {
+        Err(error) if IMPOSSIBLE.contains(&error.kind()) => Ok(()),
+        synced => synced,
+    }
+}
+
+/// Fails unless files can be created in `directory`. This leaves nothing behind.
+pub(crate) fn check_writable(directory: &Path) -> io::Result<()> {
+    tempfile::tempfile_in(directory).map(drop)
+}
+
+/// Deletes the files whose names start with `prefix` and that nobody has locked. Errors are ignored,
+/// because such files only take up space.
+fn remove_abandoned(directory: &Path, prefix: &str) {
+    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+        let is_partial = entry.file_name().as_bytes().starts_with(prefix.as_bytes())
+            && entry.file_type().is_ok_and(|kind| kind.is_file());
+        if is_partial && File::open(entry.path()).is_ok_and(|file| file.try_lock_shared().is_ok()) {
+            let _ = fs::remove_file(entry.path());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn new_file_does_not_replace_one_that_has_appeared_meanwhile() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("file");
+        let partial = PartialFile::create(&path).unwrap();
+        fs::write(&path, "other").unwrap();
+
+        let error = partial.finish_new().unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::AlreadyExists);
+        assert_eq!(fs::read_to_string(&path).unwrap(), "other");
+        assert_eq!(directory.path().read_dir().unwrap().count(), 1);
+    }
+
+    #[test]
+    fn file_that_is_being_written_is_not_taken_for_abandoned() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("file");
+        let first = PartialFile::create(&path).unwrap();
+        let second = PartialFile::create(&path).unwrap();
+
+        first.replace().unwrap();
+        second.replace().unwrap();
+    }
+}
