@@ -2,15 +2,17 @@
 
 use crate::bolt::Database;
 use crate::error::{Error, UsageError};
+use crate::files::output::check_writable;
 use crate::mvcc::keyspace::identity::starts_compressed;
 use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
 use crate::output::progress;
 use crate::server;
 use crate::server::settings::{Backend, FdbArgs};
-use crate::server::takeover::{etcd_digest, mark_restored};
+use crate::server::takeover::{etcd_digest, keep_etcd_out, mark_restored};
 use crate::store::Store;
 use crate::store::disk::check_room;
-use crate::store::local::{BlockCache, remove_store};
+use crate::store::local::restoring::NewStore;
+use crate::store::local::{BlockCache, is_unfinished_restore, remove_store};
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest::Digest;
@@ -63,13 +65,74 @@ impl TargetArgs {
             Backend::Memory => Err(UsageError::new(
                 "the memory store cannot be a target: its data is lost when the command exits",
             )),
-            Backend::Raft(path) if Raft::is_member(&path) => Err(UsageError::new(format!(
-                "{} is not empty, and a server's data is never overwritten: use a new \
-                 data directory",
-                path.display()
-            ))),
+            Backend::Raft(path) if Raft::is_member(&path) && !is_unfinished_restore(&path) => {
+                Err(UsageError::new(format!(
+                    "{} is not empty, and a server's data is never overwritten: use a new \
+                     data directory",
+                    path.display()
+                )))
+            }
             backend => Ok((backend, self.instance)),
         }
+    }
+}
+
+/// Fails if a restore could not begin to write to `backend`. This changes nothing.
+pub fn check_target(backend: &Backend) -> Result<()> {
+    if let Some(path) = backend.directory() {
+        NewStore::is_needed_in(path)
+            .map_err(Error::from)
+            .with_context(|| cannot_open(path))?;
+    }
+
+    // A directory that is missing would be created in its nearest existing ancestor.
+    let directory = std::path::absolute(backend.temp_dir())?;
+    let existing = directory
+        .ancestors()
+        .find(|ancestor| ancestor.symlink_metadata().is_ok());
+    check_writable(existing.unwrap_or(&directory))
+        .with_context(|| format!("cannot write in {}", directory.display()))
+}
+
+fn cannot_open(path: &Path) -> String {
+    format!("cannot open the data directory {}", path.display())
+}
+
+fn digest_of_neighbor(path: &Path) -> Result<Option<Digest>> {
+    etcd_digest(path).context("cannot inspect the etcd database next to the data directory")
+}
+
+/// A data directory that is getting its first store. Every server and reader refuses it until
+/// [`finish`](Self::finish), so a command that is killed leaves nothing that could be served.
+pub struct NewDirectory {
+    store: NewStore,
+    /// The digest of an etcd database next to the data directory, for the restore marker.
+    etcd: Option<Digest>,
+}
+
+impl NewDirectory {
+    /// Returns `None` if `backend` has a store already, or no directory. Otherwise this points
+    /// `backend` at the place where the store is built.
+    pub fn begin(backend: &mut Backend) -> Result<Option<Self>> {
+        let (Backend::Raft(path) | Backend::Local(path)) = backend else {
+            return Ok(None);
+        };
+        let begun = NewStore::begin(path).map_err(Error::from);
+        let Some(store) = begun.with_context(|| cannot_open(path))? else {
+            return Ok(None);
+        };
+
+        keep_etcd_out(path)?;
+        let etcd = digest_of_neighbor(path)?;
+        *path = store.directory();
+        Ok(Some(Self { store, etcd }))
+    }
+
+    /// Makes the store, which must be closed, that of the data directory.
+    pub fn finish(self) -> Result<()> {
+        mark_restored(&self.store.directory(), self.etcd.as_ref())
+            .context("cannot write the restore marker")?;
+        Ok(self.store.finish().map_err(Error::from)?)
     }
 }
 
@@ -79,8 +142,7 @@ impl Target {
         let directory = backend.directory().map(Path::to_owned);
         let temp_dir = backend.temp_dir();
         let etcd = match &directory {
-            Some(path) => etcd_digest(path)
-                .context("cannot inspect the etcd database next to the data directory")?,
+            Some(path) => digest_of_neighbor(path)?,
             None => None,
         };
 
@@ -131,6 +193,7 @@ impl Target {
         if let Some(path) = &self.directory {
             let marked = mark_restored(path, self.etcd.as_ref());
             marked.context("the keyspace was written, but writing its restore marker failed")?;
+            keep_etcd_out(path)?;
         }
         Ok(())
     }

@@ -62,20 +62,60 @@ pub struct Lease {
 ///
 /// Fails if another process is still restoring the keyspace, or if the store fails.
 pub async fn has_copy(store: &Store, name: &str) -> Result<bool> {
+    let found = delete_if_incomplete(store, name).await?;
+    if found == Found::Incomplete {
+        free_space(store).await?;
+    }
+    Ok(found == Found::Complete)
+}
+
+/// Like [`has_copy`], but also *reserves* the name if there is no complete keyspace.
+///
+/// A download can take long. If the command were killed meanwhile, a server would create an empty
+/// keyspace in the place of the copy. So the instance gets the mark of an incomplete copy at once.
+/// Without a state record, that mark counts as empty for a restore.
+pub(crate) async fn has_copy_or_reserve(store: &Store, name: &str) -> Result<bool> {
+    let found = delete_if_incomplete(store, name).await?;
+    if found == Found::Complete {
+        return Ok(true);
+    }
+
+    let layout = Layout::new(store.instance_prefix(name).await?);
+    let format_key = layout.meta(identity::META_FORMAT);
+    identity::get_or_create(store, &format_key, || vec![identity::unfinished(&layout)]).await?;
+
+    if found == Found::Incomplete {
+        free_space(store).await?;
+    }
+    Ok(false)
+}
+
+/// What [`delete_if_incomplete`] has found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Found {
+    Nothing,
+    Incomplete,
+    Complete,
+}
+
+async fn delete_if_incomplete(store: &Store, name: &str) -> Result<Found> {
     let Some(prefix) = store.find_instance(name).await? else {
-        return Ok(false);
+        return Ok(Found::Nothing);
     };
     let layout = Layout::new(prefix);
     let view = store.view(Consistency::Linearizable).await?;
+    if view.get(&layout.state()).await?.is_none() {
+        return Ok(Found::Nothing);
+    }
     if !identity::is_unfinished(&view, &layout).await? {
-        return Ok(view.get(&layout.state()).await?.is_some());
+        return Ok(Found::Complete);
     }
 
     if store.is_shared() {
         wait_to_rule_out_running_restore(store, &view, &layout).await?;
     }
     delete_incomplete_copy(store, name, &layout).await?;
-    Ok(false)
+    Ok(Found::Incomplete)
 }
 
 /// Sleeps for [`RESTORE_ACTIVITY_WINDOW`], and fails if the keyspace has been written since `view`.
@@ -109,8 +149,11 @@ async fn delete_incomplete_copy(store: &Store, name: &str, layout: &Layout) -> R
         let new_layout = Layout::new(store.instance_prefix(name).await?);
         overrides.save(store, &new_layout).await?;
     }
+    Ok(())
+}
 
-    // The next copy may need the disk space.
+/// Frees the disk space of a deleted copy, which the next one may need.
+async fn free_space(store: &Store) -> Result<()> {
     store.sweep().await?;
     let _ = store.reclaim().await;
     Ok(())

@@ -5,7 +5,9 @@ use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
-use crate::mvcc::keyspace::identity::{META_PENDING_BUMP, starts_compressed};
+use crate::mvcc::keyspace::identity::{
+    META_FORMAT, META_PENDING_BUMP, UNFINISHED, starts_compressed,
+};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
@@ -356,12 +358,12 @@ pub fn check_key(key: &[u8], layout: &Layout, key_bytes_max: usize) -> Result<()
     Err(StoreError::Fatal(message.into()).into())
 }
 
-/// Returns whether the instance has no records, apart from its limits.
+/// Returns whether the instance has no records, apart from its limits and a reservation.
 async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
     let view = store.view(Consistency::Linearizable).await?;
-    // Two records are enough, because at most one of them can be the limits.
+    // Three records are enough, because only two are allowed.
     let limit = PageLimit {
-        items: 2,
+        items: 3,
         bytes: usize::MAX,
     };
     let mut end = layout.prefix().to_vec();
@@ -371,7 +373,11 @@ async fn is_empty(store: &Store, layout: &Layout) -> Result<bool> {
         .await?;
     // The tenant's limits may have been set before the restore.
     let limits_key = layout.meta(limits::META);
-    Ok(page.items.iter().all(|(key, _)| *key == limits_key))
+    let format_key = layout.meta(META_FORMAT);
+    Ok(page.items.iter().all(|(key, value)| {
+        let is_reservation = *key == format_key && value[..] == UNFINISHED.to_be_bytes();
+        *key == limits_key || is_reservation
+    }))
 }
 
 /// A stream of a bucket's records.

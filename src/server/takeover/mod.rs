@@ -28,7 +28,7 @@ mod volume;
 pub(crate) mod wal;
 
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id, store_in};
-pub(crate) use replace::{make_way_to_rejoin, mark_as_used};
+pub(crate) use replace::{keep_etcd_out, make_way_to_rejoin, mark_as_used};
 pub(crate) use space::check_space_in;
 pub(crate) use verify::verify_member;
 
@@ -40,7 +40,9 @@ use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::{Bump, restore, set_floor, set_pending_bump};
 use crate::mvcc::tenant::catalog;
 use crate::server;
-use crate::store::local::{BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry};
+use crate::store::local::{
+    BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, is_unfinished_restore,
+};
 use crate::store::raft::{Members, bootstrap_in_term, removed};
 use anyhow::{Context, Result, bail, ensure};
 use neighbor::{Neighbor, Progress, conflict, neighbor, was_taken_over};
@@ -180,6 +182,11 @@ pub(crate) async fn resolve_data_dir(
 /// Returns where a store goes in `data_dir`, which has no complete data of kvtool or etcd.
 /// Fails if kvtool has used that directory before.
 fn directory_for_new_store(data_dir: &Path) -> Result<PathBuf> {
+    // Opening such a directory fails, with advice for that case.
+    if is_unfinished_restore(data_dir) {
+        return Ok(data_dir.to_owned());
+    }
+
     let takeover_dir = data_dir.join(TAKEOVER_DIR);
     if replace::has_placeholder(data_dir) {
         bail!(

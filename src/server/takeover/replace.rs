@@ -10,11 +10,13 @@
 
 use super::neighbor::{RESTORED, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER};
-use crate::files::permissions::restrict_data_dir;
+use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::server::member::awaited_id;
 use crate::server::settings::ClusterConfig;
 use crate::store::StoreError;
-use crate::store::local::{ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, make_directory};
+use crate::store::local::{
+    ETCD_DATABASE, ETCD_PLACEHOLDER, FORMAT, LOCK, TAKEOVER_DIR, make_directory,
+};
 use crate::store::raft::Raft;
 use anyhow::{Context, Result, bail};
 use std::fs::{self, File, TryLockError};
@@ -25,8 +27,6 @@ use std::path::{Path, PathBuf};
 const RETIRED: &str = "member.before-kvtool";
 /// The directory that kvtool's replaced data is moved to.
 const REPLACED: &str = "kvtool.replaced";
-/// A regular file where etcd needs a directory. Without it, etcd would start with no keys.
-const PLACEHOLDER: &str = "member/snap";
 const PLACEHOLDER_TEXT: &str = "\
 kvtool uses this data directory, and keeps its data next to the directory `member`. Back it up with
 `etcdctl snapshot save`.
@@ -55,9 +55,21 @@ const STORE_ENTRIES: [&str; 11] = [
     LOCK,
 ];
 
-/// Returns whether `member` in `data_dir` is only the [`PLACEHOLDER`] for kvtool's data.
+/// Returns whether `member` in `data_dir` is only the [`ETCD_PLACEHOLDER`] for kvtool's data.
 pub(super) fn has_placeholder(data_dir: &Path) -> bool {
-    data_dir.join(PLACEHOLDER).is_file()
+    data_dir.join(ETCD_PLACEHOLDER).is_file()
+}
+
+/// Keeps etcd from starting in `data_dir`, where it would ignore kvtool's data and serve no keys.
+/// Files of etcd's own are left as they are.
+pub(crate) fn keep_etcd_out(data_dir: &Path) -> Result<()> {
+    let placeholder = data_dir.join(ETCD_PLACEHOLDER);
+    if placeholder.symlink_metadata().is_err() {
+        write_placeholder(data_dir)
+            .with_context(|| format!("cannot create {}", placeholder.display()))?;
+    }
+    restrict(&data_dir.join(MEMBER));
+    Ok(())
 }
 
 /// Creates `member` in `data_dir` once that holds a store. Otherwise scripts would
@@ -70,18 +82,15 @@ pub(crate) fn mark_as_used(data_dir: &Path) -> Result<()> {
         return Ok(());
     }
 
-    let mark = || {
-        // An operator may have left etcd's directories empty.
-        if data_dir.join(PLACEHOLDER).symlink_metadata().is_err() {
-            write_placeholder(data_dir)?;
-        }
-        if !had_member(&store) {
-            File::create(store.join(HAD_MEMBER))?;
-            File::open(&store)?.sync_all()?;
-        }
-        io::Result::Ok(())
-    };
-    mark().with_context(|| format!("cannot create {}", data_dir.join(PLACEHOLDER).display()))
+    keep_etcd_out(data_dir)?;
+    if had_member(&store) {
+        return Ok(());
+    }
+
+    let marker = store.join(HAD_MEMBER);
+    File::create(&marker)
+        .and_then(|_| File::open(&store)?.sync_all())
+        .with_context(|| format!("cannot create {}", marker.display()))
 }
 
 /// Returns whether a `member` directory has existed next to `store`. If so, a restored `member` has
@@ -115,7 +124,7 @@ pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
 fn write_placeholder(data_dir: &Path) -> io::Result<()> {
     let member = data_dir.join(MEMBER);
     fs::create_dir_all(&member)?;
-    fs::write(data_dir.join(PLACEHOLDER), PLACEHOLDER_TEXT)?;
+    fs::write(data_dir.join(ETCD_PLACEHOLDER), PLACEHOLDER_TEXT)?;
     File::open(&member)?.sync_all()?;
     File::open(data_dir)?.sync_all()
 }

@@ -168,14 +168,14 @@ pub(in crate::store) fn move_in(path: &Path) -> Result<bool, StoreError> {
     finish().map_err(fatal(path, MOVING))
 }
 
-fn lock(path: &Path) -> Result<File, StoreError> {
+pub(super) fn lock(path: &Path) -> Result<File, StoreError> {
     let lock = File::create(path.join(LOCK)).map_err(fatal(path, MOVING))?;
     try_lock(&lock, path).map(|()| lock)
 }
 
 /// Moves the entries of a store in two passes. The second pass moves only `FORMAT`, because that
 /// file makes a directory a store, and so must not arrive before the other entries are durable.
-fn move_store(from: &Path, to: &Path) -> io::Result<()> {
+pub(super) fn move_store(from: &Path, to: &Path) -> io::Result<()> {
     for is_format_pass in [false, true] {
         for entry in fs::read_dir(from)? {
             let name = entry?.file_name();

@@ -14,6 +14,8 @@
 //! data.corrupt/ a state that does not open, until a snapshot has replaced it
 //! data.empty/   the placeholder for that state; discarded at startup
 //! replaced*/, restore.*/, removing/   stores on their way out or in; see `aside`
+//! restoring/    the store that `snapshot restore` or `migrate` is building; see `restoring`
+//! member/snap   a file that keeps etcd from starting here
 //! RELEASE       a request of `force-new-cluster --online`
 //! ```
 //!
@@ -78,6 +80,9 @@ pub(super) const REMOVING: &str = "removing";
 /// A store that is being restored, and that store once it is complete.
 pub(super) const RESTORE_NEW: &str = "restore.new";
 pub(super) const RESTORE_DONE: &str = "restore.done";
+/// The store that a command is building. Unlike [`RESTORE_NEW`], which a server builds for itself, it
+/// keeps the directory from counting as empty.
+pub(super) const RESTORING: &str = "restoring";
 /// A request to the server that uses the directory, and that request while it is being written.
 pub(crate) const RELEASE: &str = "RELEASE";
 pub(crate) const RELEASE_NEW: &str = "RELEASE.new";
@@ -104,6 +109,24 @@ pub(crate) fn is_new_directory(path: &Path) -> Result<bool, StoreError> {
     Ok(format(path)?.is_none())
 }
 
+/// Returns whether a command has begun to build a store for `path`, and has not finished.
+pub(crate) fn is_unfinished_restore(path: &Path) -> bool {
+    path.join(RESTORING).is_dir() && !path.join(FORMAT).exists()
+}
+
+/// Fails if `path` is an [unfinished restore](is_unfinished_restore).
+pub(super) fn reject_unfinished_restore(path: &Path) -> Result<(), StoreError> {
+    if !is_unfinished_restore(path) {
+        return Ok(());
+    }
+    let message = format!(
+        "a restore or migration into {} has not finished: wait for that command, or run it again. \
+         To start without its data, empty the directory",
+        path.display()
+    );
+    Err(StoreError::Fatal(message.into()))
+}
+
 /// Returns whether the state in `path` was moved to `data.corrupt`, and has not been replaced.
 pub(in crate::store) fn has_only_corrupt_state(path: &Path) -> bool {
     path.join(DATA_CORRUPT).exists() && !path.join(DATA).exists()
@@ -111,6 +134,8 @@ pub(in crate::store) fn has_only_corrupt_state(path: &Path) -> bool {
 
 /// The path of etcd's database within an etcd data directory.
 pub const ETCD_DATABASE: &str = "member/snap/db";
+/// A regular file where etcd needs a directory. Without it, etcd would start with no keys.
+pub(crate) const ETCD_PLACEHOLDER: &str = "member/snap";
 /// The subdirectory that kvtool uses when it replaces etcd in a directory that holds etcd's data or
 /// other files.
 pub const TAKEOVER_DIR: &str = "kvtool";
@@ -239,6 +264,9 @@ impl DataDir {
         // An interrupted snapshot transfer restarts from the beginning.
         let removed = remove_tree(&path.join(DATA_STAGE));
         removed.map_err(fatal(path, "removing an incomplete Raft snapshot"))?;
+        // A restore may have been killed just after its store had moved in.
+        let removed = remove_tree(&path.join(RESTORING));
+        removed.map_err(fatal(path, "removing the remains of a restore"))?;
         Ok(dir)
     }
 
@@ -558,6 +586,7 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
 }
 
 fn reject_foreign_entries(path: &Path) -> Result<(), StoreError> {
+    reject_unfinished_restore(path)?;
     let Some(name) = foreign_entry(path)? else {
         return Ok(());
     };
@@ -587,10 +616,17 @@ pub fn foreign_entry(path: &Path) -> Result<Option<OsString>, StoreError> {
             && !aside::kept(path).is_empty()
     };
 
+    // The placeholder stays when a store is moved out.
+    let is_placeholder = |name: &str| name == "member" && path.join(ETCD_PLACEHOLDER).is_file();
+
     for entry in fs::read_dir(path).map_err(&fatal)? {
         let name = entry.map_err(&fatal)?.file_name();
-        let is_known =
-            |name| NEW_STORE_NAMES.contains(&name) || aside::is_kept(name) || is_saved_copy(name);
+        let is_known = |name| {
+            NEW_STORE_NAMES.contains(&name)
+                || aside::is_kept(name)
+                || is_saved_copy(name)
+                || is_placeholder(name)
+        };
         if !name.to_str().is_some_and(is_known) {
             return Ok(Some(name));
         }

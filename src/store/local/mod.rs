@@ -12,6 +12,7 @@
 //! - `reads`: times the reads in progress.
 //! - `reclaimer`: measures the live data after deletions, and frees the space of dead data.
 //! - `staging`: receives a Raft snapshot next to the current state.
+//! - `restoring`: builds the store of a restore, which nobody can open until it is complete.
 //! - `scratch`: a temporary stand-in for a data directory that must not be modified.
 //! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
 //! - `errors`: turns disk errors into messages that an operator can act on.
@@ -28,6 +29,7 @@ pub(super) mod later_lists;
 pub(super) mod log_file;
 mod reads;
 mod reclaimer;
+pub(crate) mod restoring;
 pub(crate) mod scratch;
 mod staging;
 #[cfg(test)]
@@ -47,7 +49,9 @@ pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,
     remove_store,
 };
-pub(crate) use data_dir::{RELEASE, RELEASE_NEW, is_new_directory};
+pub(crate) use data_dir::{
+    ETCD_PLACEHOLDER, RELEASE, RELEASE_NEW, is_new_directory, is_unfinished_restore,
+};
 pub(super) use engine::{Engine, POINT_KEY};
 pub(super) use errors::OVERWRITTEN;
 use futures_util::future::BoxFuture;

@@ -4,7 +4,7 @@
 //! reader opens a copy. Tables and blob files, which are most of the data and never change, are
 //! only linked.
 
-use super::data_dir::DataDir;
+use super::data_dir::{DataDir, reject_unfinished_restore};
 use super::{BlockCache, Engine, FORMAT, LOCK, Local, errors};
 use crate::store::StoreError;
 use std::fs::{self, File, Permissions, TryLockError};
@@ -35,6 +35,8 @@ pub(crate) struct Scratch {
 impl Scratch {
     /// Fails if `original` holds no store or a server has it open.
     pub(crate) fn new(original: &Path) -> Result<Self, StoreError> {
+        reject_unfinished_restore(original)?;
+
         let failed = |error: io::Error| copy_failed(original, &error);
         match fs::metadata(original.join(FORMAT)) {
             Err(error) if error.kind() == ErrorKind::PermissionDenied => return Err(failed(error)),

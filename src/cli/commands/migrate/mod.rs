@@ -16,17 +16,17 @@ mod unversioned;
 mod verify;
 
 use super::all_tenants::{self, AllTenantsArgs};
-use super::restore_target::{Target, TargetArgs};
+use super::restore_target::{NewDirectory, Target, TargetArgs};
 use super::snapshot::REMOVAL_GRACE;
 use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
-use crate::error::{Error, UsageError};
+use crate::error::{Error, Interrupted, UsageError};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::tenant_restore::Settings;
-use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy};
+use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
@@ -38,6 +38,8 @@ use clap::Args;
 use follow::{CutOver, follow};
 use serde::Serialize;
 use std::cell::Cell;
+use std::convert::Infallible;
+use std::pin::pin;
 use std::time::Duration;
 use unversioned::{copy_leases, copy_users};
 use verify::Comparison;
@@ -166,25 +168,36 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
         ));
     }
 
-    let (backend, _) = args.target.clone().backend()?;
+    let (mut backend, _) = args.target.clone().backend()?;
     let manifest = all_tenants::list(&args.client).await?;
-    let target = |name: &str| (backend.clone(), name.to_owned());
     if args.dry_run {
         let plan_one = async |name: &str| {
-            let plan = make_plan(args, &Dialer::new(&args.client)?, target(name)).await?;
+            let target = (backend.clone(), name.to_owned());
+            let plan = make_plan(args, &Dialer::new(&args.client)?, target).await?;
             Ok((plan, Ok(())))
         };
         let plan_all = all_tenants::each(&manifest, &args.output, plan::draw, plan_one);
         return interruptible(plan_all).await;
     }
 
+    // A server would take a tenant that has not had its turn for a new one, and serve it empty. So a
+    // new directory is finished only after the last tenant.
+    let new_directory = NewDirectory::begin(&mut backend)?;
     let copy_one = async |name: &str| {
         let dialer = Dialer::new(&args.client)?;
         let settings = manifest.tenants[name].settings();
-        let report = copy(args, &dialer, target(name), Some(settings.into())).await?;
+        let target = (backend.clone(), name.to_owned());
+        let report = copy(args, &dialer, target, Some(settings.into())).await?;
         Ok((report, Ok(())))
     };
-    all_tenants::each(&manifest, &args.output, draw, copy_one).await
+    let copied = all_tenants::each(&manifest, &args.output, draw, copy_one).await;
+
+    let is_interrupted = matches!(&copied, Err(error) if error.is::<Interrupted>());
+    match new_directory {
+        // A tenant that has failed must not make the copies of the others unusable.
+        Some(directory) if !is_interrupted => copied.and(directory.finish()),
+        _ => copied,
+    }
 }
 
 async fn connect(dialer: &Dialer) -> Result<Upstream<'_>> {
@@ -208,9 +221,20 @@ async fn copy(
     (backend, instance): (Backend, String),
     settings: Option<Settings>,
 ) -> Result<Report> {
-    let source = connect(dialer).await?;
-    let target = Target::open(backend, instance).await?;
+    let mut source = connect(dialer).await?;
     let cut_over = args.follow.then(|| CutOver::new(args.until_quiet));
+    let mut interruption = pin!(async {
+        // With `--follow`, the first signal may request the cut-over. Only the next one interrupts.
+        if let Some(cut_over) = &cut_over {
+            cut_over.listen().await?;
+        }
+        interrupted::<Infallible>(REMOVAL_GRACE).await
+    });
+
+    let filling = fill_new_directory(&mut source, backend.clone(), &instance, &mut interruption);
+    let filled = filling.await.map_err(with_remedy)?;
+
+    let target = Target::open(backend, instance).await?;
     let mut migration = Migration {
         source,
         target: &target,
@@ -228,39 +252,82 @@ async fn copy(
             .await
             .context("nothing was copied")?;
         is_complete.set(true);
-        let report = migration.complete(restored).await?;
+        let report = migration.complete(filled.or(restored)).await?;
         if let Some(settings) = settings {
             settings.save(&target.store, &target.instance).await?;
         }
         Ok(report)
     };
-    let interruption = async {
-        // With `--follow`, the first signal may request the cut-over. Only the next one interrupts.
-        if let Some(cut_over) = &cut_over {
-            cut_over.listen().await?;
-        }
-        interrupted::<Report>(REMOVAL_GRACE).await
-    };
-    let copied = tokio::select! {
-        biased;
-        result = interruption => result,
-        copied = migrate => copied,
-    };
+    let copied = unless_interrupted(interruption, migrate).await;
 
     let closed = target.close(is_complete.get()).await;
     let report = copied.map_err(with_remedy)?;
     closed.map(|()| report)
 }
 
+/// Restores a snapshot of the source if `backend` is a data directory without a store. Returns the
+/// number of changes restored.
+async fn fill_new_directory(
+    source: &mut Upstream<'_>,
+    mut backend: Backend,
+    instance: &str,
+    interruption: impl Future<Output = Result<Infallible>>,
+) -> Result<Option<usize>> {
+    let Some(directory) = NewDirectory::begin(&mut backend)? else {
+        return Ok(None);
+    };
+
+    let target = Target::open(backend, instance.to_owned()).await?;
+    let fill = async {
+        let filled = download_and_restore(source, &target).await;
+        filled.context("nothing was copied")
+    };
+    let filled = unless_interrupted(interruption, fill).await;
+
+    // The store is closed in any case, but an error of the restore is reported first.
+    let closed = target.close(filled.is_ok()).await;
+    let changes = filled?;
+    closed?;
+
+    directory.finish()?;
+    Ok(Some(changes))
+}
+
+async fn unless_interrupted<T>(
+    interruption: impl Future<Output = Result<Infallible>>,
+    work: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    tokio::select! {
+        biased;
+        result = interruption => result.map(|never| match never {}),
+        result = work => result,
+    }
+}
+
+async fn download_and_restore(source: &mut Upstream<'_>, target: &Target) -> Result<usize> {
+    let snapshot = source.snapshot(&target.temp_dir).await?;
+    restore(target, snapshot).await
+}
+
+/// Restores a snapshot and returns the number of changes in it.
+async fn restore(target: &Target, (database, bytes): Snapshot) -> Result<usize> {
+    if let Some(path) = &target.directory {
+        check_space_in(path, &database, bytes).await?;
+    }
+    let restored = target.restore(database, Bump::default()).await?;
+    target.mark_restored()?;
+    Ok(restored.changes)
+}
+
 impl Migration<'_> {
     /// Restores a snapshot of the source unless a copy already exists. Returns the number of
     /// changes restored.
     async fn restore_unless_copied(&mut self) -> Result<Option<usize>> {
-        if has_copy(&self.target.store, &self.target.instance).await? {
+        if has_copy_or_reserve(&self.target.store, &self.target.instance).await? {
             return Ok(None);
         }
-        let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
-        self.restore(snapshot).await.map(Some)
+        let changes = download_and_restore(&mut self.source, self.target).await?;
+        Ok(Some(changes))
     }
 
     /// Copies the changes since the snapshot or the previous run, starting over if `--anew` allows.
@@ -292,19 +359,9 @@ impl Migration<'_> {
         let mut former = Mirror::open(store, &layout, self.source.cluster).await?;
         former.abandon().await?;
         // This call discards the abandoned copy, which is now incomplete.
-        has_copy(store, &self.target.instance).await?;
+        has_copy_or_reserve(store, &self.target.instance).await?;
 
-        self.restore(snapshot).await
-    }
-
-    /// Restores a snapshot and returns the number of changes in it.
-    async fn restore(&self, (database, bytes): Snapshot) -> Result<usize> {
-        if let Some(path) = &self.target.directory {
-            check_space_in(path, &database, bytes).await?;
-        }
-        let restored = self.target.restore(database, Bump::default()).await?;
-        self.target.mark_restored()?;
-        Ok(restored.changes)
+        restore(self.target, snapshot).await
     }
 
     /// Brings the copy up to date, and with `--follow` keeps it so until the cut-over. `restored`

@@ -1,10 +1,10 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
-use crate::cli::commands::restore_target::Target;
+use crate::cli::commands::restore_target::{Target, check_target};
 use crate::client::ServerKind;
 use crate::mvcc::snapshot::copied_revision;
 use crate::output::{bytes, or_dash, table};
-use crate::pb::etcdserverpb::StatusRequest;
+use crate::pb::etcdserverpb::{AuthUserListRequest, StatusRequest};
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
 use crate::store::local::FORMAT;
@@ -13,6 +13,7 @@ use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result};
 use rustix::fs::statvfs;
 use serde::Serialize;
+use tonic::Code;
 
 /// What a run would do.
 #[derive(Debug, Serialize)]
@@ -43,6 +44,7 @@ pub async fn make(
     instance: String,
     anew: bool,
 ) -> Result<Plan> {
+    check_target(&backend)?;
     let directory = std::path::absolute(backend.temp_dir())?;
     let revision = existing_copy(source, backend, instance).await?;
     let source_revision = source.revision().await?;
@@ -66,6 +68,10 @@ pub async fn make(
         }
     };
 
+    if method == Method::Snapshot {
+        check_may_save_snapshot(source).await?;
+    }
+
     let request = source.client.request(StatusRequest {});
     let status = source.client.maintenance.status(request).await?;
     let source_bytes = status.into_inner().db_size.max(0) as u64;
@@ -88,6 +94,17 @@ pub async fn make(
         source_bytes,
         free_bytes: spare_bytes(&disk),
     })
+}
+
+/// Fails if the source would deny a snapshot. Listing the users needs the same role, and is cheap.
+async fn check_may_save_snapshot(source: &mut Upstream<'_>) -> Result<()> {
+    let request = source.client.request(AuthUserListRequest {});
+    match source.client.auth.user_list(request).await {
+        Err(status) if status.code() == Code::PermissionDenied => {
+            Err(status).context("the user of a migration needs the root role")
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Returns the revision of an earlier run's copy, without creating a store.

@@ -1,12 +1,12 @@
 //! `kvtool snapshot restore`.
 
 use crate::bolt::Database;
-use crate::cli::commands::restore_target::{Target, TargetArgs};
+use crate::cli::commands::restore_target::{NewDirectory, Target, TargetArgs};
 use crate::error::{Error, UsageError};
-use crate::mvcc::keyspace::bump::{clock_warning, recovery_term};
+use crate::mvcc::keyspace::bump::{clock_warning, recovery_term, revision_at_least};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
-use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy};
+use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
 use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
@@ -31,6 +31,9 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// the directory becomes a single-member cluster: start it with `kvtool serve` and add other
 /// members. To restore a whole cluster instead, list all members in --initial-cluster and restore
 /// the same file for each of them.
+///
+/// Only kvtool can serve the result. To restore for etcd, use `etcdutl snapshot restore`, which takes
+/// the same file. If the command is interrupted, servers refuse the target until you run it again.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -83,27 +86,22 @@ struct Report {
     leases: usize,
 }
 
-/// The Raft cluster that `--initial-cluster` describes, and this member's data directory.
+/// The Raft cluster that `--initial-cluster` describes, and the directory of this member's store.
 struct NewCluster {
     members: InitialMembers,
     directory: PathBuf,
 }
 
 impl NewCluster {
-    /// Returns `None` without `--initial-cluster`.
-    fn from_flags(backend: &Backend, args: InitialMembersArgs) -> Result<Option<Self>> {
-        let Backend::Raft(directory) = backend else {
-            if args.are_flags() {
-                return Err(UsageError::new("--initial-cluster requires --store raft").into());
-            }
-            return Ok(None);
-        };
-
-        let members = InitialMembers::given(args)?;
-        Ok(members.map(|members| Self {
-            members,
-            directory: directory.clone(),
-        }))
+    /// Returns the members that `--initial-cluster` lists, or `None` without that flag.
+    fn members(backend: &Backend, args: InitialMembersArgs) -> Result<Option<InitialMembers>> {
+        if matches!(backend, Backend::Raft(_)) {
+            return Ok(InitialMembers::given(args)?);
+        }
+        if args.are_flags() {
+            return Err(UsageError::new("--initial-cluster requires --store raft").into());
+        }
+        Ok(None)
     }
 
     /// Makes the restored directory a member. The cluster ID depends on `digest`, so members that
@@ -124,7 +122,7 @@ impl NewCluster {
         let bootstrap =
             move || bootstrap_in_term(&directory, id, cluster, term).map_err(Error::from);
         let bootstrapped = crate::runtime::task::spawn_blocking(bootstrap).await?;
-        bootstrapped.context("the data was restored, but the cluster could not be bootstrapped")?;
+        bootstrapped.context("the cluster could not be bootstrapped")?;
         Ok(())
     }
 }
@@ -138,7 +136,7 @@ impl NewCluster {
 /// - Nothing is written without enough space, because a server on the same disk would stop.
 /// - A member of `--initial-cluster` needs a new directory, so that all members start out equal.
 /// - If the copy fails or is interrupted, a store that this command has created is removed.
-/// - The directory is marked as restored only after all other steps have succeeded.
+/// - Servers refuse the target until all steps have succeeded.
 pub(super) async fn restore_file(
     args: RestoreArgs,
     interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
@@ -152,9 +150,21 @@ pub(super) async fn restore_file(
     let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
     let database = Arc::new(database);
 
-    let (backend, instance) = args.target.backend()?;
-    let cluster = NewCluster::from_flags(&backend, args.initial_members)?;
-    let target = open_target(backend, instance.clone(), &database, bytes).await?;
+    let (mut backend, instance) = args.target.backend()?;
+    let members = NewCluster::members(&backend, args.initial_members)?;
+    // A directory is created only if its disk has space for the database.
+    if let Some(path) = backend.directory()
+        && !path.exists()
+    {
+        let space = check_space_in(path, &database, bytes).await;
+        space.context("nothing was restored")?;
+    }
+
+    let new_directory = NewDirectory::begin(&mut backend)?;
+    let target = Target::open(backend, instance.clone()).await?;
+    let cluster = members
+        .zip(target.directory.clone())
+        .map(|(members, directory)| NewCluster { members, directory });
     if let Some(cluster) = &cluster
         && !target.is_new
     {
@@ -173,7 +183,7 @@ pub(super) async fn restore_file(
     let restore = async {
         // This call discards any partial copy that an interrupted restore has left. That frees
         // space, so an existing directory is checked only afterwards.
-        has_copy(&target.store, &instance).await?;
+        has_copy_or_reserve(&target.store, &instance).await?;
         if let Some(path) = &target.directory {
             check_space_in(path, &database, bytes).await?;
         }
@@ -200,25 +210,12 @@ pub(super) async fn restore_file(
     if let Some((cluster, digest)) = cluster.zip(digest) {
         cluster.bootstrap(digest).await?;
     }
-    target.mark_restored()?;
+    match new_directory {
+        Some(directory) => directory.finish()?,
+        None => target.mark_restored()?,
+    }
 
     print_restored(&args.output, &restored, bump)
-}
-
-/// Opens the target. A new directory is created only if its disk has space for `database`.
-async fn open_target(
-    backend: Backend,
-    instance: String,
-    database: &Arc<Database>,
-    file_bytes: u64,
-) -> Result<Target> {
-    if let Some(path) = backend.directory()
-        && !path.exists()
-    {
-        let space = check_space_in(path, database, file_bytes).await;
-        space.context("nothing was restored")?;
-    }
-    Target::open(backend, instance).await
 }
 
 fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Result<()> {
@@ -235,15 +232,24 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
         changes: restored.changes,
         leases: restored.leases,
     };
-    let raised = match bump.by {
-        0 => "",
-        _ => ", which the first start may raise further",
-    };
     output.print(&report, |report| {
-        format!(
-            "restored {} keys with {} changes and {} leases, up to revision {}{raised}",
-            report.keys, report.changes, report.leases, report.revision
-        )
+        progress::note(
+            "only kvtool can serve the result; to restore for etcd, use `etcdutl snapshot restore`",
+        );
+
+        let saved_revision = report.revision - bump.by;
+        let mut text = format!(
+            "restored {} keys with {} changes and {} leases, up to revision {saved_revision}",
+            report.keys, report.changes, report.leases
+        );
+        if bump.by > 0 {
+            text += &format!(
+                "; the first start raises it by at least {}, to a number from the clock (now {})",
+                bump.by,
+                revision_at_least(saved_revision, bump.by, now_ms())
+            );
+        }
+        text
     })
 }
 
@@ -326,6 +332,7 @@ mod tests {
             let message = format!("{:#}", restored.unwrap_err());
             assert!(message.contains(expected), "{message}");
             assert!(!data.join("data").exists());
+            assert_eq!(data.join("restoring").read_dir().unwrap().count(), 0);
         }
     }
 
