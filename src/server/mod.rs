@@ -216,7 +216,7 @@ async fn serve_store(
     };
 
     let store = opened.store.clone();
-    mark_etcd_dir_as_used(&extras);
+    mark_data_dir_as_used(settings, &extras);
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }
@@ -281,10 +281,19 @@ async fn wait_for_release(manager: Option<&Arc<Manager>>) {
     }
 }
 
-fn mark_etcd_dir_as_used(extras: &Extras) {
-    if let Some(directory) = extras.etcd_dir.as_deref()
-        && let Err(error) = takeover::mark_as_used(directory)
-    {
+/// Keeps etcd from starting in the data directory with an empty keyspace.
+fn mark_data_dir_as_used(settings: &Settings, extras: &Extras) {
+    let marked = match (extras.etcd_dir.as_deref(), settings.home.directory()) {
+        (Some(etcd_dir), _) => takeover::mark_as_used(etcd_dir),
+        // A server with `--cluster-size` may move its store out and start empty. After a downgrade,
+        // 0.7.0 would then take the placeholder for another program's file, and not start.
+        (None, Some(directory)) if extras.membership.is_none() => {
+            takeover::keep_etcd_out(directory)
+        }
+        (None, _) => Ok(()),
+    };
+
+    if let Err(error) = marked {
         // A full disk must not keep the server from starting, because only it can free space.
         tracing::warn!("{error:#}");
     }
