@@ -14,10 +14,12 @@ use crate::store::disk::check_room;
 use crate::store::local::restoring::NewStore;
 use crate::store::local::{BlockCache, is_unfinished_restore, remove_store};
 use crate::store::raft::Raft;
+use crate::upstream::snapshot::ends_with_hash;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest::Digest;
 use clap::Args;
 use rustix::fs::statvfs;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -75,6 +77,17 @@ impl TargetArgs {
             backend => Ok((backend, self.instance)),
         }
     }
+}
+
+/// Warns if `file`, which is not next to a WAL that could be checked, is no snapshot.
+pub fn warn_if_copied_database(file: &File) -> Result<()> {
+    if !ends_with_hash(file.metadata()?.len()) {
+        progress::warn(
+            "the file has no hash; if it is a copy of the database of an etcd that was running or \
+             had crashed, it lacks the latest writes, which are only in that etcd's WAL",
+        );
+    }
+    Ok(())
 }
 
 /// Fails if a restore could not begin to write to `backend`. This changes nothing.

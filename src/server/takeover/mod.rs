@@ -499,8 +499,9 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
     }
     if members.len() > 1 {
         bail!(
-            "it is one of {} members: stop all of them, find the database with the highest \
-             revision (`kvtool snapshot status`), and restore every member from it with \
+            "it is one of {} members: stop all of them with SIGTERM, because after a crash the \
+             latest writes are only in a WAL; find the database with the highest revision \
+             (`kvtool snapshot status`), and restore every member from it with \
              `kvtool snapshot restore --initial-cluster`; or, if the others are lost, start \
              this one with --force-new-cluster, which discards any writes that only they have",
             members.len()

@@ -9,6 +9,7 @@ use super::unwrap_response;
 #[cfg(feature = "backup")]
 use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
 use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
+use crate::cli::commands::restore_target::warn_if_copied_database;
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
 use crate::error::{Error, UsageError};
@@ -131,7 +132,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     args.all.is_set()?;
     let source = args.source()?;
     // The lock keeps the etcd that owns the file from starting until the restore ends.
-    let _etcd_lock = match &args.snapshot {
+    let etcd_lock = match &args.snapshot {
         Some(file) if args.skip_hash_check => crate::server::takeover::hold_stopped(file)?,
         _ => None,
     };
@@ -142,6 +143,10 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
     let restore = async |name: &str, from: Option<&str>| {
         let recorded = from.and_then(|from| manifest.as_ref()?.tenants.get(from));
         let prepared = source.prepare(from, args.skip_hash_check).await?;
+        if etcd_lock.is_none() {
+            warn_if_copied_database(&prepared.file)?;
+        }
+
         let first_message = RestoreTenantRequest {
             name: name.to_owned(),
             may_replace: args.replace,

@@ -1,7 +1,9 @@
 //! `kvtool snapshot restore`.
 
 use crate::bolt::Database;
-use crate::cli::commands::restore_target::{NewDirectory, Target, TargetArgs};
+use crate::cli::commands::restore_target::{
+    NewDirectory, Target, TargetArgs, warn_if_copied_database,
+};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term, revision_at_least};
 use crate::mvcc::keyspace::clock::now_ms;
@@ -54,7 +56,8 @@ pub(super) struct RestoreArgs {
     file: PathBuf,
     /// Accept a file that has no integrity hash
     ///
-    /// Use this to restore the database file of a stopped etcd.
+    /// Use this to restore the database file of a stopped etcd. Give the file in its place, so that
+    /// the command can check that etcd's WAL has no later writes.
     #[arg(long)]
     skip_hash_check: bool,
     /// Raise the revision by at least this number
@@ -142,13 +145,16 @@ pub(super) async fn restore_file(
     interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
 ) -> Result<()> {
     // The lock keeps the etcd that owns the file from starting until the restore ends.
-    let _etcd_lock = if args.skip_hash_check {
+    let etcd_lock = if args.skip_hash_check {
         hold_stopped(&args.file)?
     } else {
         None
     };
     let (database, bytes, file) = open(&args.file, args.skip_hash_check)?;
     let database = Arc::new(database);
+    if etcd_lock.is_none() {
+        warn_if_copied_database(&file)?;
+    }
 
     let (mut backend, instance) = args.target.backend()?;
     let members = NewCluster::members(&backend, args.initial_members)?;

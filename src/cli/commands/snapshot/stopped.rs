@@ -26,6 +26,9 @@ use tokio::sync::mpsc;
 const MAY_BE_BEHIND: &str = "the snapshot may lack the latest writes, because it has only what this \
     member knew to be committed: another member or a backup may have newer data";
 
+const SAVE_ETCD: &str = "start that etcd, and save the snapshot with --endpoints. After a crash, \
+    its latest writes are only in its WAL, so a copy of its database would lose them";
+
 /// Writes a snapshot of an instance in `data_dir` to `file`. If it may lack acknowledged
 /// writes, this prints and returns a warning.
 pub(super) async fn save(
@@ -37,7 +40,8 @@ pub(super) async fn save(
     ensure!(
         store_dir.is_some() || !data_dir.join(ETCD_DATABASE).is_file(),
         UsageError::new(format!(
-            "{} belongs to etcd: copy its {ETCD_DATABASE}, and restore that with --skip-hash-check",
+            "{} belongs to etcd: {SAVE_ETCD}. If etcd cannot start, give its {ETCD_DATABASE} in \
+             place to `kvtool snapshot restore --skip-hash-check`, which checks the WAL",
             data_dir.display()
         ))
     );
@@ -50,8 +54,8 @@ pub(super) async fn save(
     ensure!(
         !may_be_abandoned || store_dir == data_dir,
         UsageError::new(format!(
-            "etcd's files in {} may be newer than kvtool's: copy its {ETCD_DATABASE} to save etcd's \
-             data, or give {} as --data-dir to save kvtool's",
+            "etcd's files in {} may be newer than kvtool's. To save kvtool's data, give {} as \
+             --data-dir. To save etcd's, {SAVE_ETCD}",
             data_dir.display(),
             store_dir.display()
         ))
