@@ -333,6 +333,7 @@ async fn upload(
         ..
     } = prepared;
     let name = some_of(&[&first_message.name]);
+    let may_replace = first_message.may_replace;
     let bar = progress::sized("uploading");
     let chunk_bar = bar.clone();
 
@@ -359,9 +360,13 @@ async fn upload(
     let response = tenants_client(transport).restore_tenant(messages).await;
     bar.finish_and_clear();
 
-    let exists = |status: &Status| status.message() == Error::InstanceExists.to_string();
-    let failure_context = if response.as_ref().is_err_and(exists) {
-        format!("{name} has data, which only --replace discards: save a snapshot of it first")
+    // Other refusals have the same code, so the advice does not claim that the instance has data.
+    let may_have_data = |status: &Status| status.code() == Error::InstanceExists.code();
+    let failure_context = if !may_replace && response.as_ref().is_err_and(may_have_data) {
+        format!(
+            "{name} was not changed (if it has data, save a snapshot of it, and add --replace to \
+             discard that)"
+        )
     } else {
         format!("{name} was not changed")
     };
