@@ -4,6 +4,7 @@
 //! the command leaves a request in the directory of a running server, and polls for the response.
 
 use crate::error::UsageError;
+use crate::files::output::check_writable;
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::keyspace::clock::now_ms;
@@ -113,7 +114,17 @@ pub(crate) fn run(args: &ForceArgs) -> Result<()> {
         recovered,
         choices,
     };
-    args.output.print(&report, draw)
+    args.output.print(&report, draw)?;
+
+    // The dry run has worked on a copy. Its report comes first, because it is needed to compare
+    // survivors even if one has a read-only disk.
+    if args.dry_run && !args.online {
+        check_writable(&args.data_dir).with_context(|| {
+            let directory = args.data_dir.display();
+            format!("the real run would fail, because it cannot write in {directory}")
+        })?;
+    }
+    Ok(())
 }
 
 /// Has the running server carry out the command.
