@@ -12,6 +12,7 @@
 //! - `wal`: reads etcd's write-ahead log.
 //! - `verify`: checks that log for `kvtool check`.
 //! - `replay`: applies the entries of that log that etcd's database lacks.
+//! - `v2`: finds the keys of etcd's v2 API, which are not taken over.
 //! - `volume`: checks that the copy stays on etcd's volume.
 //! - `space`: checks that the copy fits.
 //! - `restored`: recognizes what `etcdutl snapshot restore` has written.
@@ -23,6 +24,7 @@ mod replace;
 mod replay;
 mod restored;
 mod space;
+mod v2;
 mod verify;
 mod volume;
 pub(crate) mod wal;
@@ -61,6 +63,8 @@ use wal::Log;
 const MEMBER: &str = "member";
 /// The usual place of etcd's write-ahead log in its data directory.
 const LOG: &str = "member/wal";
+/// The directory of etcd's Raft snapshots.
+const RAFT_SNAPSHOTS: &str = "member/snap";
 /// The temporary directory of an incomplete takeover.
 const OWN_NEW: &str = "kvtool.new";
 /// The file in kvtool's directory that records etcd's position at the takeover. It exists until
@@ -324,10 +328,19 @@ async fn take_over(
     }
     fs::rename(&copy_dir, data_dir.join(TAKEOVER_DIR))?;
     File::open(data_dir)?.sync_all()?;
+
+    let kept = replace::retired_path(data_dir);
     tracing::info!(
-        kept = %replace::retired_path(data_dir).display(),
+        kept = %kept.display(),
         "took over the etcd keyspace; etcd's files are unchanged"
     );
+    if etcd_log.sets_v2_key || v2::has_key_in_snapshot(&data_dir.join(RAFT_SNAPSHOTS)) {
+        tracing::warn!(
+            kept = %kept.display(),
+            "keys were written to this etcd with the v2 API, which kvtool does not serve; they \
+             were not imported, and are only in etcd's files"
+        );
+    }
     Ok(())
 }
 

@@ -8,6 +8,7 @@
 //! A record is *torn* if a crash interrupted its write. That is normal at the very end of the WAL:
 //! the write was never acknowledged, and etcd discards it. Any other invalid record is corruption.
 
+use super::v2;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use prost::Message;
@@ -111,6 +112,8 @@ pub(crate) struct Log {
     /// What etcd would reject although all checksums match, such as a missing entry. A record can
     /// also have an invalid type, because the checksums do not cover the type.
     pub(super) anomaly: Option<String>,
+    /// Whether an entry sets a key of the v2 API.
+    pub(super) sets_v2_key: bool,
     /// The index of the last entry.
     pub(super) last: u64,
     /// The name of the newest file.
@@ -272,6 +275,10 @@ impl Log {
         let next = self.last.max(self.snapshot).saturating_add(1);
         if self.last > 0 && entry.index > next {
             self.anomaly = Some(format!("lacks entry {next}"));
+        }
+
+        if entry.kind != CONF_CHANGE && v2::sets_key(entry.data.clone()) {
+            self.sets_v2_key = true;
         }
 
         self.last = entry.index;
