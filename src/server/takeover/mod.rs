@@ -329,6 +329,7 @@ async fn take_over(
     fs::rename(&copy_dir, data_dir.join(TAKEOVER_DIR))?;
     File::open(data_dir)?.sync_all()?;
 
+    replace::remove_earlier_restores(data_dir);
     let kept = replace::retired_path(data_dir);
     tracing::info!(
         kept = %kept.display(),

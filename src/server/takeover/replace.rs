@@ -1,4 +1,4 @@
-//! Moves data that is no longer served out of the way. Nothing is deleted.
+//! Moves data that is no longer served out of the way. Nothing that a server has written is deleted.
 //!
 //! etcd's runbooks and backup jobs work on the subdirectory `member`. After a takeover, its files
 //! are moved aside, so that a job fails instead of copying an outdated database. kvtool's data is
@@ -9,7 +9,7 @@
 //! *placeholder* file.
 
 use super::neighbor::{RESTORED, store_in, was_taken_over};
-use super::{MEMBER, PROGRESS, TAKEN_OVER};
+use super::{MEMBER, PROGRESS, TAKEN_OVER, restored};
 use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::server::member::awaited_id;
 use crate::server::settings::ClusterConfig;
@@ -139,6 +139,35 @@ pub(super) fn restrict_access(data_dir: &Path) {
 /// Returns the path to which etcd's files in `data_dir` will be moved.
 pub(super) fn retired_path(data_dir: &Path) -> PathBuf {
     unused_path(data_dir, RETIRED)
+}
+
+/// Deletes the restored directories that earlier takeovers have moved aside.
+///
+/// Each restore would otherwise leave a database and a WAL of 64 MB behind. No etcd has run on
+/// them, so they hold nothing but the operator's snapshot.
+pub(super) fn remove_earlier_restores(data_dir: &Path) {
+    for entry in fs::read_dir(data_dir).into_iter().flatten().flatten() {
+        let path = entry.path();
+        if !entry.file_name().to_str().is_some_and(is_retired) || !restored::is_unused(&path) {
+            continue;
+        }
+
+        let directory = path.display();
+        match fs::remove_dir_all(&path) {
+            Ok(()) => tracing::info!(%directory, "deleted etcd's files from an earlier restore"),
+            Err(error) => {
+                tracing::warn!(%error, %directory, "cannot delete etcd's files from an earlier restore");
+            }
+        }
+    }
+}
+
+/// Returns whether [`retired_path`] can have this name. An operator's own copies have others.
+fn is_retired(name: &str) -> bool {
+    let is_numbered = name
+        .rsplit_once('.')
+        .is_some_and(|(stem, number)| stem == RETIRED && number.parse::<u32>().is_ok());
+    name == RETIRED || is_numbered
 }
 
 /// Returns `name` in `directory`, with a number appended if that exists.

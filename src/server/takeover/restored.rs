@@ -50,6 +50,19 @@ pub(super) fn is_in(data_dir: &Path, wal_dir: Option<&Path>) -> bool {
     check().unwrap_or(false)
 }
 
+/// Returns whether `member`, which is etcd's directory under any name, holds an unused restore with
+/// its WAL.
+pub(super) fn is_unused(member: &Path) -> bool {
+    let log = Log::read(&member.join("wal"), u64::MAX);
+    let check = |log: Log| -> Result<bool> {
+        let file = File::open(member.join("snap/db"))?;
+        let bytes = file.metadata()?.len();
+        let applied = meta_number(&Database::open(file, bytes)?, APPLIED)?;
+        Ok(log.is_restored() && applied == log.last)
+    };
+    log.and_then(check).unwrap_or(false)
+}
+
 /// Decides which WAL belongs to the database in `data_dir`, which has applied the entry `applied`.
 ///
 /// There can be two WALs: the default one in `member/wal`, and the one in `wal_dir`, the value of

@@ -198,6 +198,9 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
         assert!(header(&site.client(0).await).await.raft_term > term);
         assert!(servers[0].log.iter().all(|line| line["level"] != "error"));
         assert!(site.path(replaced).is_dir());
+        // Only the latest restore stays in etcd's form.
+        assert!(site.path("m0/member.before-kvtool").is_dir());
+        assert!(!site.path("m0/member.before-kvtool.2").exists());
         // Jobs that work on etcd's files fail, instead of using outdated data.
         for job in [
             &["snapshot", "status", "m0/member/snap/db"],
