@@ -2,7 +2,9 @@
 
 #[cfg(feature = "backup")]
 pub mod backup;
+pub mod beside_etcd;
 pub mod compressed_snapshots;
+pub mod killed;
 pub mod migrate;
 #[cfg(feature = "backup")]
 pub mod revisions;

@@ -13,6 +13,7 @@ pub mod history;
 pub mod image;
 pub mod json;
 pub mod keyspace;
+pub mod kill;
 pub mod kine;
 pub mod load;
 pub mod model;

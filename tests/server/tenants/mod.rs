@@ -7,6 +7,7 @@ mod coverage;
 #[cfg(feature = "backup")]
 mod generations;
 mod kamaji;
+mod killed;
 mod operators;
 mod recovery;
 mod switch;
