@@ -408,4 +408,11 @@ async fn old_wal_in_wal_dir_is_never_applied_to_a_backup() {
         assert_eq!(site.keys(0).await, ["saved"]);
         site.put("mistake").await;
     }
+
+    // The way back to etcd replaces the old WAL, as its guide says.
+    site.shell("$K snapshot save back.db --data-dir m0; mv m0 m0.kvtool");
+    site.restore(etcdutl, &site.path("back.db"), 0);
+    site.shell("mv -T wal wal.old; mv -T m0/member/wal wal");
+    let _theirs = start_etcd(with_flag());
+    assert_eq!(site.keys(0).await, ["mistake", "saved"]);
 }
