@@ -2,13 +2,13 @@
 
 use crate::bench::samples::{Resource, samples};
 use crate::bolt::{BoltError, Database, Writer};
-use crate::files::input::Input;
+use crate::files::input::{Input, STDIN};
 use crate::mvcc::keyspace::{
     BlobRef, Change, CountsChunk, CountsRecord, Current, Layout, LeaseRecord, PeerRecord, Revision,
     StagedBlob, State, Value, WriterRecord, compression,
 };
 use crate::server::takeover::wal::Log;
-use crate::source;
+use crate::source::dump::DumpFile;
 use crate::store::{Batch, BatchId, Guard, Op, raft};
 use bytes::Bytes;
 use std::fmt::Debug;
@@ -67,14 +67,17 @@ pub(super) fn wal_seeds() -> Vec<Vec<u8>> {
 
 /// Reads the output of `kvtool dump` in any of its formats.
 pub(super) fn dump(input: &[u8]) -> bool {
-    let mut records = 0;
-    let count = |_| {
-        records += 1;
-        Ok(())
+    let Ok(input) = Input::new(Cursor::new(input.to_vec())) else {
+        return false;
     };
-    let opened = Input::new(Cursor::new(input.to_vec()));
-    let is_read = opened.is_ok_and(|input| source::dump::read(input, count).is_ok());
-    is_read && records > 0
+    let Ok(file) = DumpFile::check(input, STDIN.as_ref(), None) else {
+        return false;
+    };
+
+    // A load relies on this, because it writes while it reads the file again.
+    let read = file.read(|_| Ok(()));
+    assert!(read.is_ok(), "a checked file is invalid: {read:?}");
+    file.records > 0
 }
 
 pub(super) fn dump_seeds() -> Vec<Vec<u8>> {

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "backup")]
 use super::backup::{Archived, BackupArgs};
+use super::dump::Format;
 #[cfg(feature = "backup")]
 use crate::backup::{Archive, Target};
 use crate::client::endpoint::ClientArgs;
@@ -21,7 +22,7 @@ pub(crate) enum Location {
     /// A snapshot, or etcd's database.
     Snapshot(PathBuf),
     /// A snapshot or a dump.
-    File(PathBuf),
+    File(PathBuf, Option<Format>),
     /// A store, and the name of the instance if one was given.
     Store(Backend, Option<String>),
     #[cfg(feature = "backup")]
@@ -180,7 +181,7 @@ impl SourceArgs {
 
     /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
     /// operand names the source that the flags select.
-    pub(crate) fn named(&self, operand: &str) -> Result<Location, UsageError> {
+    pub(crate) fn named(&self, operand: &str, format: Option<Format>) -> Result<Location, UsageError> {
         #[cfg(feature = "backup")]
         if Archive::is_named_by(operand) {
             return Ok(Location::Backup(Archived::new(operand, &self.backup)));
@@ -195,7 +196,7 @@ impl SourceArgs {
         } else if path.is_dir() {
             Ok(self.directory(path))
         } else if path.exists() || operand == STDIN {
-            Ok(Location::File(path.to_owned()))
+            Ok(Location::File(path.to_owned(), format))
         } else if let Some(instance) = operand.strip_prefix("fdb:") {
             let backend = Backend::Fdb(Box::new(self.fdb.options()?));
             Ok(Location::Store(backend, Some(instance.to_owned())))
@@ -216,7 +217,7 @@ impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
-            Self::Snapshot(path) | Self::File(path) => f.write_str(&input::name(path)),
+            Self::Snapshot(path) | Self::File(path, _) => f.write_str(&input::name(path)),
             #[cfg(feature = "backup")]
             Self::Backup(archived) => f.write_str(&archived.url),
             Self::Store(backend, instance) => match backend.directory() {

@@ -23,7 +23,7 @@ use crate::files::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
 use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
-use dump::Dump;
+use dump::{Dump, Format};
 use records::Sink;
 use server::Server;
 use snapshot::Snapshot;
@@ -65,15 +65,34 @@ pub(crate) enum Source {
     },
 }
 
+/// Opens the file of a snapshot or a dump. This blocks.
+fn open_input(path: &Path) -> Result<Input> {
+    let name = input::name(path);
+    if path.is_dir() {
+        bail!(UsageError::new(format!(
+            "{name} is a directory: use --data-dir"
+        )));
+    }
+
+    Input::open(path)
+        .map_err(snapshot::unreadable)
+        .with_context(|| format!("cannot read {name}"))
+}
+
 impl Source {
     /// Opens a source. A server is not contacted before the first read.
     pub(crate) async fn open(location: &Location, hash: HashCheck) -> Result<Self> {
         Ok(match location {
             Location::Server(client) => Self::Server(Arc::new(Server::new(client)?)),
-            Location::Snapshot(path) | Location::File(path) => {
+            Location::Snapshot(path) => {
                 let path = path.clone();
-                let may_be_dump = matches!(location, Location::File(_));
-                let open = move || Self::open_file(&path, may_be_dump, hash);
+                let open = move || Self::open_snapshot(open_input(&path)?, &path, hash);
+                tokio::task::spawn_blocking(open).await??
+            }
+            Location::File(path, format) => {
+                let path = path.clone();
+                let format = *format;
+                let open = move || Self::open_dump_or_snapshot(&path, format, hash);
                 tokio::task::spawn_blocking(open).await??
             }
             #[cfg(feature = "backup")]
@@ -86,23 +105,20 @@ impl Source {
         })
     }
 
-    /// Opens a snapshot, or a dump if that is allowed. This blocks.
-    fn open_file(path: &Path, may_be_dump: bool, hash: HashCheck) -> Result<Self> {
-        let name = input::name(path);
-        if path.is_dir() {
-            bail!(UsageError::new(format!(
-                "{name} is a directory: use --data-dir"
-            )));
+    /// This blocks.
+    fn open_dump_or_snapshot(path: &Path, format: Option<Format>, hash: HashCheck) -> Result<Self> {
+        let input = open_input(path)?;
+        if !forms::is_text(input.head()) {
+            return Self::open_snapshot(input, path, hash);
         }
 
-        let failed = || format!("cannot read {name}");
-        let input = Input::open(path)
-            .map_err(snapshot::unreadable)
-            .with_context(failed)?;
-        if may_be_dump && forms::is_text(input.head()) {
-            let dump = Dump::open(input, path).with_context(failed)?;
-            return Ok(Self::Dump(Arc::new(dump)));
-        }
+        let dump = Dump::open(input, path, format)
+            .with_context(|| format!("cannot read {}", input::name(path)))?;
+        Ok(Self::Dump(Arc::new(dump)))
+    }
+
+    /// This blocks.
+    fn open_snapshot(input: Input, path: &Path, hash: HashCheck) -> Result<Self> {
         Ok(Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)))
     }
 

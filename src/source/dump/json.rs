@@ -1,17 +1,41 @@
-//! Splits JSON into records in constant memory, wherever its lines are broken.
+//! Splits JSON into objects in constant memory, wherever its lines are broken.
 //!
-//! The input is a sequence of records, of arrays of records, and of documents that have such an
-//! array in their field `records`. That covers what `kvtool dump` writes and what `jq` makes of it.
+//! The input is a sequence of objects, of arrays of records, and of documents that have such an
+//! array in their field `records` or `kvs`. That covers what `kvtool dump` and `etcdctl get` write,
+//! and what `jq` makes of it.
 
-use super::{NOT_A_DUMP, RECORD_BYTES_MAX, Visit, invalid, too_long, yaml};
+use super::object::Object;
+use super::{NOT_A_DUMP, RECORD_BYTES_MAX, invalid, too_long};
+use crate::error::UsageError;
 use anyhow::Result;
-use serde::Deserialize;
-use std::io::BufRead;
+use std::io::{self, BufRead};
 
-/// The fields of a document besides its records.
-#[derive(Deserialize)]
-struct Document {
-    revision: Option<i64>,
+/// Receives each object of the input.
+pub(super) type Visit<'a> = &'a mut dyn FnMut(&Object<'_>, Place) -> Result<()>;
+
+/// Where an object is in the input.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Place {
+    TopLevel,
+    /// In an array at the top level.
+    Array,
+    /// In the list of a document of `kvtool dump`.
+    Records,
+    /// In the list of a document of `etcdctl get` or `kvtool get`.
+    Kvs,
+    /// Around one of those lists, which is then empty.
+    Document,
+}
+
+impl Place {
+    /// Returns the place of the records in a document's field, if it is a field for records.
+    pub(super) fn of_list(name: &[u8]) -> Option<Self> {
+        match name {
+            b"records" => Some(Self::Records),
+            b"kvs" => Some(Self::Kvs),
+            _ => None,
+        }
+    }
 }
 
 /// Where [`Scanner::read_object`] has stopped.
@@ -19,8 +43,8 @@ struct Document {
 enum Stop {
     /// At the end of the object, or of the input.
     End,
-    /// After the bracket that opens the field `records`.
-    Records,
+    /// After the bracket that opens a list of records.
+    List(Place),
 }
 
 struct Scanner<R> {
@@ -31,45 +55,42 @@ struct Scanner<R> {
     last_line: u64,
 }
 
-/// Calls `visit` with each record. Returns the revision of the last document, if there is one.
-pub(super) fn parse(input: impl BufRead, visit: Visit<'_>) -> Result<Option<i64>> {
+/// Returns whether the start of a text is JSON. YAML can have brackets too, but then usually has no
+/// quotes around its first name.
+pub(super) fn is_json(head: &[u8]) -> bool {
+    let head = head.trim_ascii_start();
+    let is_punctuation = |byte: &u8| byte.is_ascii_whitespace() || b"{}[],".contains(byte);
+    let first_word = head.iter().find(|byte| !is_punctuation(byte));
+    matches!(head.first(), None | Some(b'{' | b'[')) && matches!(first_word, None | Some(b'"'))
+}
+
+/// Calls `visit` with each object. A document comes after its records.
+pub(super) fn split(input: impl BufRead, visit: Visit<'_>) -> Result<()> {
     let mut scanner = Scanner {
         input,
         line: 1,
         last_line: 1,
     };
 
-    let mut json = Vec::new();
-    let mut revision = None;
     while let Some(first) = scanner.peek_after_space()? {
-        let line = scanner.line;
-        json.clear();
         match first {
-            b'{' => {
-                if scanner.read_object(&mut json, 0)? == Stop::End {
-                    visit(line, &json)?;
-                    continue;
-                }
-
-                // The object is a document. Its records are visited one by one, and the rest is
-                // parsed with an empty list in their place.
-                scanner.visit_array(visit)?;
-                json.push(b']');
-                scanner.read_object(&mut json, 1)?;
-                let document: Document = serde_json::from_slice(&json)
-                    .map_err(|_| invalid(scanner.line, "the dump is truncated or malformed"))?;
-                revision = document.revision;
-            }
+            b'{' => scanner.visit_top_level_object(visit)?,
             b'[' => {
                 scanner.input.consume(1);
-                scanner.visit_array(visit)?;
+                scanner.visit_array(Place::Array, visit)?;
             }
-            // The YAML of a dump begins with its field `revision`.
-            b'r' => return yaml::parse(scanner.input, line, visit).map(Some),
-            _ => return Err(invalid(line, NOT_A_DUMP)),
+            _ => return Err(invalid(scanner.line, NOT_A_DUMP)),
         }
     }
-    Ok(revision)
+    Ok(())
+}
+
+/// Returns the error for a failed read. An error in YAML has its line already.
+fn unreadable(line: u64, error: io::Error) -> anyhow::Error {
+    match error.downcast::<UsageError>() {
+        Ok(error) => error.into(),
+        Err(error) => invalid(line, error),
+    }
 }
 
 impl<R: BufRead> Scanner<R> {
@@ -77,7 +98,7 @@ impl<R: BufRead> Scanner<R> {
     fn peek_after_space(&mut self) -> Result<Option<u8>> {
         loop {
             let buffer = self.input.fill_buf();
-            match buffer.map_err(|error| invalid(self.line, error))?.first() {
+            match buffer.map_err(|error| unreadable(self.line, error))?.first() {
                 Some(b'\n') => self.line += 1,
                 // The last three are the bytes of a UTF-8 byte-order mark. If dumps were
                 // concatenated, each part may begin with one.
@@ -88,8 +109,28 @@ impl<R: BufRead> Scanner<R> {
         }
     }
 
+    fn visit_top_level_object(&mut self, visit: Visit<'_>) -> Result<()> {
+        let line = self.line;
+        let mut json = Vec::new();
+        let mut stop = self.read_object(&mut json, 0)?;
+        if stop == Stop::End {
+            return visit(&Object::parse(line, &json)?, Place::TopLevel);
+        }
+
+        // The object is a document. Its records are visited one by one, and the rest is parsed with
+        // an empty list in their place.
+        while let Stop::List(place) = stop {
+            self.visit_array(place, visit)?;
+            json.push(b']');
+            stop = self.read_object(&mut json, 1)?;
+        }
+        let document = Object::parse(line, &json)
+            .map_err(|_| invalid(self.line, "the dump is truncated or malformed"))?;
+        visit(&document, Place::Document)
+    }
+
     /// Visits the records of an array whose opening bracket was consumed.
-    fn visit_array(&mut self, visit: Visit<'_>) -> Result<()> {
+    fn visit_array(&mut self, place: Place, visit: Visit<'_>) -> Result<()> {
         let mut json = Vec::new();
         self.last_line = self.line;
         loop {
@@ -98,7 +139,7 @@ impl<R: BufRead> Scanner<R> {
                     let line = self.line;
                     json.clear();
                     self.read_object(&mut json, 0)?;
-                    visit(line, &json)?;
+                    visit(&Object::parse(line, &json)?, place)?;
                 }
                 Some(b',') => self.input.consume(1),
                 Some(b']') => {
@@ -117,7 +158,7 @@ impl<R: BufRead> Scanner<R> {
     /// Appends the rest of an object to `json`, in which `depth` brackets are open.
     ///
     /// This only tracks strings and brackets to find the end, and leaves validation to the parser
-    /// of the record. It stops early at the list `records` of a document, which may be too large
+    /// of the record. It stops early at the list of records of a document, which may be too large
     /// for memory. It also stops at the end of the input, which leaves `json` truncated.
     fn read_object(&mut self, json: &mut Vec<u8>, mut depth: usize) -> Result<Stop> {
         let start_line = self.line;
@@ -125,7 +166,7 @@ impl<R: BufRead> Scanner<R> {
         let mut is_escaped = false;
         loop {
             let buffer = self.input.fill_buf();
-            let buffer = buffer.map_err(|error| invalid(self.line, error))?;
+            let buffer = buffer.map_err(|error| unreadable(self.line, error))?;
             let mut stop = buffer.is_empty().then_some(Stop::End);
             let length_before = json.len();
             for byte in buffer {
@@ -138,7 +179,10 @@ impl<R: BufRead> Scanner<R> {
                     _ if is_escaped => is_escaped = false,
                     b'"' => is_quoted = !is_quoted,
                     _ if is_quoted => is_escaped = *byte == b'\\',
-                    b'[' if depth == 1 && ends_with_records(json) => stop = Some(Stop::Records),
+                    b'[' if depth == 1 => match list_after(json) {
+                        Some(place) => stop = Some(Stop::List(place)),
+                        None => depth += 1,
+                    },
                     b'{' | b'[' => depth += 1,
                     b'}' | b']' if depth <= 1 => stop = Some(Stop::End),
                     b'}' | b']' => depth -= 1,
@@ -153,7 +197,7 @@ impl<R: BufRead> Scanner<R> {
             self.input.consume(json.len() - length_before);
             self.last_line = self.line;
             if json.len() > RECORD_BYTES_MAX {
-                return Err(too_long(start_line));
+                return Err(too_long(start_line).into());
             }
             if let Some(stop) = stop {
                 return Ok(stop);
@@ -162,8 +206,10 @@ impl<R: BufRead> Scanner<R> {
     }
 }
 
-/// Returns whether `json` ends with `"records":`, so that the value of that field comes next.
-fn ends_with_records(json: &[u8]) -> bool {
-    let name = json.trim_ascii_end().strip_suffix(b":");
-    name.is_some_and(|name| name.trim_ascii_end().ends_with(b"\"records\""))
+/// Returns the place of the records that follow, if `json` ends with the name of their list and a
+/// colon.
+fn list_after(json: &[u8]) -> Option<Place> {
+    let quoted = json.trim_ascii_end().strip_suffix(b":")?.trim_ascii_end();
+    let mut parts = quoted.strip_suffix(b"\"")?.rsplit(|byte| *byte == b'"');
+    Place::of_list(parts.next()?)
 }

@@ -1,9 +1,17 @@
-//! Decodes one record of a dump.
+//! Decodes one record, or the entries of a map.
 
+use super::invalid;
+use super::object::{Field, Object};
+use crate::mvcc::check::quoted;
 use crate::pb::mvccpb::KeyValue;
+use anyhow::Result;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use serde::Deserialize;
+use std::collections::HashMap;
+
+/// The fields that take the place of the value after `--history` or `--decode`.
+const VALUE_SUBSTITUTES: [&str; 4] = ["deleted", "object", "encrypted", "envelope"];
+const EMPTY_KEY: &str = "the key is empty";
 
 /// A key in a dump.
 #[derive(Debug, Clone)]
@@ -15,90 +23,138 @@ pub(crate) struct Record {
     pub(crate) lease_ttl: Option<i64>,
 }
 
-/// The fields of a record that matter for a load or a comparison.
-#[derive(Deserialize)]
-#[serde(expecting = "a record of `kvtool dump`")]
-struct Fields {
-    key: Option<String>,
-    key_base64: Option<String>,
-    key_hex: Option<String>,
-    value: Option<String>,
-    value_base64: Option<String>,
-    value_hex: Option<String>,
-    mod_revision: Option<i64>,
-    lease: Option<String>,
-    lease_ttl: Option<i64>,
+/// What the fields `key` and `value` hold.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Encoding {
+    /// Text, as in `kvtool dump`.
+    Text,
+    /// Base64, as in the JSON of `etcdctl get` and `kvtool get`.
+    Base64,
 }
 
 impl Record {
-    /// Decodes the JSON of a record, or returns what is wrong with it.
-    pub(super) fn parse(line: u64, json: &[u8]) -> Result<Self, String> {
-        let fields: Fields = serde_json::from_slice(json).map_err(describe_malformed)?;
-
-        let key = decode("key", [fields.key, fields.key_base64, fields.key_hex])?;
-        let key = key.ok_or("the record has no key, so the input is not from `kvtool dump`")?;
-        let value = decode(
-            "value",
-            [fields.value, fields.value_base64, fields.value_hex],
-        )?;
-        let value = value.ok_or(
-            "the record has no value: make the dump without --keys-only, --history and --decode",
-        )?;
-
-        let lease = match fields.lease {
-            Some(id) => u64::from_str_radix(&id, 16).map_err(|_| "the lease is not hexadecimal")?,
-            None => 0,
+    pub(super) fn decode(object: &Object<'_>, encoding: Encoding) -> Result<Self> {
+        let key = match bytes(object, ["key", "key_base64", "key_hex"], encoding)? {
+            Some(key) if key.is_empty() => return Err(object.invalid(EMPTY_KEY)),
+            Some(key) => key,
+            None => {
+                return Err(object.invalid(
+                    "the record has no key, so the input is truncated or is no dump: if it is a \
+                     map from keys to values, add --input-format map",
+                ));
+            }
         };
 
-        let kv = KeyValue {
-            key: key.into(),
-            value: value.into(),
-            mod_revision: fields.mod_revision.unwrap_or_default(),
-            lease: lease as i64,
-            ..KeyValue::default()
+        let has_substitute = || VALUE_SUBSTITUTES.iter().any(|name| object.has(name));
+        let value = match bytes(object, ["value", "value_base64", "value_hex"], encoding)? {
+            Some(value) => value,
+            // etcdctl omits an empty value.
+            None if encoding == Encoding::Base64 && !has_substitute() => Vec::new(),
+            None => {
+                return Err(object.invalid(
+                    "the record has no value: make the dump without --keys-only, --history and \
+                     --decode or, if it is a map from keys to values, add --input-format map",
+                ));
+            }
         };
-        let lease_ttl = if lease == 0 { None } else { fields.lease_ttl };
+
+        let lease = lease(object, encoding)?;
+        let lease_ttl = object.integer("lease_ttl")?;
         Ok(Self {
-            line,
-            kv,
-            lease_ttl,
+            line: object.line,
+            kv: KeyValue {
+                key: key.into(),
+                value: value.into(),
+                mod_revision: object.integer("mod_revision")?.unwrap_or_default(),
+                lease,
+                ..KeyValue::default()
+            },
+            lease_ttl: if lease == 0 { None } else { lease_ttl },
         })
     }
 }
 
-/// Says what is wrong with the JSON of a record. serde's position counts from the start of the
-/// record, so it is reworded.
-fn describe_malformed(error: serde_json::Error) -> String {
-    if error.is_eof() {
-        return "the record is truncated".to_owned();
-    }
+/// Calls `visit` with a record for each entry of a map from keys to values.
+pub(super) fn visit_map(
+    map: &Object<'_>,
+    mut visit: impl FnMut(Record) -> Result<()>,
+) -> Result<()> {
+    let mut lines_by_key = HashMap::new();
+    for Field { line, name, json } in map.fields() {
+        if name.is_empty() {
+            return Err(invalid(line, EMPTY_KEY));
+        }
 
-    let text = error.to_string();
-    let cause = text
-        .rsplit_once(" at line ")
-        .map_or(&text[..], |(cause, _)| cause);
-    match error.line() {
-        1 => format!(
-            "the record is malformed at column {}: {cause}",
-            error.column()
+        let problem_with_key =
+            |problem: &str| invalid(line, format!("the key {} {problem}", quoted(name.as_bytes())));
+        if let Some(first) = lines_by_key.insert(name, line) {
+            return Err(problem_with_key(&format!(
+                "is on line {first} too: remove one of them"
+            )));
+        }
+
+        let value = map_value(json).map_err(problem_with_key)?;
+        let kv = KeyValue {
+            key: name.to_owned().into(),
+            value: value.into(),
+            ..KeyValue::default()
+        };
+        visit(Record {
+            line,
+            kv,
+            lease_ttl: None,
+        })?;
+    }
+    Ok(())
+}
+
+/// Returns the text to store for a value of a map, or what is wrong with it.
+fn map_value(json: &str) -> Result<String, &'static str> {
+    match json.bytes().next() {
+        Some(b'"') => serde_json::from_str(json).map_err(|_| "has a value that is not Unicode"),
+        Some(b'{' | b'[') => Err(
+            "has a list or a map for its value: write that as one string, or give each of its \
+             entries a key of its own",
         ),
-        line => format!("the record is malformed in its line {line}: {cause}"),
+        Some(b'n') => Err("has no value: write \"\" for an empty one"),
+        // A number keeps its spelling, so that the version 1.10 does not become 1.1.
+        _ => Ok(json.to_owned()),
     }
 }
 
-/// Decodes a key or a value, which `name` says. A dump has it in one of three `fields`: as text, in
-/// base64 or in hexadecimal. Returns `None` if all are absent, and fails if several are present.
-fn decode(name: &str, fields: [Option<String>; 3]) -> Result<Option<Vec<u8>>, String> {
-    let (bytes, encoding) = match fields {
+/// Decodes a key or a value, which is in one of three fields. Returns `None` if all are absent.
+fn bytes(
+    object: &Object<'_>,
+    [plain, base64, hex]: [&str; 3],
+    encoding: Encoding,
+) -> Result<Option<Vec<u8>>> {
+    let decoded = match [object.text(plain)?, object.text(base64)?, object.text(hex)?] {
         [None, None, None] => return Ok(None),
-        [Some(text), None, None] => return Ok(Some(text.into_bytes())),
-        [None, Some(text), None] => (STANDARD.decode(text).ok(), "base64"),
-        [None, None, Some(text)] => (from_hex(&text), "hex"),
-        _ => return Err(format!("the record has more than one {name}")),
+        [Some(text), None, None] if encoding == Encoding::Text => Ok(text.into_bytes()),
+        [Some(text), None, None] => STANDARD.decode(text).map_err(|_| {
+            format!(
+                "the {plain} is not valid base64: if the keys and values are text, add \
+                 --input-format dump"
+            )
+        }),
+        [None, Some(text), None] => STANDARD
+            .decode(text)
+            .map_err(|_| format!("{base64} is not valid base64")),
+        [None, None, Some(text)] => from_hex(&text).ok_or_else(|| format!("{hex} is not valid hex")),
+        _ => Err(format!("the record has more than one {plain}")),
     };
-    match bytes {
-        None => Err(format!("{name}_{encoding} is not valid {encoding}")),
-        bytes => Ok(bytes),
+    decoded.map(Some).map_err(|problem| object.invalid(problem))
+}
+
+/// Returns the ID of the lease, or 0. A dump has it in a hexadecimal string, and etcdctl in decimal.
+fn lease(object: &Object<'_>, encoding: Encoding) -> Result<i64> {
+    match object.get("lease")? {
+        Some(json) if encoding == Encoding::Text && json.starts_with('"') => {
+            let id = u64::from_str_radix(json.trim_matches('"'), 16);
+            let id = id.map_err(|_| object.invalid("the lease is not hexadecimal"))?;
+            Ok(id as i64)
+        }
+        _ => Ok(object.integer("lease")?.unwrap_or_default()),
     }
 }
 

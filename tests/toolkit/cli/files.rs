@@ -74,7 +74,7 @@ async fn a_dump_that_was_saved_again_has_the_same_keys() {
         (&whole[..whole.len() - 1], "UTF-16 text is truncated"),
         (&cut.as_bytes()[..cut.len() - 2], "truncated"),
         (b"BZh91AY&SY", "bzip2"),
-        (b"revision: 4\nrecords:\n  - key: a\n", "reformatted"),
+        (b"revision: 4\nrecords:\n  - key: a\n", "truncated"),
     ] {
         fs::write(&path, bytes).unwrap();
         let (code, _, error) = keyspace.fail(&["load", &path, "--dry-run"]);

@@ -121,7 +121,7 @@ async fn existing_keys_are_replaced_only_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bad_dump_is_reported_with_its_line_and_a_rerun_finishes() {
+async fn a_bad_dump_is_reported_with_its_line_before_the_first_write() {
     let files = TempDir::new().unwrap();
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let dump: String = (100..400).map(|n| record(&n.to_string(), "v")).collect();
@@ -129,11 +129,11 @@ async fn a_bad_dump_is_reported_with_its_line_and_a_rerun_finishes() {
     let (code, _, error) = keyspace.fail(&["load", &cut]);
     assert_eq!(code, 2, "{error}");
     assert!(
-        error.contains("after writing 200 keys: line 201: the record is truncated"),
+        error.contains("line 201: the record is truncated"),
         "{error}"
     );
     let counts = keyspace.json(&["load", &file(&files, &dump), "-o=json"]);
-    assert_eq!([&counts["created"], &counts["unchanged"]], [100, 200]);
+    assert_eq!([&counts["created"], &counts["unchanged"]], [300, 0]);
     assert_eq!(contents(&keyspace.run(&["dump"])), lines(&dump));
 
     let start = |format: &str, count: usize| -> String {

@@ -20,6 +20,7 @@ mod inspect;
 mod kine;
 mod kubernetes;
 mod load;
+mod load_formats;
 mod namespaces;
 mod pages;
 mod process;

@@ -20,6 +20,7 @@ use crate::mvcc::check::quoted;
 use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
+use crate::source::dump::Format;
 use crate::source::{HashCheck, Location, Query, Records, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -48,7 +49,8 @@ Examples:
 
 A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
 on standard input, a data directory, a backup archive, the endpoints of a server, or fdb:INSTANCE.
-Without SOURCE, the source flags apply. An archive also takes @TIME.
+A dump is any file that `kvtool load` reads. Without SOURCE, the source flags apply. An archive
+also takes @TIME.
 
 The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.
 
@@ -78,6 +80,9 @@ pub struct DiffArgs {
     /// List the keys that differ, without their values
     #[arg(long)]
     keys_only: bool,
+    /// What a file of keys contains [default: detected]
+    #[arg(long, value_enum, value_name = "FORMAT")]
+    input_format: Option<Format>,
     /// Read a snapshot even if it does not match its hash
     #[arg(long)]
     skip_hash_check: bool,
@@ -122,7 +127,7 @@ impl DiffArgs {
             _ => None,
         };
         let name = parts.map_or(operand, |(name, _)| name);
-        let location = self.source.named(name)?;
+        let location = self.source.named(name, self.input_format)?;
 
         // What follows the @ is a revision if it is a positive number, and otherwise a time.
         let revision = match parts.map(|(_, point)| (point, point.parse())) {

@@ -1,8 +1,8 @@
 //! `kvtool load`: writes the records of a dump to a server.
 //!
-//! A load has two phases. While a blocking thread reads the dump, the keys that are not Kubernetes
-//! objects are written in concurrent batches, and the objects are held back. When the dump has
-//! ended, the objects are checked together, and written in stages so that controllers leave them
+//! A load first checks the dump to its end. While a blocking thread reads it again, the keys that
+//! are not Kubernetes objects are written in concurrent batches, and the objects are held back. At
+//! the end, the objects are checked together, and written in stages so that controllers leave them
 //! alone.
 //!
 //! - `input`: turns the dump into batches, and `rewrite` renames their keys.
@@ -33,6 +33,7 @@ use crate::files::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress, table};
+use crate::source::dump::{DumpFile, Format};
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use clap::{Args, ValueHint};
@@ -61,9 +62,10 @@ const KEY_CHARS_MAX: usize = 1000;
 
 /// Write the keys of a dump to a server
 ///
-/// Reads the jsonl, json or yaml that `kvtool dump` wrote, also compressed with gzip or zstd, in
-/// UTF-16 or reformatted by jq. Keys and values are written exactly, under new revisions. Leases
-/// keep their IDs and start with their full TTL.
+/// Reads the output of `kvtool dump` or `etcdctl get -w json`, or a JSON or YAML map from keys to
+/// values, also compressed with gzip or zstd. The file is checked to its end before the first write.
+/// Keys and values are written exactly, under new revisions. Leases keep their IDs and start with
+/// their full TTL.
 ///
 /// Kubernetes objects wait in TMPDIR until the whole dump is read. Owners are then written before
 /// their dependents, and namespaces last, so that running controllers leave the objects alone. The
@@ -75,11 +77,13 @@ const KEY_CHARS_MAX: usize = 1000;
 ///
 /// A key that already has the same value and lease is left alone, so the same command finishes an
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
-/// before an error stay: use --dry-run to find errors first.
+/// before that stay: use --dry-run to find such keys first.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool load dump.jsonl
+  etcdctl get /app/ --prefix -w json | kvtool load
+  echo '/app/color: blue' | kvtool load
   kvtool dump --snapshot backup.db.gz --prefix /app/ | kvtool load --skip-existing
   kvtool dump --snapshot backup.db.gz --namespace shop -o json | kvtool load
   kvtool load dump.jsonl.gz --rewrite-prefix /prod/=/staging/ --overwrite
@@ -96,6 +100,9 @@ pub struct LoadArgs {
     /// Dump to read [default: standard input]
     #[arg(value_hint = ValueHint::FilePath)]
     file: Option<PathBuf>,
+    /// What the file contains [default: detected]
+    #[arg(long, value_enum, value_name = "FORMAT")]
+    input_format: Option<Format>,
     /// Replace keys that exist with another value or lease
     #[arg(long, conflicts_with = "skip_existing")]
     overwrite: bool,
@@ -136,7 +143,7 @@ pub struct LoadArgs {
 
 pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
-    let (name, input, length) = open(args.file.as_deref())?;
+    let (name, contents) = open(args.file.as_deref())?;
     let decryption = args.decryption.open_for_writing()?;
     let existing = if args.overwrite {
         Existing::Overwrite
@@ -147,13 +154,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     };
     let writer = Writer::connect(dialer, existing, args.dry_run).await?;
 
-    let bar = progress::sized("loading");
-    match length {
-        Some(length) => bar.set_length(length),
-        None => progress::without_length(&bar),
-    }
     let rules = Rules {
-        path: args.file.clone().unwrap_or_else(|| STDIN.into()),
         rewrites: args.rewrite_prefix.clone(),
         is_forced: args.force,
         has_leases: !args.no_leases,
@@ -166,10 +167,11 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     };
 
     let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
-    let input = bar.wrap_read(input);
+    let path = args.file.clone().unwrap_or_else(|| STDIN.into());
+    let format = args.input_format;
     let read_task = crate::runtime::task::spawn_blocking(move || {
-        let input = Input::new(input).map_err(|error| UsageError::new(error.to_string()))?;
-        input::read(input, rules, &sender)
+        let file = check(contents, &path, format)?;
+        input::read(&file, &rules, &sender)
     });
 
     let load = async {
@@ -185,12 +187,10 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         write_all(&writer, checked).await?;
 
         let mut objects = read_task.await??;
-        bar.finish_and_clear();
         load_objects(&mut objects, &mut cluster, &decryption, &args, &connection).await
     };
     let loaded = load.await;
 
-    bar.finish_and_clear();
     let counts = writer.take_counts();
     loaded.with_context(|| {
         let written = counts.created + counts.overwritten;
@@ -200,10 +200,23 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
             format!("cannot load {name}")
         }
     })?;
-    args.output.print(&counts, draw)?;
+
     // A real load has already failed at its first conflict. A dry run goes on to count all of them,
-    // and fails only now that it has printed the counts.
-    writer.first_conflict().map_or(Ok(()), Err)
+    // and fails after printing the counts, even if the reader of those has closed the pipe.
+    let printed = args.output.print(&counts, draw);
+    writer.first_conflict().map_or(printed, Err)
+}
+
+/// Reads the input to its end, and fails if it has an error. This blocks.
+fn check(contents: Contents, path: &Path, format: Option<Format>) -> Result<DumpFile> {
+    let bar = progress::sized("checking");
+    progress::without_length(&bar);
+    let input = Input::new(bar.wrap_read(contents));
+    let input = input.map_err(|error| UsageError::new(error.to_string()))?;
+
+    let file = DumpFile::check(input, path, format);
+    bar.finish_and_clear();
+    file
 }
 
 /// Checks the Kubernetes objects of a dump and writes them. If Kubernetes has run on the server, it
@@ -280,22 +293,19 @@ async fn write_objects(writer: &Writer, objects: &Objects, is_dry_run: bool) -> 
 
 type Contents = Box<dyn Read + Send>;
 
-/// Returns the name of the input for messages, its contents, and its length if it is a regular
-/// file.
-fn open(path: Option<&Path>) -> Result<(String, Contents, Option<u64>), UsageError> {
+/// Returns the name of the input for messages, and its contents.
+fn open(path: Option<&Path>) -> Result<(String, Contents), UsageError> {
     match path {
         Some(path) if path != Path::new(STDIN) => {
             let name = path.display().to_string();
             let failed = |error| UsageError::new(format!("cannot read {name}: {error}"));
             let file = File::open(path).map_err(failed)?;
-            let metadata = file.metadata().map_err(failed)?;
-            let length = metadata.is_file().then_some(metadata.len());
-            Ok((name, Box::new(file), length))
+            Ok((name, Box::new(file)))
         }
         None if io::stdin().is_terminal() => Err(UsageError::new(
             "there is no input: name a dump file, or pipe `kvtool dump` into this command",
         )),
-        _ => Ok(("standard input".to_owned(), Box::new(io::stdin()), None)),
+        _ => Ok(("standard input".to_owned(), Box::new(io::stdin()))),
     }
 }
 

@@ -1,0 +1,172 @@
+//! The first pass over a file, which finds its errors and the encoding of its records.
+//!
+//! The records of `kvtool dump` and of `etcdctl get -w json` both have the fields `key` and `value`,
+//! but the first holds text there and the second base64. A document shows which it is by the name of
+//! its list. Once `jq` has taken the records out, only they can show it, and text such as `name` is
+//! valid base64 too. So each record gives a [`Sign`], and a file whose signs are weak or disagree is
+//! refused.
+
+use super::format::{Format, Role};
+use super::json::Place;
+use super::object::Object;
+use super::record::{Encoding, Record, visit_map};
+use crate::error::UsageError;
+use anyhow::{Result, bail};
+
+/// The fields that only `kvtool dump` writes.
+const DUMP_FIELDS: [&str; 5] = [
+    "key_base64",
+    "key_hex",
+    "value_base64",
+    "value_hex",
+    "lease_ttl",
+];
+
+/// What a record without a document shows about its encoding.
+enum Sign {
+    Text,
+    Doubtful,
+    Base64,
+}
+
+impl Sign {
+    fn of(object: &Object<'_>) -> Self {
+        // The value precedes the revisions in a dump, and follows them in etcdctl's output.
+        let key_position = object.position("key");
+        let value_position = object.position("value");
+        let revision_position = object.position("create_revision");
+        let is_in_dump_order = value_position.is_some() && value_position < revision_position;
+        if is_in_dump_order || DUMP_FIELDS.iter().any(|name| object.has(name)) {
+            return Self::Text;
+        }
+        let Ok(decoded) = Record::decode(object, Encoding::Base64) else {
+            return Self::Text;
+        };
+
+        // Text that is valid base64 by chance rarely decodes to other text.
+        let decoded_key = str::from_utf8(&decoded.kv.key);
+        let decodes_to_text = decoded_key.is_ok_and(|key| !key.contains(char::is_control));
+        if decodes_to_text && key_position < revision_position {
+            return Self::Base64;
+        }
+
+        let is_padded = decoded.kv.key.len() % 3 > 0;
+        if decodes_to_text || is_padded || revision_position.is_some() {
+            return Self::Doubtful;
+        }
+        Self::Text
+    }
+}
+
+/// What is known about a file from the objects so far.
+#[derive(Default)]
+pub(super) struct Survey {
+    format: Option<Format>,
+    pub(super) records: u64,
+    /// The revision of the last document.
+    pub(super) revision: Option<i64>,
+    /// Whether a document says that a limit has left keys out.
+    pub(super) is_partial: bool,
+    has_map: bool,
+    has_value: bool,
+    text_signs: u64,
+    doubtful_signs: u64,
+    base64_signs: u64,
+    /// The first error that counts only if the loose records turn out to be text.
+    error_as_text: Option<anyhow::Error>,
+}
+
+impl Survey {
+    pub(super) fn new(format: Option<Format>) -> Self {
+        Self {
+            format,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn add(&mut self, object: &Object<'_>, place: Place) -> Result<()> {
+        let role = Role::of(object, place, self.format)?;
+
+        // A sequence of objects without a key may be anything, such as a log in JSON.
+        let is_beside_map = self.has_map || (role == Role::Map && self.records > 0);
+        if is_beside_map && self.format.is_none() {
+            return Err(object.invalid(
+                "the file has several objects, and not all of them have a key: if they are maps \
+                 from keys to values, add --input-format map",
+            ));
+        }
+
+        match role {
+            Role::Document => return self.add_document(object),
+            Role::Map => return self.add_map(object),
+            Role::Record(encoding) => drop(Record::decode(object, encoding)?),
+            Role::LooseRecord => self.add_loose_record(object)?,
+        }
+        self.records += 1;
+        self.has_value |= object.names().any(|name| name.starts_with("value"));
+        Ok(())
+    }
+
+    fn add_document(&mut self, document: &Object<'_>) -> Result<()> {
+        self.is_partial |= matches!(document.get("more")?, Some("true" | "\"true\""));
+        if let Some(header) = document.get("header")? {
+            self.revision = Object::parse(document.line, header.as_bytes())?.integer("revision")?;
+            return Ok(());
+        }
+
+        // Dumps in YAML that were concatenated form one document with several revisions.
+        for field in document.fields().filter(|field| field.name == "revision") {
+            self.revision = field.json.trim_matches('"').parse().ok();
+        }
+        Ok(())
+    }
+
+    fn add_map(&mut self, map: &Object<'_>) -> Result<()> {
+        self.has_map = true;
+        self.has_value = true;
+        visit_map(map, |_| {
+            self.records += 1;
+            Ok(())
+        })
+    }
+
+    fn add_loose_record(&mut self, object: &Object<'_>) -> Result<()> {
+        let as_text = Record::decode(object, Encoding::Text);
+        match Sign::of(object) {
+            Sign::Text => {
+                self.text_signs += 1;
+                return as_text.map(drop);
+            }
+            Sign::Doubtful => self.doubtful_signs += 1,
+            Sign::Base64 => self.base64_signs += 1,
+        }
+
+        if self.error_as_text.is_none() {
+            self.error_as_text = as_text.err();
+        }
+        Ok(())
+    }
+
+    /// Returns the encoding of the loose records, or fails if the file is ambiguous.
+    pub(super) fn conclude(&mut self) -> Result<Encoding> {
+        // Loading an export without values would empty every key.
+        if self.records > 0 && !self.has_value && self.format != Some(Format::Etcdctl) {
+            bail!(UsageError::new(
+                "no record has a value: export the keys without --keys-only or, if all values are \
+                 empty, add --input-format etcdctl"
+            ));
+        }
+
+        let has_few_doubts = self.doubtful_signs == 0 || self.doubtful_signs < self.text_signs;
+        if self.base64_signs == 0 && has_few_doubts {
+            return self.error_as_text.take().map_or(Ok(Encoding::Text), Err);
+        }
+        if self.text_signs == 0 && self.doubtful_signs <= self.base64_signs {
+            return Ok(Encoding::Base64);
+        }
+        bail!(UsageError::new(
+            "the keys and values may be base64: add --input-format etcdctl to decode them, or \
+             --input-format dump to take them as they are"
+        ))
+    }
+}
