@@ -39,8 +39,11 @@ pub(crate) enum Error {
     TooManyBrackets,
     #[error("the file contains more than one YAML document: remove the '---' between them")]
     SeveralDocuments,
-    #[error("not valid YAML: {0}")]
-    Syntax(String),
+    #[error("not valid YAML: {message}")]
+    Syntax {
+        message: String,
+        line: Option<usize>,
+    },
     #[error("{0}")]
     Content(serde_yaml::Error),
 }
@@ -103,7 +106,11 @@ impl Document {
                 depth: 0,
             };
             let root = shape.deserialize(document);
-            match root.map_err(|error| Error::Syntax(explain(&error, &text)))? {
+            let root = root.map_err(|error| Error::Syntax {
+                message: explain(&error, &text),
+                line: error.location().map(|location| location.line()),
+            });
+            match root? {
                 Node::Null => {}
                 root => documents.push((index, root)),
             }
@@ -122,6 +129,15 @@ impl Document {
         })?;
         document.root = root;
         Ok((document, has_more))
+    }
+
+    /// Returns the line of a node, which must be part of [`root`](Self::root).
+    pub(crate) fn line_of(&self, wanted: &Node) -> Option<usize> {
+        let node = &self.root;
+        match self.deserialize(Locate { node, wanted }) {
+            Err(Error::Content(error)) => error.location().map(|location| location.line()),
+            _ => None,
+        }
     }
 
     /// Deserializes the document. `PhantomData::<T>` is the seed for a `T`.
@@ -349,6 +365,59 @@ impl<'de> Visitor<'de> for Fill<'_> {
             }
         }
         Ok(())
+    }
+}
+
+/// A pass that fails at one node, because the parser reveals positions only in its errors.
+#[derive(Clone, Copy)]
+struct Locate<'a> {
+    node: &'a Node,
+    wanted: &'a Node,
+}
+
+impl<'de> DeserializeSeed<'de> for Locate<'_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        let has_children = matches!(self.node, Node::List(_) | Node::Map(_));
+        if has_children || std::ptr::eq(self.node, self.wanted) {
+            return deserializer.deserialize_any(self);
+        }
+        IgnoredAny::deserialize(deserializer).map(drop)
+    }
+}
+
+/// The default methods of a visitor fail, which covers a wanted node without children.
+impl<'de> Visitor<'de> for Locate<'_> {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("another node")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        match self.node {
+            Node::List(list) if !std::ptr::eq(self.node, self.wanted) => {
+                for node in list {
+                    items.next_element_seed(Locate { node, ..self })?;
+                }
+                Ok(())
+            }
+            _ => Err(de::Error::custom("found")),
+        }
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<(), A::Error> {
+        match self.node {
+            Node::Map(map) if !std::ptr::eq(self.node, self.wanted) => {
+                for (_, node) in map {
+                    entries.next_key::<IgnoredAny>()?;
+                    entries.next_value_seed(Locate { node, ..self })?;
+                }
+                Ok(())
+            }
+            _ => Err(de::Error::custom("found")),
+        }
     }
 }
 

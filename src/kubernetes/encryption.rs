@@ -5,6 +5,7 @@
 //! provider and key, such as `k8s:enc:aescbc:v1:key1:`. A *local* key is in the file itself. The
 //! keys of a KMS are not, so its values can be recognized but not decrypted.
 
+use super::ciphertext::Ciphertext;
 use super::{Decoded, ENCRYPTED, is_encrypted, protobuf};
 use crate::files::yaml::{self, Document, Node};
 use aws_lc_rs::aead::{self, Aad, LessSafeKey, Nonce, UnboundKey};
@@ -15,6 +16,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use crypto_secretbox::XSalsa20Poly1305;
 use crypto_secretbox::aead::{Aead, KeyInit};
+use std::fmt;
 use std::path::Path;
 
 /// The number of the field in which a value of KMS v2 names the key of the KMS.
@@ -25,15 +27,33 @@ const KMS_KEY_ID: u64 = 2;
 pub(crate) enum Error {
     #[error("{0}")]
     File(yaml::Error),
-    #[error("the file is not valid YAML or JSON")]
-    Syntax,
+    #[error("{0}the file is not valid YAML or JSON")]
+    Syntax(Line),
     #[error(
         "the file has no aescbc, aesgcm or secretbox key: name the file that kube-apiserver gets \
          as --encryption-provider-config; values of a KMS provider cannot be decrypted"
     )]
     NoKeys,
-    #[error("the secret of the {0} key {1:?} is not the base64 of {2} bytes")]
-    Secret(&'static str, String, &'static str),
+    #[error("{line}the secret of the {provider} key {name:?} is not the base64 of {lengths} bytes")]
+    Secret {
+        line: Line,
+        provider: &'static str,
+        name: String,
+        lengths: &'static str,
+    },
+}
+
+/// The line of an error, if it is known. It is displayed as the start of the message.
+#[derive(Debug)]
+pub(crate) struct Line(Option<usize>);
+
+impl fmt::Display for Line {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(number) => write!(f, "line {number}: "),
+            None => Ok(()),
+        }
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -84,10 +104,13 @@ impl Keys {
     pub(crate) fn read(path: &Path) -> Result<Self, Error> {
         let document = Document::read(path).map_err(|error| match error {
             // These messages may quote the file.
-            yaml::Error::Syntax(_) | yaml::Error::Content(_) => Error::Syntax,
+            yaml::Error::Syntax { line, .. } => Error::Syntax(Line(line)),
+            yaml::Error::Content(error) => {
+                Error::Syntax(Line(error.location().map(|location| location.line())))
+            }
             error => Error::File(error),
         })?;
-        let rules = items(&document.root, "resources").map(Rule::new);
+        let rules = items(&document.root, "resources").map(|node| Rule::new(node, &document));
         rules.collect::<Result<_, _>>().map(Self)
     }
 
@@ -158,20 +181,17 @@ pub(crate) fn label(value: &[u8]) -> String {
     let Some(rest) = value.strip_prefix(ENCRYPTED) else {
         return "identity (no encryption)".to_owned();
     };
-
-    // The value continues with `PROVIDER:VERSION:NAME:DATA`, as in `aescbc:v1:key1:...`.
-    let mut parts = rest.splitn(4, |byte| *byte == b':');
-    let name = Vec::from_iter(parts.by_ref().take(3)).join(&b':');
-    let key_id = match parts.next() {
-        Some(envelope) if name.starts_with(b"kms:v2:") => {
-            protobuf::text_field(envelope, KMS_KEY_ID)
-        }
-        _ => None,
+    let Some(parts) = Ciphertext::split(rest) else {
+        return "a malformed encryption header".to_owned();
     };
-    match key_id {
-        Some(id) => format!("{} (key ID {id:?})", name.escape_ascii()),
-        None => name.escape_ascii().to_string(),
+
+    let name = [parts.provider, parts.version, parts.key_name].join(&b':');
+    if name.starts_with(b"kms:v2:")
+        && let Some(id) = protobuf::text_field(parts.data, KMS_KEY_ID)
+    {
+        return format!("{} (key ID {id:?})", name.escape_ascii());
     }
+    name.escape_ascii().to_string()
 }
 
 /// Returns whether the encryption of a value authenticates the key under which it is stored.
@@ -181,7 +201,7 @@ pub(crate) fn is_bound_to_key(value: &[u8]) -> bool {
 }
 
 impl Rule {
-    fn new(node: &Node) -> Result<Self, Error> {
+    fn new(node: &Node, document: &Document) -> Result<Self, Error> {
         let mut providers = Vec::new();
         for entry in items(node, "providers") {
             if let Some(Node::Map(_)) = field(entry, "identity") {
@@ -196,7 +216,7 @@ impl Rule {
             for (name, cipher) in CIPHERS {
                 let keys = field(entry, name).map(|provider| items(provider, "keys"));
                 for key in keys.unwrap_or_default() {
-                    providers.push(Provider::Local(Key::new(name, cipher, key)?));
+                    providers.push(Provider::Local(Key::new(name, cipher, key, document)?));
                 }
             }
         }
@@ -231,7 +251,12 @@ impl Provider {
 }
 
 impl Key {
-    fn new(provider_name: &'static str, cipher: Cipher, node: &Node) -> Result<Self, Error> {
+    fn new(
+        provider_name: &'static str,
+        cipher: Cipher,
+        node: &Node,
+        document: &Document,
+    ) -> Result<Self, Error> {
         let text = |name| field(node, name).and_then(text).unwrap_or_default();
         let name = text("name");
         let (lengths, expected): (&[usize], _) = match cipher {
@@ -240,7 +265,14 @@ impl Key {
         };
         let secret = match STANDARD.decode(text("secret")) {
             Ok(secret) if lengths.contains(&secret.len()) => secret,
-            _ => return Err(Error::Secret(provider_name, name.into(), expected)),
+            _ => {
+                return Err(Error::Secret {
+                    line: Line(document.line_of(field(node, "secret").unwrap_or(node))),
+                    provider: provider_name,
+                    name: name.to_owned(),
+                    lengths: expected,
+                });
+            }
         };
 
         Ok(Self {

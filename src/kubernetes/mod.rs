@@ -9,9 +9,11 @@
 //! - `key`: the resource and namespace in a key.
 //! - `kinds`: the names of a kind, and the directory of its keys.
 //! - `encryption`: values that are encrypted at rest.
+//! - `ciphertext`: the header of such a value.
 //! - `secrets`: the redaction of Secrets.
 
 mod cbor;
+mod ciphertext;
 mod compression;
 pub(crate) mod encryption;
 pub(crate) mod form;
@@ -22,6 +24,7 @@ mod schema;
 pub(crate) mod secrets;
 mod served;
 
+use ciphertext::Ciphertext;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -106,12 +109,12 @@ fn decode_stored(value: &[u8]) -> Option<Decoded> {
     }
 
     if let Some(rest) = value.strip_prefix(ENCRYPTED) {
-        let mut parts = rest.splitn(4, |byte| *byte == b':');
-        let mut next_part = || Some(String::from_utf8_lossy(parts.next()?).into_owned());
+        let parts = Ciphertext::split(rest)?;
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let encrypted = Encryption {
-            provider: next_part()?,
-            version: next_part()?,
-            key: next_part()?,
+            provider: text(parts.provider),
+            version: text(parts.version),
+            key: text(parts.key_name),
         };
         return Some(Decoded::Encrypted(encrypted));
     }
