@@ -59,7 +59,12 @@ mod tests {
 
     #[test]
     fn a_name_may_have_colons_and_the_data_may_too() {
-        for name in ["key1", "prod:key1", "k-2027-01-04T12:05:10Z", "k-12:05:10+02:00"] {
+        for name in [
+            "key1",
+            "prod:key1",
+            "k-2027-01-04T12:05:10Z",
+            "k-12:05:10+02:00",
+        ] {
             for data in [&b""[..], b"\xff:", b":", b"a:\x01", b"ab\x80cdef:"] {
                 let text = [&b"aesgcm:v1:"[..], name.as_bytes(), b":", data].concat();
                 let parts = Ciphertext::split(&text).unwrap();

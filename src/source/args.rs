@@ -181,7 +181,11 @@ impl SourceArgs {
 
     /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
     /// operand names the source that the flags select.
-    pub(crate) fn named(&self, operand: &str, format: Option<Format>) -> Result<Location, UsageError> {
+    pub(crate) fn named(
+        &self,
+        operand: &str,
+        format: Option<Format>,
+    ) -> Result<Location, UsageError> {
         #[cfg(feature = "backup")]
         if Archive::is_named_by(operand) {
             return Ok(Location::Backup(Archived::new(operand, &self.backup)));

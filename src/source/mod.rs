@@ -171,6 +171,14 @@ impl Source {
         source.read(query, Versions::History).await
     }
 
+    /// Returns whether [`history`](Self::history) would download the whole database.
+    pub(crate) async fn is_history_costly(&self) -> Result<bool> {
+        match self {
+            Self::Server(running) => server::is_large_etcd(&mut running.connect().await?).await,
+            _ => Ok(false),
+        }
+    }
+
     /// Returns the snapshot through which [`history`](Self::history) would read a running etcd, so
     /// that several reads can share one download.
     pub(crate) async fn for_history(&self) -> Result<Option<Self>> {

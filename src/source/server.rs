@@ -47,6 +47,19 @@ struct HistoryEnd {
     newest_change: i64,
 }
 
+/// Returns whether the history of a server is read from a snapshot.
+pub(super) async fn is_large_etcd(client: &mut Client) -> Result<bool> {
+    // Detecting kine includes a linearizable read. After that, the member's snapshot has every
+    // acknowledged write.
+    let kine = Kine::detect(client).await?;
+    let size = client
+        .status()
+        .await
+        .map(|(status, _)| status.db_size_in_use);
+    let is_small = size.is_ok_and(|bytes| bytes <= WATCHED_BYTES_MAX);
+    Ok(kine.is_none() && !is_small && client.lacks_kvtool_services().await)
+}
+
 fn scan_request(query: &Query) -> ScanRequest {
     ScanRequest {
         range: query.range.clone(),
@@ -125,15 +138,7 @@ impl Server {
         }
 
         let mut client = self.connect().await?;
-        // Detecting kine includes a linearizable read. After that, the member's snapshot has every
-        // acknowledged write.
-        let kine = Kine::detect(&mut client).await?;
-        let size = client
-            .status()
-            .await
-            .map(|(status, _)| status.db_size_in_use);
-        let is_small = size.is_ok_and(|bytes| bytes <= WATCHED_BYTES_MAX);
-        if kine.is_some() || is_small || !client.lacks_kvtool_services().await {
+        if !is_large_etcd(&mut client).await? {
             return Ok(None);
         }
 

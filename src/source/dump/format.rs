@@ -71,7 +71,9 @@ fn has_own_names(object: &Object<'_>) -> bool {
 
 /// Returns whether this is the output of a `get` that has found no key, which has no list at all.
 fn is_empty_export(object: &Object<'_>) -> Result<bool> {
-    let has_header = object.get("header")?.is_some_and(|json| json.starts_with('{'));
+    let has_header = object
+        .get("header")?
+        .is_some_and(|json| json.starts_with('{'));
     Ok(has_header && !has_own_names(object))
 }
 

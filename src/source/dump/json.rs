@@ -98,7 +98,10 @@ impl<R: BufRead> Scanner<R> {
     fn peek_after_space(&mut self) -> Result<Option<u8>> {
         loop {
             let buffer = self.input.fill_buf();
-            match buffer.map_err(|error| unreadable(self.line, error))?.first() {
+            match buffer
+                .map_err(|error| unreadable(self.line, error))?
+                .first()
+            {
                 Some(b'\n') => self.line += 1,
                 // The last three are the bytes of a UTF-8 byte-order mark. If dumps were
                 // concatenated, each part may begin with one.

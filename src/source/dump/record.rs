@@ -85,8 +85,12 @@ pub(super) fn visit_map(
             return Err(invalid(line, EMPTY_KEY));
         }
 
-        let problem_with_key =
-            |problem: &str| invalid(line, format!("the key {} {problem}", quoted(name.as_bytes())));
+        let problem_with_key = |problem: &str| {
+            invalid(
+                line,
+                format!("the key {} {problem}", quoted(name.as_bytes())),
+            )
+        };
         if let Some(first) = lines_by_key.insert(name, line) {
             return Err(problem_with_key(&format!(
                 "is on line {first} too: remove one of them"
@@ -140,7 +144,9 @@ fn bytes(
         [None, Some(text), None] => STANDARD
             .decode(text)
             .map_err(|_| format!("{base64} is not valid base64")),
-        [None, None, Some(text)] => from_hex(&text).ok_or_else(|| format!("{hex} is not valid hex")),
+        [None, None, Some(text)] => {
+            from_hex(&text).ok_or_else(|| format!("{hex} is not valid hex"))
+        }
         _ => Err(format!("the record has more than one {plain}")),
     };
     decoded.map(Some).map_err(|problem| object.invalid(problem))

@@ -100,8 +100,18 @@ fn an_export_has_decimal_leases_and_omits_what_is_empty() {
 #[test]
 fn a_flag_decides_what_the_file_cannot() {
     for (text, format, name, expected) in [
-        (r#"{"kvs":[{"key":"YQ=="}]}"#, Format::Etcdctl, "etcdctl", "a="),
-        (r#"{"kvs":[{"key":"a","value":"b"}]}"#, Format::Dump, "dump", "a=b"),
+        (
+            r#"{"kvs":[{"key":"YQ=="}]}"#,
+            Format::Etcdctl,
+            "etcdctl",
+            "a=",
+        ),
+        (
+            r#"{"kvs":[{"key":"a","value":"b"}]}"#,
+            Format::Dump,
+            "dump",
+            "a=b",
+        ),
         ("key: a\nother: b\n", Format::Map, "map", "key=a other=b"),
         ("revision: 7\n", Format::Map, "map", "revision=7"),
         ("{\"a\":1}\n{\"b\":2}\n", Format::Map, "map", "a=1 b=2"),

@@ -217,6 +217,88 @@ async fn an_encrypted_object_is_not_restored_blindly() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn key_names_that_differ_after_a_colon_are_different_keys() {
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    let encrypted = |time: &str| format!("k8s:enc:aescbc:v1:key-2027-01-04T{time}:data");
+    let old = "/registry/secrets/shop/old";
+    keyspace.put(old, encrypted("12:05:10Z")).await;
+    keyspace.delete(old).await;
+    let new = "/registry/secrets/shop/new";
+    keyspace.put(new, encrypted("12:40:31Z")).await;
+
+    let (code, _, error) = keyspace.fail(&["undelete", old]);
+    assert!(code == 4 && error.contains("T12:05:10Z, but"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_needs_no_slash() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    for key in ["greeting", "app/config"] {
+        keyspace.put(key, "hello").await;
+        keyspace.delete(key).await;
+        assert_eq!(keyspace.fail(&["undelete", key, "-n=shop"]).0, 2);
+        keyspace.run(&["undelete", key]);
+        assert_eq!(keyspace.json(&["dump", key])["value"], "hello");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn objects_that_were_deleted_before_their_namespace_are_named() {
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    let key = |name: &str| format!("/registry/configmaps/{name}");
+    let map = object("ConfigMap", json!({}));
+    for name in ["shop/early", "shop/recreated", "other/early"] {
+        keyspace.put(&key(name), map.clone()).await;
+        keyspace.delete(&key(name)).await;
+    }
+    keyspace.put(&key("shop/recreated"), map).await;
+    keyspace.delete("/registry/namespaces/shop").await;
+    keyspace.delete(&key("shop/recreated")).await;
+
+    let (_, _, error) = keyspace.fail(&["undelete", "namespace/shop"]);
+    assert!(error.contains("shop/early"), "{error}");
+    assert!(!error.contains("recreated"), "{error}");
+    assert!(!error.contains("other/early"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn load_finds_a_prefix_of_several_segments() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let system = object("Namespace", json!({}));
+    keyspace.put("/a/b/namespaces/kube-system", system).await;
+    let map = object("ConfigMap", json!({"metadata": {"namespace": "shop"}}));
+    let dump = path_in(&keyspace.data, "dump");
+    let record = json!({"key": "/a/b/configmaps/shop/x", "value": map});
+    std::fs::write(&dump, record.to_string()).unwrap();
+
+    let (_, warning) = keyspace.warned(&["load", &dump, "--dry-run"]);
+    assert!(warning.contains("namespace/shop"), "{warning}");
+
+    let metadata = json!({"metadata": {"deletionTimestamp": "now"}});
+    let terminating = object("Namespace", metadata);
+    keyspace.put("/a/b/namespaces/shop", terminating).await;
+    let (code, _, error) = keyspace.fail(&["load", &dump]);
+    assert!(code == 4 && error.contains("is being deleted"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_error_in_the_encryption_config_has_its_line_and_no_secret() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let path = path_in(&keyspace.data, "keys.yaml");
+    let start = "resources:\n- resources: [secrets]\n  providers:\n  - aescbc:\n      keys:\n";
+    for (key, line) in [
+        ("      - name: a\n        secret: hunter2\n", "line 7: "),
+        ("      - name: a\n", "line 6: "),
+        ("      - name: a\n        secret: hunter2: b\n", "line 7: "),
+    ] {
+        std::fs::write(&path, format!("{start}{key}")).unwrap();
+        let (code, _, error) = keyspace.fail(&["undelete", "/a", "--encryption-config", &path]);
+        assert!(code == 2 && error.contains(line), "{error}");
+        assert!(!error.contains("hunter2"), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_claim_returns_before_its_volume_unless_that_is_rebound() {
     const CLAIM: &str = "/registry/persistentvolumeclaims/shop/c";
     const VOLUME: &str = "/registry/persistentvolumes/v";

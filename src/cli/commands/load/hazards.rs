@@ -26,13 +26,14 @@ const STOP_CONTROLLERS: &str = "stop kube-controller-manager during the load and
 /// `is_forced` is set.
 pub(super) async fn check(
     objects: &Objects,
+    prefix: &str,
     writer: &Writer,
     mut decryption: Decryption,
     is_forced: bool,
 ) -> Result<()> {
     let mut likely_harms = Vec::from_iter(unreadable_owners(objects));
     likely_harms.extend(terminating_in_dump(objects));
-    likely_harms.extend(existing_namespace(objects, writer, &mut decryption).await?);
+    likely_harms.extend(existing_namespace(objects, prefix, writer, &mut decryption).await?);
     refuse_or_warn(likely_harms, is_forced)
 }
 
@@ -135,7 +136,7 @@ struct Namespace<'a> {
 }
 
 /// Returns the namespaces that a load touches, by name.
-fn namespaces_of(objects: &Objects) -> BTreeMap<&str, Namespace<'_>> {
+fn namespaces_of<'a>(objects: &'a Objects, prefix: &str) -> BTreeMap<&'a str, Namespace<'a>> {
     let mut namespaces: BTreeMap<&str, Namespace<'_>> = BTreeMap::new();
     for (key, object) in objects.iter() {
         if object.namespace.is_empty()
@@ -156,7 +157,7 @@ fn namespaces_of(objects: &Objects) -> BTreeMap<&str, Namespace<'_>> {
         }
 
         let namespace = namespaces.entry(name).or_insert_with(|| Namespace {
-            key: guess_namespace_key(key, name),
+            key: namespace_key(key, prefix, name),
             dependents: Vec::new(),
         });
         if !object.owners.is_empty() {
@@ -166,9 +167,13 @@ fn namespaces_of(objects: &Objects) -> BTreeMap<&str, Namespace<'_>> {
     namespaces
 }
 
-/// Returns the likely key of a namespace that is not in the dump. The prefix is taken to be the
-/// first segment of an object's key: `/registry/pods/shop/web` gives `/registry/namespaces/shop`.
-fn guess_namespace_key(object_key: &[u8], name: &str) -> Bytes {
+/// Returns the key of an object's namespace. For an object outside kube-apiserver's `prefix`, the
+/// first segment of its key is taken instead: `/other/pods/shop/web` gives `/other/namespaces/shop`.
+fn namespace_key(object_key: &[u8], prefix: &str, name: &str) -> Bytes {
+    if object_key.starts_with(format!("{prefix}/").as_bytes()) {
+        return format!("{prefix}/namespaces/{name}").into();
+    }
+
     let end = object_key.iter().skip(1).position(|byte| *byte == b'/');
     let prefix = &object_key[..end.map_or(0, |at| at + 1)];
     [prefix, b"/namespaces/", name.as_bytes()].concat().into()
@@ -177,10 +182,11 @@ fn guess_namespace_key(object_key: &[u8], name: &str) -> Bytes {
 /// Describes the first namespace on the server in which controllers would act during the load.
 async fn existing_namespace(
     objects: &Objects,
+    prefix: &str,
     writer: &Writer,
     decryption: &mut Decryption,
 ) -> Result<Option<String>> {
-    for Namespace { key, dependents } in namespaces_of(objects).into_values() {
+    for Namespace { key, dependents } in namespaces_of(objects, prefix).into_values() {
         let Some(mut stored) = writer.read(&key).await? else {
             continue;
         };

@@ -9,7 +9,8 @@
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `readability`: converts or refuses what kube-apiserver could not read.
 //! - `survival`: says which objects will not stay, for which `cluster` looks up others.
-//! - `undelete`: loads the one object that `last_version` finds.
+//! - `undelete`: loads the one object that `last_version` finds. `left_out` says what a namespace
+//!   lacks.
 //! - `writer`: writes one batch.
 //! - `advice`: builds the commands that messages propose.
 
@@ -18,6 +19,7 @@ mod cluster;
 mod hazards;
 mod input;
 mod last_version;
+mod left_out;
 mod objects;
 mod readability;
 mod rewrite;
@@ -230,10 +232,23 @@ async fn load_objects(
 ) -> Result<()> {
     let writer = cluster.writer;
     let report = readability::convert_and_check(objects, cluster, args.force).await?;
-    hazards::check(objects, writer, decryption.clone(), args.force).await?;
 
-    let prefix = objects.prefix();
+    // The keys alone do not show where a prefix of several segments ends, but the server does.
+    let prefix_on_server = match objects.spool.index.keys().next() {
+        Some(key) => cluster.prefix_of(key).await?,
+        None => None,
+    };
+    let prefix = prefix_on_server.or_else(|| objects.prefix());
     let mut cluster = Cluster::new(writer, decryption.clone(), prefix.unwrap_or_default());
+    hazards::check(
+        objects,
+        &cluster.prefix,
+        writer,
+        decryption.clone(),
+        args.force,
+    )
+    .await?;
+
     // Every kube-apiserver creates this namespace, so it shows whether Kubernetes has run here. If
     // the read fails, as it does for a user without the right, the load goes on as if it had not.
     let system = cluster.key("namespaces", "", "kube-system");

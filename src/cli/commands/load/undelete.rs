@@ -1,10 +1,10 @@
 //! `kvtool undelete`: loads the last version of one Kubernetes object.
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, unless_denied};
 use super::last_version::{self, Version};
 use super::objects::{Object, Objects};
 use super::writer::{Existing, Writer};
-use super::{advice, hazards, readability, survival};
+use super::{advice, hazards, left_out, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::refusal;
 use crate::client::Dialer;
@@ -38,6 +38,7 @@ use std::path::Path;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  kvtool undelete /app/config
   kvtool undelete deployment/web -n shop
   kvtool undelete clusterrole/reader --snapshot backup.db.gz --dry-run
   kvtool undelete carts.example.com/mine -n shop --backup s3://backups/prod --at '1h ago'
@@ -45,7 +46,7 @@ Examples:
 JSON and YAML fields:
   dry_run, key, revision (the last one that had this version)")]
 pub(crate) struct UndeleteArgs {
-    /// The object as kubectl names it, or a key that begins with /
+    /// The object as kubectl names it, or a key
     #[arg(value_name = "KIND/NAME")]
     object: String,
     /// Namespace of the object, if its kind has namespaces
@@ -121,7 +122,7 @@ pub(crate) async fn run(
     let readability =
         readability::convert_and_check(&mut objects, &mut cluster, args.force).await?;
 
-    let risks = find_risks(&key, &version, &objects, &reload, &mut cluster).await?;
+    let risks = find_risks(&key, &version, &source, &objects, &reload, &mut cluster).await?;
     hazards::refuse_or_warn(risks, args.force)?;
     survival::warn_about_node_ports(&objects, &cluster).await?;
     warn_if_definition(&key, &cluster, &reload);
@@ -174,7 +175,7 @@ async fn find_version(
         let shown = quoted(key);
         bail!(refusal(&format!(
             "the history of {location} has no version of {shown} from before its deletion: check \
-             the name and -n, or give an older --snapshot, or --backup with --at"
+             the key, or KIND/NAME and -n, or give an older --snapshot, or --backup with --at"
         )));
     };
     Ok(version)
@@ -189,6 +190,7 @@ async fn find_version(
 async fn find_risks(
     key: &Bytes,
     version: &Version,
+    source: &Source,
     objects: &Objects,
     reload: &Reload<'_>,
     cluster: &mut Cluster<'_>,
@@ -204,8 +206,10 @@ async fn find_risks(
         && parts.directory == "namespaces"
     {
         let command = reload.of_namespace(&parts);
+        let left_out = left_out::describe(source, &parts, *revision).await;
         risks.push(format!(
-            "the namespace would be empty: to restore it with its objects, run `{command}`"
+            "the namespace would be empty: to restore it with its objects, run `{command}`. \
+             {left_out}"
         ));
     }
 
@@ -240,7 +244,7 @@ fn warn_if_definition(key: &Bytes, cluster: &Cluster<'_>, reload: &Reload<'_>) {
         let command = reload.of_definition(&parts);
         progress::warn(format_args!(
             "the definition returns without its objects: to restore them afterwards, run \
-             `{command}`"
+             `{command}`. That leaves out those that were deleted before the definition"
         ));
     }
 }
@@ -298,12 +302,17 @@ impl Reload<'_> {
 }
 
 /// Returns the key of the object that the user has named, such as `/registry/deployments/shop/web`
-/// for `deployment/web -n shop`. An argument that begins with a slash is the key itself.
+/// for `deployment/web -n shop`. An argument that cannot name an object is the key itself.
 async fn key_of(args: &UndeleteArgs, cluster: &mut Cluster<'_>) -> Result<Bytes> {
     let namespace = args.namespace.as_deref().unwrap_or_default();
+    let as_key = Bytes::from(args.object.clone());
+    let may_be_key = namespace.is_empty() && !as_key.is_empty();
     let problem = match args.object.split_once('/') {
+        None | Some((_, "")) if may_be_key => return Ok(as_key),
         None | Some((_, "")) => "give the object as KIND/NAME, such as deployment/web".to_owned(),
-        Some(("", _)) => return Ok(args.object.clone().into()),
+        Some(("", _)) => return Ok(as_key),
+        // Without Kubernetes, `app/config` is a key and no mistyped kind.
+        Some(_) if may_be_key && is_plain_key(&args.object, cluster).await? => return Ok(as_key),
         Some((kind, name)) => match &Vec::from_iter(cluster.directories(kind).await?)[..] {
             [directory] => return Ok(cluster.key(directory, namespace, name)),
             [] => format!(
@@ -314,4 +323,17 @@ async fn key_of(args: &UndeleteArgs, cluster: &mut Cluster<'_>) -> Result<Bytes>
         },
     };
     bail!(UsageError::new(problem))
+}
+
+/// Returns whether a text such as `app/config` names no kind, on a server without Kubernetes.
+async fn is_plain_key(text: &str, cluster: &mut Cluster<'_>) -> Result<bool> {
+    let prefix = cluster.prefix.clone();
+    if cluster.has_run_at(&prefix).await? == Some(true) {
+        return Ok(false);
+    }
+
+    let (kind, _) = text.split_once('/').unwrap_or_default();
+    // A user who may not read the definitions has no custom resources to restore.
+    let directories = unless_denied(cluster.directories(kind).await)?;
+    Ok(directories.unwrap_or_default().is_empty())
 }

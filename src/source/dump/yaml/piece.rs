@@ -63,7 +63,10 @@ impl Piece {
         let mut fields = Vec::new();
         for line in self.text.trim_start().strip_prefix("- ")?.lines() {
             let (name, value) = line.trim_ascii().split_once(": ")?;
-            if !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_') {
+            if !name
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+            {
                 return None;
             }
 
