@@ -274,6 +274,10 @@ async fn register(operator: Operator<Remote>, instance: Instance, own_urls: Vec<
                 );
                 return;
             }
+            Err(error) if error.is_copy() => {
+                tracing::error!(%error, "this server does not register with the shard master");
+                return;
+            }
             Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {
                 tracing::warn!(%error, "cannot register with the shard master; retrying");
                 warned_at = Instant::now();

@@ -84,9 +84,7 @@ impl<K: Keyspace> Router<K> {
                 since if since >= newest.number => {
                     return Err(Error::NoSuchConfiguration(since).into());
                 }
-                // Configuration `since` starts the change and still has the old assignment. The
-                // next one records the result.
-                since => self.configuration(Some(since + 1)).await?,
+                _ => self.configuration_of_assignment(after).await?,
             };
             let (partition, end) = known.find(after.partition)?;
             let matches_assignment = after.since == 0 || after.since == partition.since;
@@ -112,7 +110,7 @@ impl<K: Keyspace> Router<K> {
                 // The group does not have the fence that this configuration names. Unless it has
                 // lost its data, a change is under way or the configuration is outdated.
                 self.fail_if_lost(&stored, &group.name).await?;
-                retry.fenced(stored.revision).await?;
+                retry.fenced(stored.configuration.number).await?;
                 continue;
             };
 
@@ -132,6 +130,23 @@ impl<K: Keyspace> Router<K> {
             });
         }
     }
+
+    /// Returns the first configuration after the one that started the assignment of `position`.
+    async fn configuration_of_assignment(&self, position: Position) -> Result<Configuration> {
+        // Configuration `since` starts the change and still has the old assignment. The next one
+        // records the result. If a rebuilt master lacks it, a later one may still have it.
+        let number = position.since + 1;
+        match self.master().first_from(number).await? {
+            Some(known) if known.number == number || has_assignment(&known, position) => Ok(known),
+            _ => Err(unavailable(position)),
+        }
+    }
+}
+
+/// Returns whether a configuration has the assignment to which `position` belongs.
+fn has_assignment(known: &Configuration, position: Position) -> bool {
+    let found = known.find(position.partition);
+    found.is_ok_and(|(partition, _)| partition.since == position.since)
 }
 
 /// Returns the group's revision after which to read for the position `after`. Returns `None` if the
@@ -259,23 +274,17 @@ impl<K: Keyspace> ChangeReader<K> {
     /// Waits for the first configuration without this assignment, and returns the start of each
     /// partition that has a part of its keys.
     async fn successors(&mut self) -> Result<Vec<Continuation>> {
-        let Position {
-            partition, since, ..
-        } = self.position;
-        let has_assignment = |known: &Configuration| {
-            known
-                .find(partition)
-                .is_ok_and(|(current, _)| current.since == since)
-        };
-
-        let mut number = since + 1;
+        let mut number = self.position.since + 1;
         loop {
-            match self.router.configuration(Some(number)).await {
-                Ok(known) if has_assignment(&known) => number += 1,
-                Ok(known) => return Ok(overlapping(&known, &self.keys)),
+            match self.router.master().first_from(number).await? {
+                Some(known) if has_assignment(&known, self.position) => number = known.number + 1,
+                Some(known) if known.number == number => {
+                    return Ok(overlapping(&known, &self.keys));
+                }
+                // The successors were in a configuration that the rebuilt master lacks.
+                Some(_) => return Err(unavailable(self.position)),
                 // The fence changes before the master stores the configuration with the result.
-                Err(Error::NoSuchConfiguration(_)) => tokio::time::sleep(REQUEST_PAUSE).await,
-                Err(error) => return Err(error),
+                None => tokio::time::sleep(REQUEST_PAUSE).await,
             }
         }
     }

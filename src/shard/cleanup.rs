@@ -14,7 +14,7 @@ use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse
 use super::lock::{ChangeLock, Record, StoredRecord};
 use super::operator::Operator;
 use super::session::expired_range;
-use super::{Error, Result};
+use super::{Error, Result, saved};
 use crate::pb::mvccpb::KeyValue;
 use crate::runtime::timers;
 use bytes::Bytes;
@@ -52,6 +52,11 @@ impl<K: Keyspace> Operator<K> {
     /// node cleans only its own.
     pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
         let stored = self.0.cached();
+        // Keys are deleted only under a configuration that the master has recorded.
+        if !stored.is_from_master() {
+            return;
+        }
+
         let known = &stored.configuration;
         cleaned.0.retain(|_, last| {
             last.configuration == known.number
@@ -96,6 +101,11 @@ impl<K: Keyspace> Operator<K> {
         }
 
         group.clear(&expired_range(), &[]).await?;
+
+        // Up to release 0.7.0, a group without nodes got no copy, and a rebuild would need one.
+        if saved::load(&group).await?.configuration.plane != known.plane {
+            saved::offer(&group, known).await;
+        }
 
         let (current, strays): (Vec<KeyValue>, Vec<KeyValue>) = fences
             .into_iter()
@@ -145,8 +155,7 @@ impl<K: Keyspace> Operator<K> {
         last_seen: u64,
     ) -> Result<()> {
         for number in last_seen..=known.number.min(last_seen + 1) {
-            let change = self.configuration(Some(number)).await?.change;
-            let task = change.map(|change| change.task);
+            let task = self.task_of(number).await?;
             if !matches!(task, Some(Task::Keep { group, .. }) if group == name) {
                 continue;
             }
@@ -164,6 +173,13 @@ impl<K: Keyspace> Operator<K> {
         Ok(())
     }
 
+    /// Returns the task of an earlier configuration. It is `None` also if the master lacks that
+    /// configuration, as after a rebuild.
+    async fn task_of(&self, number: u64) -> Result<Option<Task>> {
+        let earlier = self.0.master().load(Some(number)).await?.configuration;
+        Ok(earlier.change.map(|change| change.task))
+    }
+
     /// Returns whether a move to this group wrote `fence` and was then canceled.
     async fn is_from_canceled_move(
         &self,
@@ -179,8 +195,7 @@ impl<K: Keyspace> Operator<K> {
             return Ok(false);
         };
 
-        let change = self.configuration(Some(since + 1)).await?.change;
-        Ok(match change.map(|change| change.task) {
+        Ok(match self.task_of(since + 1).await? {
             Some(Task::Keep {
                 left: Some((id, to)),
                 ..

@@ -16,12 +16,15 @@ use std::collections::BTreeMap;
 /// configuration that creates them.
 pub(super) const FIRST_PARTITION: u64 = 1;
 
+const NO_CHANGE: Error = Error::Refused("no change is in progress");
+
 /// One numbered version of the partition assignment, stored in the master keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Configuration {
     /// A random ID that distinguishes this sharded service, or plane, from others.
     pub plane: String,
-    /// The version number, which increases by one with each configuration.
+    /// The version number, which increases by one with each configuration, and by more when the
+    /// master is rebuilt.
     pub number: u64,
     /// The server URLs of each group, by group name.
     pub groups: BTreeMap<String, Vec<String>>,
@@ -200,6 +203,26 @@ impl Configuration {
         self.change.as_ref().map(|change| &change.task)
     }
 
+    /// Returns the number of the configuration that started the change in progress, or else that of
+    /// this one.
+    pub(super) fn change_number(&self) -> u64 {
+        let change = self.change.as_ref();
+        change.map_or(self.number, |change| change.number)
+    }
+
+    /// Returns the group whose partitions the change in progress is about. For a move, that is the
+    /// source.
+    pub(super) fn owner_of_change(&self) -> Result<&str> {
+        match self.task().ok_or(NO_CHANGE)? {
+            Task::Found { group } | Task::Keep { group, .. } | Task::Clear { group, .. } => {
+                Ok(group)
+            }
+            Task::Split { partition, .. }
+            | Task::Merge { partition, .. }
+            | Task::Move { partition, .. } => Ok(&self.find(*partition)?.0.group),
+        }
+    }
+
     /// Returns the partitions that a group owns.
     pub(super) fn owned_by(&self, group: &str) -> impl Iterator<Item = &Partition> {
         let partitions = self.partitions.iter();
@@ -263,8 +286,7 @@ impl Configuration {
     ///
     /// Fails if no change is in progress.
     pub fn cancelled(&self) -> Result<Self> {
-        let change = self.change.as_ref();
-        let change = change.ok_or(Error::Refused("no change is in progress"))?;
+        let change = self.change.as_ref().ok_or(NO_CHANGE)?;
         let mut next = Self {
             number: self.number + 1,
             change: None,

@@ -90,7 +90,7 @@ impl<K: Keyspace> Router<K> {
             let fence = results.next().flatten();
             let data = results.next().flatten();
             if fence.is_none_or(|fence| fence.value != route.fence_value) {
-                retry.fenced(route.revision).await?;
+                retry.fenced(route.configuration).await?;
             } else if target.may_be_gone {
                 // The version to delete is gone. Either the earlier attempt deleted it, or another
                 // write replaced it, which looks the same as if it had followed this delete.

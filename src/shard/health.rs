@@ -51,12 +51,7 @@ impl<K: Keyspace> Router<K> {
     pub(crate) async fn check_master(&self) -> Result<bool> {
         self.master().0.probe().await?;
 
-        let had_groups = !self.cached().configuration.partitions.is_empty();
         match self.check().await {
-            Err(Error::NoGroups) if had_groups => Err(Error::Unavailable {
-                group: self.master().0.name.clone(),
-                reason: "it has lost the configuration: restore it from a backup".into(),
-            }),
             Err(Error::NoGroups) => Ok(false),
             checked => checked.map(|()| true),
         }
@@ -85,6 +80,13 @@ impl<K: Keyspace> Router<K> {
         let mut rechecks = 0;
         while let Some(problem) = self.find_problem(&known, name).await? {
             if rechecks == RECHECKS {
+                // If it is the master that is outdated, no command for the group would help.
+                if known.change.is_none()
+                    && let Ok(Err(error @ (Error::Ahead(_) | Error::PutBack))) =
+                        timeout(REFRESH_TIMEOUT, self.fail_if_ahead(&known, name)).await
+                {
+                    return Err(error);
+                }
                 return Err(unavailable(name, problem));
             }
             rechecks += 1;

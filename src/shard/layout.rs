@@ -51,13 +51,30 @@ pub(super) fn name_text(plane: &str, group: &str) -> String {
     format!("{plane} {group}")
 }
 
+/// Returns the plane ID and the group name in a value of [`name_key`].
+pub(super) fn parse_name(text: &[u8]) -> (String, String) {
+    let text = String::from_utf8_lossy(text);
+    let (plane, group) = text.split_once(' ').unwrap_or_default();
+    (plane.to_owned(), group.to_owned())
+}
+
+/// Returns the key that marks a keyspace as a copy of a group that serves elsewhere.
+pub(super) fn copy_key() -> Bytes {
+    format!("{PREFIX}copy").into()
+}
+
+/// Returns a key that exists for a moment, to find out whether two URLs lead to one keyspace.
+pub(super) fn probe_key(nonce: u64) -> Bytes {
+    format!("{PREFIX}probe/{nonce:016x}").into()
+}
+
 /// Returns the key that records the latest change to touch this group, and the process that runs
 /// it.
 pub(super) fn change_key() -> Bytes {
     format!("{PREFIX}change").into()
 }
 
-/// Returns the key of the copy of the configuration that a group's shard nodes keep.
+/// Returns the key of a group's copy of the configuration.
 pub(super) fn saved_configuration_key() -> Bytes {
     format!("{PREFIX}last-configuration").into()
 }

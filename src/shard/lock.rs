@@ -12,8 +12,8 @@ use super::backend::{
 };
 use super::config::Configuration;
 use super::group::Group;
-use super::layout::{Range, change_key, name_key, name_text};
-use super::{Error, Result};
+use super::layout::{Range, change_key, copy_key, name_key, name_text};
+use super::{Error, Result, saved};
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use bytes::Bytes;
@@ -27,6 +27,13 @@ pub(super) const WRONG_KEYSPACE: Error = Error::Refused(
     "the keyspace at these URLs does not belong to the group, or has lost its data: check the \
      URLs, or accept its contents with `kvtool shard join GROUP URLS --force`, which gives up the \
      keys that it lacks",
+);
+
+/// The error for a keyspace that is marked as a copy of its group.
+pub(super) const IS_COPY: Error = Error::Refused(
+    "this keyspace is a copy of a group that was serving at other URLs, so it serves no sharded \
+     keys: if it is to replace that group, stop the group for good and run `kvtool shard join \
+     GROUP URLS --force`",
 );
 
 /// A group's record of the latest change that touched it.
@@ -69,15 +76,19 @@ impl Record {
         Self::find(known, group).await?.ok_or(WRONG_KEYSPACE)
     }
 
-    /// Like [`load`](Self::load), but returns `None` for such a keyspace.
+    /// Like [`load`](Self::load), but returns `None` for such a keyspace. A copy is an error.
     pub(super) async fn find<K: Keyspace>(
         known: &Configuration,
         group: &Group<K>,
     ) -> Result<Option<StoredRecord>> {
-        let request = when(Vec::new(), vec![get(&change_key()), get(&name_key())]);
-        let mut results = get_results(group.txn(request).await?);
+        let reads = vec![get(&change_key()), get(&name_key()), get(&copy_key())];
+        let mut results = get_results(group.txn(when(Vec::new(), reads)).await?);
         let record_kv = results.next().flatten();
         let name_kv = results.next().flatten();
+        if results.next().flatten().is_some() {
+            return Err(IS_COPY);
+        }
+
         let stored = match record_kv {
             Some(kv) => StoredRecord {
                 record: Self::read(&kv.value)?,
@@ -110,7 +121,7 @@ pub(super) struct ChangeLock<K> {
 
 impl<K: Keyspace> ChangeLock<K> {
     /// Takes the group's lock for the change with this number, from any process that holds it.
-    /// Fails if a later change has touched the group.
+    /// Fails if a later change has touched the group, or the group has the outcome of this one.
     pub(super) async fn take(known: &Configuration, group: Group<K>, number: u64) -> Result<Self> {
         loop {
             let StoredRecord {
@@ -120,6 +131,10 @@ impl<K: Keyspace> ChangeLock<K> {
             if previous.number > number {
                 return Err(Error::Ahead(group.name));
             }
+
+            // A lost master is rebuilt from these copies, so a group has the configuration before
+            // the change touches it.
+            saved::store(&group, known).await?;
 
             let record = Record {
                 number,

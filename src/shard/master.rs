@@ -4,7 +4,9 @@
 //! latest, and under a key with its number, which is kept. The transaction compares the mod
 //! revision of the fixed key, so only one process can store the successor of a configuration.
 
-use super::backend::{Keyspace, get, get_results, mod_revision_equals, put, when, with_values};
+use super::backend::{
+    Keyspace, delete, get, get_results, mod_revision_equals, put, when, with_values,
+};
 use super::config::Configuration;
 use super::group::Group;
 use super::{Error, Result};
@@ -14,9 +16,16 @@ use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// What errors call the master.
+pub(super) const MASTER_NAME: &str = "the master";
 
 /// The key of the latest configuration.
 const NEWEST: Bytes = Bytes::from_static(b"kvtool/shard/configuration");
+
+/// The key of the configuration that a gateway or node remembered when it found the master empty.
+const LOST: Bytes = Bytes::from_static(b"kvtool/shard/lost");
 
 /// The version of the records in the master and in the groups.
 const LAYOUT: u32 = 1;
@@ -39,7 +48,8 @@ struct Versioned<T> {
 pub struct Stored {
     /// The configuration.
     pub configuration: Configuration,
-    /// The mod revision, or 0 if no configuration is stored yet.
+    /// The mod revision, or 0 if no configuration is stored yet. In a router's cache, 0 also marks
+    /// a configuration that came from a group.
     pub revision: i64,
 }
 
@@ -62,6 +72,36 @@ pub(super) fn record_registered(group: &str, urls: &[String]) -> RequestOp {
     put(&registered_key(group), urls.join(","), 0)
 }
 
+/// Returns the operation that deletes the record of [`Master::record_loss`].
+pub(super) fn forget_loss() -> RequestOp {
+    delete(&LOST, &Bytes::new())
+}
+
+/// Returns the error for a master that once had a service, and has none now.
+pub(super) fn configuration_lost() -> Error {
+    Error::Unavailable {
+        group: MASTER_NAME.to_owned(),
+        reason: "it has lost the configuration: run `kvtool shard rebuild <connection flags>`. To \
+                 found a new service instead, stop the old gateways and nodes, and delete the \
+                 master's key kvtool/shard/lost"
+            .into(),
+    }
+}
+
+/// Returns the error for a master that has the service `found` instead of this process's `own`.
+pub(super) fn other_service(found: &str, own: &str) -> Error {
+    let reason = format!(
+        "it has service {}, but this server belongs to service {}: check the master's URLs. If the \
+         master has lost its data, empty it again and run `kvtool shard rebuild <connection flags>`",
+        found.escape_debug(),
+        own.escape_debug()
+    );
+    Error::Unavailable {
+        group: MASTER_NAME.to_owned(),
+        reason: reason.into(),
+    }
+}
+
 /// Returns the stored form of a configuration.
 pub(super) fn encode(configuration: &Configuration) -> Result<Bytes> {
     let text = serde_json::to_vec(&Versioned {
@@ -73,6 +113,19 @@ pub(super) fn encode(configuration: &Configuration) -> Result<Bytes> {
 }
 
 impl Stored {
+    /// Wraps a group's copy for a router's cache.
+    pub(super) fn from_group(configuration: Configuration) -> Arc<Self> {
+        Arc::new(Self {
+            configuration,
+            revision: 0,
+        })
+    }
+
+    /// Returns whether a router has this configuration from the master.
+    pub(super) fn is_from_master(&self) -> bool {
+        self.revision > 0
+    }
+
     /// Decodes a configuration's key. A missing key yields the empty configuration.
     pub(super) fn read(kv: Option<KeyValue>) -> Result<Self> {
         let Some(kv) = kv else {
@@ -102,6 +155,35 @@ impl<K: Keyspace> Master<K> {
             ..TxnRequest::default()
         };
         Stored::read(get_results(self.0.txn(request).await?).next().flatten())
+    }
+
+    /// Returns the configuration with this `number`, or else the next one that the master has. A
+    /// rebuilt master lacks some numbers.
+    pub(super) async fn first_from(&self, number: u64) -> Result<Option<Configuration>> {
+        let request = with_values(&numbered_key(number), &numbered_key(u64::MAX), 1);
+        match self.0.read(request).await?.kvs.pop() {
+            Some(kv) => Ok(Some(Stored::read(Some(kv))?.configuration)),
+            None => Ok(None),
+        }
+    }
+
+    /// Records that this master, which now holds only `empty`, once had the configuration `known`.
+    /// No service can be founded while the record exists, and a rebuild starts from it.
+    pub(super) async fn record_loss(&self, empty: &Stored, known: &Configuration) -> Result<()> {
+        let guards = vec![
+            mod_revision_equals(&NEWEST, empty.revision),
+            mod_revision_equals(&LOST, 0),
+        ];
+        let request = when(guards, vec![put(&LOST, encode(known)?, 0)]);
+        self.0.txn(request).await.map(drop)
+    }
+
+    /// Returns the configuration in the record of [`record_loss`](Self::record_loss).
+    pub(super) async fn lost_configuration(&self) -> Result<Option<Configuration>> {
+        match self.0.read_key(&LOST).await? {
+            Some(kv) => Ok(Some(Stored::read(Some(kv))?.configuration)),
+            None => Ok(None),
+        }
     }
 
     /// Returns whether a configuration before the one with this `number` lists `group`.

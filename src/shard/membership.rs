@@ -2,26 +2,35 @@
 //!
 //! A keyspace stores its group name and plane ID, so it cannot serve as two groups or in two
 //! planes. Its change record shows how current it is: a different keyspace with the same name has
-//! not seen the group's latest assignments.
+//! not seen the group's latest assignments, or else it is a copy, which `identity` recognizes.
 
 use super::backend::{Keyspace, delete, mod_revision_equals, put, when};
 use super::config::Configuration;
 use super::group::Group;
+use super::identity::{ABSENCE, Identity, Listed, PROBE_TIMEOUT, are_same_keyspace, mark_as_copy};
 use super::layout::{
-    change_key, data_range, name_key, name_text, number_text, saved_configuration_key,
+    change_key, copy_key, data_range, name_key, name_text, number_text, parse_name,
+    saved_configuration_key,
 };
-use super::lock::{Record, WRONG_KEYSPACE};
+use super::lock::{IS_COPY, Record, WRONG_KEYSPACE};
 use super::master::record_registered;
-use super::operator::Operator;
-use super::{Error, Result};
+use super::operator::{Operator, POLL_INTERVAL};
+use super::{Error, Result, saved};
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use bytes::Bytes;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::sleep;
 use tonic::Code;
 
-/// The timeout for reading the change record of each other group.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a node that is its own master waits before it founds a service. Every running gateway
+/// and node polls the master within this time.
+const FOUNDING_DELAY: Duration = POLL_INTERVAL.saturating_add(Duration::from_secs(1));
+
+const CHANGED_CONCURRENTLY: Error = Error::Refused("the group was changed concurrently: try again");
+const STILL_SERVES: Error = Error::Refused(
+    "the group still serves at its listed URLs, so the keyspace at these URLs is a copy: stop the \
+     group first, or pass --force, which gives up the writes that the copy lacks",
+);
 
 /// How a configuration lists a group, which determines what its keyspace must prove to join.
 #[derive(PartialEq)]
@@ -53,15 +62,32 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// # Errors
     ///
-    /// Fails if the keyspace is unavailable, outdated or belongs to another group, or a change is
-    /// in progress.
+    /// Fails if the keyspace is unavailable, outdated, a copy or belongs to another group, or a
+    /// change is in progress.
     pub async fn join(&self, name: &str, endpoints: Vec<String>, force: bool) -> Result<()> {
-        self.join_with(name, endpoints, force, Vec::new()).await
+        let known = self.configuration(None).await?;
+        let redirects_keys = known.load(name) > 0 && known.endpoints(name)? != endpoints;
+        if redirects_keys && !force {
+            let candidate = self.0.group_at(name, &endpoints)?;
+            candidate.probe().await?;
+            // A keyspace without the group's data is refused below, with the reason.
+            if Record::find(&known, &candidate).await?.is_some() {
+                let comparing = self.0.compare_with_listed(&known, &candidate, ABSENCE);
+                if comparing.await? == Listed::Other {
+                    return Err(STILL_SERVES);
+                }
+            }
+        }
+
+        self.join_with(&known, name, endpoints, force, Vec::new())
+            .await
     }
 
-    /// Like [`join`](Self::join), but applies `operations` to the master together with the change.
+    /// Like [`join`](Self::join), for a caller that has made sure that the group's URLs in `before`
+    /// may be replaced. Applies `operations` to the master together with the change.
     async fn join_with(
         &self,
+        before: &Configuration,
         name: &str,
         endpoints: Vec<String>,
         force: bool,
@@ -73,7 +99,6 @@ impl<K: Keyspace> Operator<K> {
             self.run_change(|known| known.named(&plane)).await?;
         }
 
-        self.fail_if_master_is_behind(name).await?;
         let group = self.0.group_at(name, &endpoints)?;
         group.probe().await?;
 
@@ -82,14 +107,19 @@ impl<K: Keyspace> Operator<K> {
         // keys. So the join fails if the membership has changed since the check.
         let checked = Membership::of(&self.verify_or_claim(&group, force).await?, name);
         let joined = |known: &Configuration| {
-            if Membership::of(known, name) != checked {
-                return Err(Error::Refused(
-                    "the group was changed concurrently: try again",
-                ));
+            let has_other_urls = known.groups.get(name) != before.groups.get(name);
+            if has_other_urls || Membership::of(known, name) != checked {
+                return Err(CHANGED_CONCURRENTLY);
             }
             known.joined(name, endpoints.clone())
         };
-        self.run_change_with(joined, operations).await
+        self.run_change_with(joined, operations).await?;
+
+        // No task touches a group without partitions, but a rebuild may have to start from it.
+        if let Ok(known) = self.configuration(None).await {
+            saved::offer(&group, &known).await;
+        }
+        Ok(())
     }
 
     /// Adds this shard node's group, or updates its URLs if `own_urls` are new. Returns whether
@@ -100,7 +130,8 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// A node does this whenever it starts, and must not undo what an operator has done since. So
     /// URLs that were replaced stay out, and for a group that has left, this fails with
-    /// [`Error::NoSuchGroup`].
+    /// [`Error::NoSuchGroup`]. If the keyspace is a copy of a group that still serves, this stops it
+    /// from serving, and fails with an error that [`is_copy`](Error::is_copy).
     pub(crate) async fn register(
         &self,
         own_urls: &[String],
@@ -108,7 +139,7 @@ impl<K: Keyspace> Operator<K> {
     ) -> Result<bool> {
         let name = self.0.home().unwrap_or_default();
         let master = self.0.master();
-        let stored = master.load(None).await?;
+        let stored = self.0.read_master().await?;
         let known = &stored.configuration;
         if let Some(listed) = known.groups.get(name) {
             // Another cluster that was given the same group name must not take the group over.
@@ -116,9 +147,13 @@ impl<K: Keyspace> Operator<K> {
             let includes_this_node =
                 |urls: &[String]| own_urls.iter().any(|url| urls.contains(url));
 
-            // This node has registered before. If the configuration lacks its URLs now, an operator
-            // has replaced them.
-            if includes_this_node(&master.registered(name).await?) {
+            let has_registered = includes_this_node(&master.registered(name).await?);
+            let is_newcomer = !has_registered && !includes_this_node(listed);
+            self.stop_if_copy(known, is_newcomer).await?;
+
+            // If the configuration lacks the URLs that this node has registered, an operator has
+            // replaced them.
+            if has_registered {
                 return Ok(true);
             }
 
@@ -131,36 +166,51 @@ impl<K: Keyspace> Operator<K> {
             }
         } else if master.has_listed(name, known.number).await? {
             return Err(Error::NoSuchGroup(name.to_owned()));
+        } else if known.groups.is_empty() {
+            self.wait_for_survivors().await?;
         }
 
         urls.extend_from_slice(own_urls);
         urls.sort();
         urls.dedup();
         let record = record_registered(name, &urls);
-        self.join_with(name, urls, false, vec![record]).await?;
+        self.join_with(known, name, urls, false, vec![record])
+            .await?;
         Ok(false)
     }
 
-    /// Fails if another reachable group has seen a later configuration. The master keyspace was
-    /// then restored from a backup, and following its old configuration would delete newer writes.
-    async fn fail_if_master_is_behind(&self, joining: &str) -> Result<()> {
-        let known = self.configuration(None).await?;
-        for name in known.groups.keys() {
-            if name == joining {
-                continue;
-            }
+    /// Stops this node's keyspace from serving, and fails, if the listed URLs of its group lead to
+    /// another keyspace that is the group.
+    ///
+    /// `is_newcomer` says that the node is about to replace those URLs. It then fails unless it is
+    /// sure. Any other node passes if it cannot tell, since it changes nothing.
+    async fn stop_if_copy(&self, known: &Configuration, is_newcomer: bool) -> Result<()> {
+        let home = self.0.group(known, self.0.home().unwrap_or_default())?;
+        let patience = if is_newcomer { ABSENCE } else { PROBE_TIMEOUT };
+        match self.0.compare_with_listed(known, &home, patience).await {
+            Ok(Listed::Other) => {}
+            Err(error) if is_newcomer => return Err(error),
+            Ok(Listed::Same | Listed::Gone) | Err(_) => return Ok(()),
+        }
 
-            let group = self.0.group(&known, name)?;
-            let result = timeout(PROBE_TIMEOUT, group.read_key(&change_key())).await;
-            // A group that does not respond in time, or has no record, is skipped. The master is
-            // read again, because a change that has started in the meantime also has a later
-            // number.
-            if let Ok(Ok(Some(record))) = result
-                && Record::read(&record.value)?.number > known.number
-                && self.configuration(None).await? == known
-            {
-                return Err(Error::Ahead(name.clone()));
-            }
+        // An operator may have just given the group this keyspace.
+        let urls = known.endpoints(&home.name)?;
+        if self.configuration(None).await?.endpoints(&home.name)? != urls {
+            return Err(CHANGED_CONCURRENTLY);
+        }
+        mark_as_copy(&home, urls).await?;
+        Err(IS_COPY)
+    }
+
+    /// Delays the founding of a service by a node that is its own master.
+    ///
+    /// If such a node loses its disk, neither it nor the master remembers the service. The other
+    /// nodes and the gateways do, and need a moment to record the loss in the master.
+    async fn wait_for_survivors(&self) -> Result<()> {
+        if let Some(home) = self.0.home_group()
+            && are_same_keyspace(&home, &self.0.master().0).await?
+        {
+            sleep(FOUNDING_DELAY).await;
         }
         Ok(())
     }
@@ -175,6 +225,7 @@ impl<K: Keyspace> Operator<K> {
             let record = group.read_key(&change_key()).await?;
             let record_revision = record.as_ref().map_or(0, |record| record.mod_revision);
             let stored_name = group.read_key(&name_key()).await?;
+            let identity = Identity::read(group).await?;
             let known = self.configuration(None).await?;
             // This fails if a change is in progress.
             known.next()?;
@@ -184,6 +235,14 @@ impl<K: Keyspace> Operator<K> {
                 && stored_name.value != expected_name
             {
                 return Err(already_a_group(&known, &stored_name.value));
+            }
+
+            let is_copy = identity.as_ref().is_some_and(|identity| identity.is_copy);
+            if is_copy && !force {
+                return Err(IS_COPY);
+            }
+            if identity.is_some_and(|identity| identity.is_ahead_of(&known)) {
+                return Err(Error::Ahead(group.name.clone()));
             }
 
             // The change record counts only if the keyspace already has the group's name.
@@ -200,7 +259,7 @@ impl<K: Keyspace> Operator<K> {
             let owned = known.owned_by(&group.name);
             let last_assignment = owned.map(|partition| partition.since).max();
             match last_assignment {
-                Some(since) if last_seen_change >= since => return Ok(known),
+                Some(since) if last_seen_change >= since && !is_copy => return Ok(known),
                 Some(_) if !force => return Err(WRONG_KEYSPACE),
                 // The group owns no partitions, or `force` accepts the loss of their keys.
                 _ => {}
@@ -224,6 +283,7 @@ impl<K: Keyspace> Operator<K> {
                 success: vec![
                     put(&name_key(), expected_name, 0),
                     put(&change_key(), newest.text()?, 0),
+                    delete(&copy_key(), &Bytes::new()),
                 ],
                 failure: Vec::new(),
             };
@@ -275,8 +335,7 @@ impl<K: Keyspace> Operator<K> {
 
 /// Returns the error for joining with a keyspace whose name record is `text`.
 fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
-    let text = String::from_utf8_lossy(text);
-    let (plane, group) = text.split_once(' ').unwrap_or_default();
+    let (plane, group) = parse_name(text);
     let name = group.escape_debug();
     let problem = if plane != known.plane {
         format!(
@@ -284,7 +343,7 @@ fn already_a_group(known: &Configuration, text: &[u8]) -> Error {
              shard leave`",
             plane.escape_debug()
         )
-    } else if known.groups.contains_key(group) {
+    } else if known.groups.contains_key(&group) {
         format!(
             "it is already group {name}: give the URLs of another cluster, or first run `kvtool \
              shard leave {name} <connection flags>`"

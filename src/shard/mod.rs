@@ -13,15 +13,15 @@
 // Each module imports only from its own group and the groups below it.
 //
 // - Operations on the assignment: `operator` runs changes and resumes interrupted ones, and
-//   `transfer` copies a moving partition under a `lock`. `membership` adds and removes groups,
-//   `partitions` adds and removes partitions, `balance` evens out sizes, and `cleanup` deletes
-//   what moves leave behind.
+//   `transfer` copies a moving partition under a `lock`. `outcome` decides how a change ends.
+//   `membership` adds and removes groups, `partitions` adds and removes partitions, `balance` evens
+//   out sizes, `cleanup` deletes what moves leave behind, and `rebuild` refills a lost master.
 // - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
 //   `service` puts the `pipeline` in front of the writes.
 // - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
 //   `session` numbers writes so that retries are recognized. `health` explains why a group does
-//   not serve its keys.
-// - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a node's
+//   not serve its keys, and `identity` tells a group from its copies.
+// - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a group's
 //   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
 //   fence, so clients need no timely notice of a move.
 // - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
@@ -38,15 +38,18 @@ mod full_group;
 mod group;
 mod health;
 mod history;
+mod identity;
 mod layout;
 mod local;
 mod lock;
 mod master;
 mod membership;
 mod operator;
+mod outcome;
 mod partitions;
 pub mod pipeline;
 mod read;
+mod rebuild;
 mod request;
 mod retry;
 mod router;
@@ -122,13 +125,14 @@ pub enum Error {
     /// A group has seen a later configuration than the master has.
     #[error(
         "{0} has seen a later configuration than this one: either a later change is in \
-         progress, or the master keyspace was restored from a backup"
+         progress, or the master keyspace was restored from a backup and needs `kvtool shard \
+         rebuild <connection flags>`"
     )]
     Ahead(String),
     /// The master has an older configuration than this process has already seen.
     #[error(
-        "the master keyspace was restored from a backup: if all groups were restored too, \
-         restart this process"
+        "the master keyspace was restored from a backup: run `kvtool shard rebuild <connection \
+         flags>`, or restart this process if all groups were restored too"
     )]
     PutBack,
     /// Another process took over or canceled the change.
@@ -176,6 +180,11 @@ impl Error {
                 text: problem.to_string().into(),
             },
         }
+    }
+
+    /// Returns whether a keyspace was refused because it is a copy of a group.
+    pub(crate) fn is_copy(&self) -> bool {
+        *self == lock::IS_COPY
     }
 
     /// Returns whether a group rejected the write because it is out of space.

@@ -5,7 +5,8 @@
 //!
 //! For example, configuration 7 names the task of moving a partition, which still belongs to its
 //! old group. A process copies the keys and writes the new group's fence, marked with the number 7.
-//! It then stores configuration 8, which has no task and names the new owner.
+//! It then stores configuration 8, which has no task and names the new owner, first in the old
+//! group and then in the master. `outcome` explains why.
 //!
 //! If the move is canceled instead, the old group may already have lost its fence. Configuration 8
 //! then starts a [`Task::Keep`], which gives that group new fences, and 9 records the result.
@@ -13,9 +14,11 @@
 use super::backend::{Keyspace, delete, keys_only, raise};
 use super::cleanup::Cleaned;
 use super::config::{Change, Configuration, FIRST_PARTITION, Task};
+use super::identity::fail_if_copy;
 use super::layout::{change_key, clock_key, fence_key, fence_range};
 use super::lock::ChangeLock;
 use super::master::Stored;
+use super::outcome::{Outcome, stored_outcome};
 use super::router::Router;
 use super::snapshot::Unfinished;
 use super::transfer::{assign, move_partition};
@@ -27,7 +30,7 @@ use tokio::time::Instant;
 use tonic::Code;
 
 /// How often the configuration is polled.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long another process's change may go without a heartbeat before this process takes it over.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -40,6 +43,22 @@ struct Progress {
     /// The mod revision of the change record that the process keeps rewriting. It is `None` for
     /// tasks that take only a few writes, and if the group has no record.
     record_revision: Option<i64>,
+}
+
+/// How a change has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    Completed,
+    Canceled,
+}
+
+impl Ending {
+    fn of(outcome: &Outcome, known: &Configuration) -> Self {
+        if outcome.completes(known) {
+            return Self::Completed;
+        }
+        Self::Canceled
+    }
 }
 
 /// What a split or merge does within its group: one partition passes keys to another.
@@ -129,10 +148,10 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// # Errors
     ///
-    /// Fails if there is nothing to cancel, another change has started, or the master is
-    /// unavailable.
+    /// Fails if there is nothing to cancel, the change has already taken effect, another change has
+    /// started, or the master or both groups of a move are unavailable.
     pub async fn cancel(&self) -> Result<()> {
-        let stored = self.0.master().load(None).await?;
+        let stored = self.0.read_master().await?;
         if stored.configuration.change.is_none() {
             let restores = self.0.unfinished_restores().await?;
             for restore in &restores {
@@ -143,7 +162,14 @@ impl<K: Keyspace> Operator<K> {
             }
         }
 
-        self.cancel_change(stored).await
+        // Both endings of a `Clear` lead to the same configuration.
+        let is_clear = matches!(stored.configuration.task(), Some(Task::Clear { .. }));
+        if self.cancel_change(stored).await? == Ending::Completed && !is_clear {
+            return Err(Error::Refused(
+                "the change had already taken effect, so it was completed: see `kvtool shard list`",
+            ));
+        }
+        Ok(())
     }
 
     /// Returns the restores that are running or were interrupted.
@@ -151,21 +177,28 @@ impl<K: Keyspace> Operator<K> {
         self.0.unfinished_restores().await
     }
 
-    /// Cancels the change of `stored`, and no later one.
-    async fn cancel_change(&self, mut stored: Stored) -> Result<()> {
+    /// Cancels the change of `stored`, and no later one. A change that has already taken effect is
+    /// completed instead.
+    async fn cancel_change(&self, mut stored: Stored) -> Result<Ending> {
         if !matches!(stored.configuration.task(), Some(Task::Keep { .. })) {
-            stored = self.store_cancellation(&stored).await?;
+            let outcome = self.0.decide_to_cancel(&stored.configuration).await?;
+            let ending = Ending::of(&outcome, &stored.configuration);
+            let recorded = self.0.record(&stored, &outcome).await?;
+            stored = recorded.ok_or(Error::Overtaken)?;
+            if ending == Ending::Completed {
+                return Ok(ending);
+            }
         }
 
         // Canceling a split, merge or move starts a task that gives the owner its fences back. If
         // the owner cannot carry that out now, the task is canceled too, and cleanup catches up.
         let known = &stored.configuration;
         let Some(Task::Keep { group, .. }) = known.task() else {
-            return Ok(());
+            return Ok(Ending::Canceled);
         };
 
         let keep_result = match self.probe(known, group).await {
-            Ok(()) => self.finish(stored.clone()).await,
+            Ok(()) => self.finish(stored.clone()).await.map(drop),
             failed => failed,
         };
         match keep_result {
@@ -174,9 +207,10 @@ impl<K: Keyspace> Operator<K> {
                 | Error::Keyspace { .. }
                 | Error::Refused(_)
                 | Error::Ahead(_),
-            ) => self.store_cancellation(&stored).await.map(drop),
-            result => result,
+            ) => drop(self.store_cancellation(&stored).await?),
+            result => result?,
         }
+        Ok(Ending::Canceled)
     }
 
     /// Stores the configuration that cancels the change of `stored`.
@@ -197,7 +231,7 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if a keyspace is unavailable, or another process cancels or takes over the change.
     pub async fn resume(&self) -> Result<Option<Task>> {
-        let stored = self.0.master().load(None).await?;
+        let stored = self.0.read_master().await?;
         let task = stored.configuration.task().cloned();
         self.finish_or_roll_back(stored).await?;
         Ok(task)
@@ -234,7 +268,7 @@ impl<K: Keyspace> Operator<K> {
                 last_progress = progress;
                 waiting_since = Instant::now();
             } else if progress.is_some() && waiting_since.elapsed() > TAKEOVER_TIMEOUT {
-                match self.resume().await {
+                match self.take_over().await {
                     Ok(task) => tracing::info!(?task, "finished an abandoned partition change"),
                     Err(error) => {
                         tracing::warn!(%error, "cannot finish an abandoned partition change")
@@ -243,6 +277,15 @@ impl<K: Keyspace> Operator<K> {
                 waiting_since = Instant::now();
             }
         }
+    }
+
+    /// Resumes the current change, unless this is a node of a copy. That would carry out the change
+    /// in its own keyspace instead of the group's.
+    async fn take_over(&self) -> Result<Option<Task>> {
+        if let Some(home) = self.0.home_group() {
+            fail_if_copy(&home).await?;
+        }
+        self.resume().await
     }
 
     /// Reloads the router's configuration, and returns the progress of the current change, or
@@ -263,6 +306,19 @@ impl<K: Keyspace> Operator<K> {
         let Some(change) = &stored.configuration.change else {
             return Ok(None);
         };
+
+        // If the master was down when the change ended, its process may have given up. There is no
+        // reason to wait for that process, because only the master's record is missing.
+        let known = &stored.configuration;
+        if let Some(home) = self.0.home_group() {
+            self.0.ask_group(&home).await;
+        }
+        let cached = self.0.cached();
+        if !cached.is_from_master() && known.completed()? == cached.configuration {
+            self.0.master().store(&stored, known.completed()?).await?;
+            return Ok(None);
+        }
+
         let record_revision = match &change.task {
             Task::Move { to: group, .. } | Task::Clear { group, .. } => {
                 let group = self.0.group(&stored.configuration, group)?;
@@ -295,20 +351,27 @@ impl<K: Keyspace> Operator<K> {
         operations: Vec<RequestOp>,
     ) -> Result<()> {
         loop {
-            let known = self.0.master().load(None).await?;
-            let next = derive_next(&known.configuration)?;
+            let known = self.0.read_master().await?;
+            let current = &known.configuration;
+            let next = derive_next(current)?;
+            self.0.fail_if_master_is_behind(current).await?;
+
             let storing = self.0.master().store_with(&known, next, operations.clone());
             if let Some(stored) = storing.await? {
-                return self.finish_or_roll_back(stored).await;
+                return match self.finish_or_roll_back(stored).await? {
+                    Ending::Completed => Ok(()),
+                    Ending::Canceled => Err(Error::Overtaken),
+                };
             }
         }
     }
 
     /// Runs a configuration's change. A move, split or merge that a group cannot carry out is
     /// canceled, because it would block all later changes.
-    async fn finish_or_roll_back(&self, stored: Stored) -> Result<()> {
-        let Err(error) = self.finish(stored.clone()).await else {
-            return Ok(());
+    pub(super) async fn finish_or_roll_back(&self, stored: Stored) -> Result<Ending> {
+        let error = match self.finish(stored.clone()).await {
+            Ok(ending) => return Ok(ending),
+            Err(error) => error,
         };
 
         let task = stored.configuration.task();
@@ -322,7 +385,8 @@ impl<K: Keyspace> Operator<K> {
         };
 
         match self.cancel_change(stored).await {
-            Ok(()) => Err(rolled_back),
+            Ok(Ending::Completed) => Ok(Ending::Completed),
+            Ok(Ending::Canceled) => Err(rolled_back),
             Err(_) => Err(error),
         }
     }
@@ -349,25 +413,28 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Runs a configuration's change and any follow-up task.
-    pub(super) async fn finish(&self, mut stored: Stored) -> Result<()> {
+    pub(super) async fn finish(&self, mut stored: Stored) -> Result<Ending> {
+        let mut ending = Ending::Completed;
         while let Some(change) = stored.configuration.change.clone() {
-            let result = self.perform(&stored.configuration, &change).await;
-            if result.is_ok() {
-                let next = stored.configuration.completed()?;
-                if let Some(next) = self.0.master().store(&stored, next).await? {
-                    stored = next;
-                    continue;
+            let result = self.reach_outcome(&stored.configuration, &change).await;
+            if let Ok(outcome) = &result
+                && let Some(next) = self.0.record(&stored, outcome).await?
+            {
+                if Ending::of(outcome, &stored.configuration) == Ending::Canceled {
+                    ending = Ending::Canceled;
                 }
+                stored = next;
+                continue;
             }
 
             // The change has failed here, or another process has stored a configuration first. That
             // process may be running the same change, and may be further along.
-            let newest = self.0.master().load(None).await?;
+            let newest = self.0.read_master().await?;
             let newest_change = newest.configuration.change.as_ref();
             if newest_change.is_none_or(|newest_change| newest_change.task != change.task) {
-                return self
-                    .fail_if_canceled(&stored.configuration, &change.task)
-                    .await;
+                self.fail_if_canceled(&stored.configuration, &change.task)
+                    .await?;
+                return Ok(ending);
             }
 
             // The task is still pending. If no configuration has been stored in the meantime, this
@@ -377,7 +444,16 @@ impl<K: Keyspace> Operator<K> {
             }
             stored = newest;
         }
-        Ok(())
+        Ok(ending)
+    }
+
+    /// Carries out a change and completes it, unless one of its groups already has an outcome.
+    async fn reach_outcome(&self, known: &Configuration, change: &Change) -> Result<Outcome> {
+        match self.perform(known, change).await {
+            Ok(()) => self.0.decide_to_complete(known).await,
+            Err(Error::Ahead(name)) => stored_outcome(&self.0.group(known, &name)?, known).await,
+            Err(error) => Err(error),
+        }
     }
 
     /// Fails if another process has ended `task` by canceling it instead of completing it.

@@ -131,7 +131,7 @@ async fn read_fenced<K: Keyspace>(
     match read {
         Ok(Some(response)) => return Ok(Some(response)),
         // The fence was not in place, so the route is outdated.
-        Ok(None) => retry.fenced(route.revision).boxed().await?,
+        Ok(None) => retry.fenced(route.configuration).boxed().await?,
         Err(fault) => retry.failed(&group.name, fault).boxed().await?,
     }
     Ok(None)

@@ -13,16 +13,16 @@ use tokio::time::Instant;
 /// A configuration that is, or may be, outdated.
 #[derive(Clone, Copy)]
 pub(super) struct Stale {
-    /// The master's revision of the configuration.
-    pub(super) revision: i64,
+    /// The number of the configuration.
+    pub(super) number: u64,
     /// When the doubt arose. Only a reload that began after this can confirm the configuration.
     pub(super) detected_at: Instant,
 }
 
 impl Stale {
-    pub(super) fn detected_now(revision: i64) -> Self {
+    pub(super) fn detected_now(number: u64) -> Self {
         Self {
-            revision,
+            number,
             detected_at: Instant::now(),
         }
     }
@@ -54,12 +54,12 @@ impl Retry {
         }
     }
 
-    /// Records that the configuration at `revision` did not match a fence, and fails if the
+    /// Records that the configuration with this `number` did not match a fence, and fails if the
     /// deadline has passed. The first retry is immediate, because reloading the configuration may
     /// be enough. Before later ones this sleeps, because a change is probably under way.
-    pub(super) async fn fenced(&mut self, revision: i64) -> Result<()> {
+    pub(super) async fn fenced(&mut self, number: u64) -> Result<()> {
         let is_repeated = self.stale.is_some();
-        self.stale = Some(Stale::detected_now(revision));
+        self.stale = Some(Stale::detected_now(number));
         if is_repeated {
             self.check()?;
             self.backoff.pause().await;

@@ -2,23 +2,26 @@
 //!
 //! Nothing notifies a router when a partition moves. It sends each request by its cached
 //! configuration, together with the fence value that it expects. If the fence does not match, the
-//! request records that configuration as [`Stale`] and asks for a route again, and the router then
-//! reloads from the master. A group that does not respond also causes a reload, because it may have
-//! new URLs. The master is thus not involved in requests that succeed.
+//! request records that configuration as stale and asks for a route again, and the router then
+//! looks for a later one, as [`reload`] describes. A group that does not respond also causes a
+//! reload, because it may have new URLs. The master is thus not involved in requests that succeed.
 //!
 //! A router runs in a client, in a gateway or in a *shard node*, which is a server of one group. A
 //! shard node calls its own keyspace directly, and saves a copy of the configuration there, so that
 //! it can start while the master is down.
 
+mod reload;
+
 use super::backend::{Keyspace, value_equals};
 use super::config::{Configuration, Partition};
 use super::group::Group;
+use super::identity::fail_if_copy;
 use super::layout::fence_key;
-use super::master::{Master, Stored};
+use super::master::{MASTER_NAME, Master, Stored};
 use super::request::DataError;
-use super::retry::{Retry, Stale};
+use super::retry::Retry;
 use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
-use super::{Error, Result, saved};
+use super::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::Compare;
 use crate::pb::kvtool::data::v1 as pb;
@@ -27,10 +30,10 @@ use futures_util::FutureExt;
 use futures_util::future::join_all;
 use parking_lot::{Mutex, RwLock};
 use std::collections::HashMap;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
 /// The timeout for reloading a configuration that may well be current.
 pub(super) const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -51,6 +54,10 @@ struct Inner<K> {
     known: RwLock<Cache<K>>,
     /// Held during a reload, so that concurrent requests share one.
     loading: tokio::sync::Mutex<()>,
+    /// Whether the master has left a load unanswered for long, and has answered none since.
+    is_master_silent: AtomicBool,
+    /// The mod revision of each group's copy of the configuration when it was last read.
+    seen_copies: Mutex<HashMap<String, i64>>,
     /// Keyspace handles, by server URLs.
     keyspaces: Mutex<HashMap<Vec<String>, K>>,
     /// Numbers the writes whose callers supply no request ID. The first such write creates it.
@@ -62,7 +69,7 @@ struct Inner<K> {
 /// The cached configuration.
 struct Cache<K> {
     table: Arc<Table<K>>,
-    /// When it was last confirmed to be the newest, or `None` before the first load.
+    /// When it was last confirmed to be the newest, or `None` until requests may use it.
     confirmed_at: Option<Instant>,
 }
 
@@ -97,8 +104,8 @@ pub(super) struct Route<K> {
     /// The key of the partition's fence, and the value that it has if this route is current.
     pub(super) fence: Bytes,
     pub(super) fence_value: Bytes,
-    /// The master's revision of the configuration.
-    pub(super) revision: i64,
+    /// The number of the configuration.
+    pub(super) configuration: u64,
     /// The lease for the markers of idempotency keys.
     pub(super) lease: SharedLease,
 }
@@ -112,13 +119,6 @@ impl<K> Route<K> {
     pub(super) fn reaches(&self, key: &[u8]) -> bool {
         self.end.as_ref().is_none_or(|end| *key < end[..])
     }
-}
-
-/// Returns whether `loaded` is older than a configuration that this process has had from the
-/// master. A shard node's saved copy, which has revision 0, does not count as one.
-fn is_outdated(loaded: &Stored, cached: &Stored) -> bool {
-    let is_from_master = cached.revision > 0;
-    is_from_master && loaded.configuration.is_behind(&cached.configuration)
 }
 
 /// Returns the name and URLs of a group.
@@ -147,7 +147,7 @@ impl<K: Keyspace> Router<K> {
     /// Creates a router that, on a shard node, uses the keyspace of the named group directly.
     pub(crate) fn with_home(master: K, home: Option<(String, Instance)>) -> Self {
         let master = Group {
-            name: "the master".to_owned(),
+            name: MASTER_NAME.to_owned(),
             keyspace: master,
             local: None,
         };
@@ -159,6 +159,8 @@ impl<K: Keyspace> Router<K> {
                 confirmed_at: None,
             }),
             loading: tokio::sync::Mutex::default(),
+            is_master_silent: AtomicBool::default(),
+            seen_copies: Mutex::default(),
             keyspaces: Mutex::default(),
             session: Mutex::default(),
             clock: AtomicU64::default(),
@@ -194,7 +196,7 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Returns a handle to this shard node's group, which needs no configuration.
-    fn home_group(&self) -> Option<Group<K>> {
+    pub(super) fn home_group(&self) -> Option<Group<K>> {
         let (name, instance) = self.0.home.clone()?;
         Some(Group {
             name,
@@ -312,19 +314,24 @@ impl<K: Keyspace> Router<K> {
             self.refresh().await;
         }
 
-        let mut table = self.cached_or_reloaded_table(retry.stale).await?;
-        let is_foreign = |route: &Route<K>| retry.is_local_only && route.group.local.is_none();
+        let mut table = self.table().await?;
         let mut route = self.route_in(&table, first)?;
-        if is_foreign(&route) || !route.reaches(last) {
-            // The request is about to be rejected, but the cache may be at fault: the partition may
-            // just have moved here, or have been merged with the next. So the master is asked
-            // first. If it does not respond, the cached configuration decides.
-            let suspect = Some(Stale::detected_now(table.stored.revision));
-            let reloading = self.cached_or_reloaded_table(suspect);
-            if let Ok(Ok(newest)) = timeout(REFRESH_TIMEOUT, reloading).await {
-                table = newest;
-                route = self.route_in(&table, first)?;
-            }
+        if let Some(stale) = retry.stale {
+            table = self.reloaded_table(stale, &route.group).await?;
+            route = self.route_in(&table, first)?;
+        }
+
+        let is_foreign = |route: &Route<K>| retry.is_local_only && route.group.local.is_none();
+        let has_just_changed = retry
+            .stale
+            .is_some_and(|stale| stale.number < route.configuration);
+        let is_rejected = !route.reaches(last) || (is_foreign(&route) && !has_just_changed);
+        if is_rejected {
+            // The cache may be at fault: the partition may just have moved here, or have been merged
+            // with the next. If nobody knows a later configuration, the cached one decides.
+            let group = self.home_group().unwrap_or_else(|| route.group.clone());
+            table = self.rechecked_table(route.configuration, &group).await;
+            route = self.route_in(&table, first)?;
         }
 
         if !route.reaches(last) {
@@ -336,11 +343,13 @@ impl<K: Keyspace> Router<K> {
         }
 
         // A fence did not match, yet the reload has found no newer configuration. Usually a change
-        // is under way, and the request should wait. But a group that has lost its data has no
-        // fences either, and then the request should fail at once and say so.
+        // is under way, and the request should wait. But a copy of a group, or a group that has lost
+        // its data, has no fences either, and then the request should fail at once and say so.
         if let Some(stale) = retry.stale
-            && stale.revision == table.stored.revision
+            && stale.number == route.configuration
+            && table.stored.configuration.change.is_none()
         {
+            fail_if_copy(&route.group).await?;
             self.fail_if_lost(&table.stored, &route.group.name).await?;
         }
         Ok(route)
@@ -364,170 +373,9 @@ impl<K: Keyspace> Router<K> {
             end: next.map(|next| next.start.clone()),
             fence: fence_key(*id),
             fence_value: known.fence_value(*since).into(),
-            revision: table.stored.revision,
+            configuration: known.number,
             lease: SharedLease::default(),
         };
         Ok(table.routes[index].get_or_init(|| Arc::new(route)).clone())
-    }
-
-    /// Returns the cached configuration, reloading it if it is missing or no newer than the `stale`
-    /// one.
-    async fn cached_or_reloaded_table(&self, stale: Option<Stale>) -> Result<Arc<Table<K>>> {
-        if let Some(table) = self.usable_table(stale) {
-            return Ok(table);
-        }
-
-        let _loading = self.0.loading.lock().await;
-        // Another task may have reloaded it while this one waited for the lock.
-        if let Some(table) = self.usable_table(stale) {
-            return Ok(table);
-        }
-
-        let is_starting_node = self.0.home.is_some() && self.0.known.read().confirmed_at.is_none();
-        if is_starting_node {
-            self.load_from_master_or_saved_copy().await;
-            if let Some(table) = self.usable_table(stale) {
-                return Ok(table);
-            }
-        }
-
-        self.load().await?;
-        Ok(self.0.known.read().table.clone())
-    }
-
-    /// Returns the cached configuration if it is newer than the `stale` one, or has been confirmed
-    /// since that one came under suspicion.
-    ///
-    /// During the pause of a move, many requests fail at the same fence, and there is no newer
-    /// configuration yet. One reload that began after their failures then serves all of them.
-    fn usable_table(&self, stale: Option<Stale>) -> Option<Arc<Table<K>>> {
-        let known = self.0.known.read();
-        let confirmed_at = known.confirmed_at?;
-        let is_usable = stale.is_none_or(|stale| {
-            known.table.stored.revision > stale.revision || confirmed_at > stale.detected_at
-        });
-        is_usable.then(|| known.table.clone())
-    }
-
-    /// Caches a shard node's first configuration: the master's, or else the group's copy.
-    async fn load_from_master_or_saved_copy(&self) {
-        if let Ok(Ok(_)) = timeout(REFRESH_TIMEOUT, self.load()).await {
-            return;
-        }
-
-        if let Some(group) = self.home_group()
-            && let Ok(Stored { configuration, .. }) = saved::load(&group).await
-            && !configuration.partitions.is_empty()
-        {
-            // Revision 0 marks the copy, which any configuration from the master replaces.
-            let stored = Arc::new(Stored {
-                configuration,
-                revision: 0,
-            });
-
-            // A concurrent load may have reached the master in the meantime.
-            let mut known = self.0.known.write();
-            if known.confirmed_at.is_none() {
-                *known = Cache {
-                    table: Table::new(stored),
-                    confirmed_at: Some(Instant::now()),
-                };
-            }
-        }
-    }
-
-    /// On a shard node, copies the cached configuration into the group.
-    pub(super) async fn save(&self) {
-        if let Some(group) = self.home_group() {
-            let stored = self.cached();
-            let saving = saved::store(&group, &stored.configuration);
-            if let Ok(Err(error)) = timeout(REFRESH_TIMEOUT, saving).await {
-                tracing::debug!(%error, "cannot save the configuration; retrying later");
-            }
-        }
-    }
-
-    /// Checks that the plane can serve requests.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the master is unavailable or was restored from a backup, or there are no groups.
-    pub async fn check(&self) -> Result<()> {
-        self.load().await.map(drop)
-    }
-
-    /// Returns the cached configuration, which is empty before the first request.
-    pub(crate) fn cached(&self) -> Arc<Stored> {
-        self.0.known.read().table.stored.clone()
-    }
-
-    /// Returns the newest configuration, or the cached one if the master does not respond.
-    pub(crate) async fn newest_known(&self) -> Result<Configuration> {
-        let cached = self.cached_or_reloaded_table(None).await?;
-        let suspect = Some(Stale::detected_now(cached.stored.revision));
-        let table = match timeout(REFRESH_TIMEOUT, self.cached_or_reloaded_table(suspect)).await {
-            Ok(Ok(newest)) => newest,
-            _ => cached,
-        };
-        Ok(table.stored.configuration.clone())
-    }
-
-    /// Returns the configuration with the given number, or the latest one.
-    pub(super) async fn configuration(&self, number: Option<u64>) -> Result<Configuration> {
-        let known = self.0.master.load(number).await?.configuration;
-        match number {
-            Some(number) if known.number != number => Err(Error::NoSuchConfiguration(number)),
-            _ => Ok(known),
-        }
-    }
-
-    /// Loads and caches the latest configuration. A shard node also saves a new one in its group.
-    pub(super) async fn load(&self) -> Result<Arc<Stored>> {
-        // The cache is read before the request is sent. An older response then proves that the
-        // master has gone back in time, and not merely that a concurrent load was faster.
-        let cached = self.cached();
-        let requested_at = Instant::now();
-        let stored = Arc::new(self.0.master.load(None).await?);
-
-        if stored.configuration.partitions.is_empty() {
-            return Err(Error::NoGroups);
-        }
-        if is_outdated(&stored, &cached) {
-            return Err(Error::PutBack);
-        }
-
-        let is_new = self.update_cache(&stored, requested_at);
-        if is_new {
-            self.save().boxed().await;
-        }
-        Ok(stored)
-    }
-
-    /// Caches a configuration that was the newest at `requested_at`. Returns whether it is new.
-    fn update_cache(&self, stored: &Arc<Stored>, requested_at: Instant) -> bool {
-        let Cache {
-            table,
-            confirmed_at,
-        } = &mut *self.0.known.write();
-        // A concurrent load may have cached a newer one.
-        if is_outdated(stored, &table.stored) {
-            return false;
-        }
-
-        *confirmed_at = Some(requested_at);
-        let is_new = table.stored != *stored;
-        if is_new {
-            *table = Table::new(stored.clone());
-        }
-        is_new
-    }
-
-    /// Reloads the configuration, in case an unresponsive group has new URLs or has lost its
-    /// partitions. Keeps the cached one if the master does not respond either, and does not wait if
-    /// another task is already reloading.
-    async fn refresh(&self) {
-        if let Ok(_loading) = self.0.loading.try_lock() {
-            let _ = timeout(REFRESH_TIMEOUT, self.load()).await;
-        }
     }
 }

@@ -119,7 +119,7 @@ impl<K: Keyspace> Operator<K> {
             // The fence was not in place. That usually means a change, but the group may also have
             // lost its data.
             self.0.fail_if_lost(&stored, &group.name).await?;
-            retry.fenced(stored.revision).await?;
+            retry.fenced(stored.configuration.number).await?;
         }
     }
 

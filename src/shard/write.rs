@@ -499,7 +499,7 @@ impl<K: Keyspace> Router<K> {
             return pending.duplicate(&marker.value).map(Some);
         }
         if fence.is_none_or(|fence| fence.value != route.fence_value) {
-            pending.retry.fenced(route.revision).await?;
+            pending.retry.fenced(route.configuration).await?;
             return Ok(None);
         }
 

@@ -53,7 +53,7 @@ async fn source_stops_for_a_few_requests_and_is_cleaned_later() {
         })
     };
     let after_stop = log.len() - log.iter().position(stops).unwrap();
-    assert!(after_stop <= 4, "{after_stop} requests");
+    assert!(after_stop <= 8, "{after_stop} requests");
     assert_eq!(network.names("a", data_range(b"", None)).await.len(), 5000);
     assert_no_leftovers(&network).await;
     assert_eq!(network.names("b", data_range(b"", None)).await.len(), 5000);

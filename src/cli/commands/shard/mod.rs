@@ -3,6 +3,7 @@
 mod demo;
 mod keys;
 mod list;
+mod rebuild;
 mod serve;
 mod snapshot;
 
@@ -82,7 +83,7 @@ enum OneShot {
     /// Add a group or update its URLs
     ///
     /// The first group receives all keys. Also run this after restoring a group's keyspace from a
-    /// backup.
+    /// backup. The URLs of a copy are refused while the group still serves its partitions.
     #[command(after_help = "\
 Examples:
   kvtool shard join b 10.0.1.1:2379,10.0.1.2:2379,10.0.1.3:2379")]
@@ -198,6 +199,7 @@ Examples:
     },
     Snapshot(snapshot::SnapshotArgs),
     Restore(snapshot::RestoreArgs),
+    Rebuild(rebuild::RebuildArgs),
     /// Finish an interrupted change, and clean up after moves
     ///
     /// Gateways and shard nodes do both automatically: they take over a change after 30 seconds.
@@ -210,7 +212,8 @@ Examples:
     ///
     /// Use this when a group stops responding, for example. All partitions stay where they were. If
     /// their group is down, it serves them again when it is back and a gateway, a shard node or
-    /// `kvtool shard resume` has reached it.
+    /// `kvtool shard resume` has reached it. A move needs one of its two groups to respond, and is
+    /// completed instead if it has already taken effect.
     ///
     /// Canceling a restore stops it and leaves its range partly restored.
     #[command(after_help = "Examples:\n  kvtool shard cancel")]
@@ -333,6 +336,7 @@ async fn act(action: OneShot) -> Result<()> {
         }
         OneShot::Snapshot(args) => snapshot::save(args).await,
         OneShot::Restore(args) => snapshot::restore(args).await,
+        OneShot::Rebuild(args) => rebuild::run(args).await,
         OneShot::Split { name, common } => {
             common
                 .change(async |operator| operator.split(name.as_bytes()).await)

@@ -1,0 +1,184 @@
+//! Tells a group from its copies, and a current master from an outdated one.
+//!
+//! A keyspace that was restored from a backup has the name and the fences of its group, and may
+//! even have the same cluster ID. So only one fact can identify the group: its URLs in the
+//! configuration lead there. Another keyspace may take over those URLs only once the group no
+//! longer responds at them.
+
+use super::backend::{Keyspace, delete, get, get_results, put, when};
+use super::config::Configuration;
+use super::group::Group;
+use super::layout::{
+    change_key, copy_key, fence_range, name_key, parse_name, probe_key, saved_configuration_key,
+};
+use super::lock::{IS_COPY, Record};
+use super::master::Stored;
+use super::router::{REFRESH_TIMEOUT, Router};
+use super::saved::without_quorum;
+use super::{Error, Result};
+use bytes::Bytes;
+use futures_util::future::join_all;
+use std::time::Duration;
+use tokio::time::timeout;
+
+/// How long the URLs of a group must stay silent before another keyspace may replace it.
+pub(super) const ABSENCE: Duration = Duration::from_millis(if cfg!(test) { 500 } else { 5000 });
+/// How long a check waits for a group that it can do without.
+pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Where the URLs that the configuration lists for a group lead, as seen from some keyspace.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listed {
+    /// To that same keyspace.
+    Same,
+    /// To another keyspace, which serves as the group.
+    Other,
+    /// To no server, or to a keyspace without the group's data.
+    Gone,
+}
+
+/// What a keyspace has recorded about its place in a sharded service.
+pub(super) struct Identity {
+    pub(super) plane: String,
+    pub(super) group: String,
+    /// Whether a shard node has found the keyspace to be a copy of its group.
+    pub(super) is_copy: bool,
+    /// The number of the latest change that touched the group.
+    pub(super) last_change: u64,
+    /// The group's copy of the configuration, which is empty if there is none.
+    pub(super) saved: Configuration,
+}
+
+impl Identity {
+    /// Reads the records of a keyspace. Returns `None` if it is not a group of any service.
+    pub(super) async fn read<K: Keyspace>(keyspace: &Group<K>) -> Result<Option<Self>> {
+        let keys = [
+            name_key(),
+            copy_key(),
+            change_key(),
+            saved_configuration_key(),
+        ];
+        let request = when(Vec::new(), keys.iter().map(get).collect());
+        let mut results = get_results(keyspace.txn(request).await?);
+        let [name, copy, record, saved] = keys.map(|_| results.next().flatten());
+        let Some(name) = name else {
+            return Ok(None);
+        };
+
+        let (plane, group) = parse_name(&name.value);
+        let last_change = match record {
+            Some(record) => Record::read(&record.value)?.number,
+            None => 0,
+        };
+        let mut saved = Stored::read(saved)?.configuration;
+        if saved.plane != plane {
+            saved = Configuration::default();
+        }
+        Ok(Some(Self {
+            plane,
+            group,
+            is_copy: copy.is_some(),
+            last_change,
+            saved,
+        }))
+    }
+
+    /// Returns whether the keyspace has seen a later configuration of its service than `known`.
+    pub(super) fn is_ahead_of(&self, known: &Configuration) -> bool {
+        self.plane == known.plane && self.last_change.max(self.saved.number) > known.number
+    }
+}
+
+/// Returns whether two handles lead to one keyspace. It writes a random key through the first, and
+/// looks for it through the second.
+pub(super) async fn are_same_keyspace<K: Keyspace>(
+    first: &Group<K>,
+    second: &Group<K>,
+) -> Result<bool> {
+    let key = probe_key(rand::random());
+    let write = put(&key, Bytes::new(), 0);
+    first.txn(when(Vec::new(), vec![write])).await?;
+
+    let found = second.read_key(&key).await;
+    let removal = delete(&key, &Bytes::new());
+    first.txn(when(Vec::new(), vec![removal])).await?;
+    Ok(found?.is_some())
+}
+
+/// Records that a keyspace is a copy of the group that serves at `urls`. Without its fences, it
+/// serves no request from then on, through whichever node or gateway.
+pub(super) async fn mark_as_copy<K: Keyspace>(keyspace: &Group<K>, urls: &[String]) -> Result<()> {
+    let (start, end) = fence_range();
+    let operations = vec![put(&copy_key(), urls.join(","), 0), delete(&start, &end)];
+    keyspace.txn(when(Vec::new(), operations)).await.map(drop)
+}
+
+/// Fails if a keyspace has been marked as a copy. It passes if the keyspace does not respond.
+pub(super) async fn fail_if_copy<K: Keyspace>(keyspace: &Group<K>) -> Result<()> {
+    let reading = keyspace.read(without_quorum(copy_key()));
+    match timeout(REFRESH_TIMEOUT, reading).await {
+        Ok(Ok(response)) if !response.kvs.is_empty() => Err(Error::Unavailable {
+            group: format!("group {}", keyspace.name),
+            reason: IS_COPY.to_string().into(),
+        }),
+        _ => Ok(()),
+    }
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Finds out where the listed URLs of the group that `candidate` claims to be lead. They count
+    /// as gone if no server responds within `patience`.
+    ///
+    /// Fails if a server responds but cannot tell, as when its cluster has no quorum.
+    pub(super) async fn compare_with_listed(
+        &self,
+        known: &Configuration,
+        candidate: &Group<K>,
+        patience: Duration,
+    ) -> Result<Listed> {
+        let listed = self.group_at(&candidate.name, known.endpoints(&candidate.name)?)?;
+        match timeout(patience, listed.read(without_quorum(name_key()))).await {
+            Ok(response) => drop(response?),
+            Err(_elapsed) => return Ok(Listed::Gone),
+        }
+
+        match Record::find(known, &listed).await {
+            Ok(Some(_)) => {}
+            Ok(None) => return Ok(Listed::Gone),
+            Err(error) if error.is_copy() => return Ok(Listed::Gone),
+            Err(error) => return Err(error),
+        }
+
+        if are_same_keyspace(candidate, &listed).await? {
+            return Ok(Listed::Same);
+        }
+        Ok(Listed::Other)
+    }
+
+    /// Fails if a group that responds has seen a later configuration than the master's, `known`.
+    /// The master was then restored from a backup, and a change would give partitions two owners.
+    pub(super) async fn fail_if_master_is_behind(&self, known: &Configuration) -> Result<()> {
+        let mut checks = Vec::new();
+        for name in known.groups.keys() {
+            checks.push(self.fail_if_ahead(known, name));
+        }
+        join_all(checks).await.into_iter().collect()
+    }
+
+    /// Like [`fail_if_master_is_behind`](Self::fail_if_master_is_behind), for one group.
+    pub(super) async fn fail_if_ahead(&self, known: &Configuration, name: &str) -> Result<()> {
+        let Ok(group) = self.group(known, name) else {
+            return Ok(());
+        };
+        let Ok(Ok(Some(identity))) = timeout(PROBE_TIMEOUT, Identity::read(&group)).await else {
+            return Ok(());
+        };
+
+        // The master is read again, because a change that has started in the meantime also has a
+        // later number.
+        if identity.is_ahead_of(known) && self.configuration(None).await? == *known {
+            return Err(Error::Ahead(name.to_owned()));
+        }
+        Ok(())
+    }
+}
