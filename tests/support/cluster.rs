@@ -5,7 +5,7 @@ use super::report::skip;
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 
@@ -16,7 +16,7 @@ use std::sync::OnceLock;
 const SUPERVISOR: &str = r#"
     directory=$1; shift
     {
-        trap 'kill -9 $!; exit' TERM
+        trap 'kill -9 $!; wait $!; exit' TERM
         while :; do
             "$@" >/dev/null 2>&1 </dev/null &
             echo $! >"$directory/process"
@@ -58,6 +58,15 @@ impl Tls {
     }
 }
 
+/// Where a cluster keeps its data. The default is the ssd engine in the temporary directory.
+#[derive(Clone, Copy, Default)]
+struct Storage<'a> {
+    /// The directory that holds the cluster's own.
+    parent: Option<&'a Path>,
+    /// The size of the memory engine, if the cluster uses that.
+    memory: Option<&'a str>,
+}
+
 /// A running cluster.
 pub struct Cluster {
     directory: PathBuf,
@@ -66,7 +75,7 @@ pub struct Cluster {
     /// TLS flags for FoundationDB's programs. Empty without TLS.
     tls: Vec<OsString>,
     /// The supervisor script, which runs the server as long as its stdin is open.
-    _supervisor: Child,
+    supervisor: Child,
     supervisor_output: BufReader<ChildStdout>,
 }
 
@@ -76,7 +85,8 @@ impl Cluster {
     pub fn get(test: &str) -> Option<&'static Self> {
         static CLUSTER: OnceLock<Cluster> = OnceLock::new();
         let programs = programs(test)?;
-        let start = || Self::start(&programs, &[], Ipv4Addr::LOCALHOST.into(), None);
+        let address = Ipv4Addr::LOCALHOST.into();
+        let start = || Self::start(&programs, &[], address, None, Storage::default());
         Some(CLUSTER.get_or_init(start))
     }
 
@@ -88,14 +98,50 @@ impl Cluster {
     /// Starts a private cluster through `launcher`, at an address in the launcher's network
     /// namespace.
     pub fn behind(test: &str, launcher: &[String], address: IpAddr) -> Option<Self> {
-        Some(Self::start(&programs(test)?, launcher, address, None))
+        Self::on_disk(test, launcher, address, &std::env::temp_dir())
+    }
+
+    /// Like [`behind`](Self::behind), with the cluster's files in `parent`.
+    pub fn on_disk(
+        test: &str,
+        launcher: &[String],
+        address: IpAddr,
+        parent: &Path,
+    ) -> Option<Self> {
+        let storage = Storage {
+            parent: Some(parent),
+            memory: None,
+        };
+        Some(Self::start(
+            &programs(test)?,
+            launcher,
+            address,
+            None,
+            storage,
+        ))
+    }
+
+    /// Starts a private cluster with a memory engine of this size, such as `1GiB`.
+    pub fn in_memory(test: &str, size: &str) -> Option<Self> {
+        let storage = Storage {
+            parent: None,
+            memory: Some(size),
+        };
+        let address = Ipv4Addr::LOCALHOST.into();
+        Some(Self::start(&programs(test)?, &[], address, None, storage))
     }
 
     /// Starts a private cluster that accepts only TLS.
     pub fn encrypted(test: &str, tls: &Tls) -> Option<Self> {
         let programs = programs(test)?;
         let address = Ipv4Addr::LOCALHOST.into();
-        Some(Self::start(&programs, &[], address, Some(tls)))
+        Some(Self::start(
+            &programs,
+            &[],
+            address,
+            Some(tls),
+            Storage::default(),
+        ))
     }
 
     fn start(
@@ -103,8 +149,13 @@ impl Cluster {
         launcher: &[String],
         address: IpAddr,
         tls: Option<&Tls>,
+        storage: Storage<'_>,
     ) -> Self {
-        let directory = tempfile::tempdir().expect("a temporary directory").keep();
+        let parent = storage
+            .parent
+            .map_or_else(std::env::temp_dir, Path::to_owned);
+        let directory = tempfile::tempdir_in(parent);
+        let directory = directory.expect("a temporary directory").keep();
         let address = SocketAddr::new(address, free_port());
         let file = directory.join("fdb.cluster");
         let public = match tls {
@@ -121,6 +172,11 @@ impl Cluster {
             .arg(fdbserver)
             .args(["--public-address", &public])
             .args(&tls)
+            .args(
+                storage
+                    .memory
+                    .map(|size| format!("--storage-memory={size}")),
+            )
             .arg("--datadir")
             .arg(&directory)
             .arg("--logdir")
@@ -140,9 +196,10 @@ impl Cluster {
             fdbcli: fdbcli.clone(),
             tls,
             supervisor_output: output,
-            _supervisor: supervisor,
+            supervisor,
         };
-        cluster.command("configure new single ssd");
+        let engine = storage.memory.map_or("ssd", |_| "memory");
+        cluster.command(&format!("configure new single {engine}"));
         cluster
     }
 
@@ -174,6 +231,12 @@ impl Cluster {
     pub fn restart(&mut self) {
         self.signal("KILL");
         wait_started(&mut self.supervisor_output);
+    }
+
+    /// Waits until the server has ended, and its files are deleted.
+    pub fn stop(&mut self) {
+        // Waiting closes the supervisor's stdin.
+        let _ = self.supervisor.wait();
     }
 
     /// Returns the path of the cluster file.

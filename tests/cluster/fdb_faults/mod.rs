@@ -9,9 +9,11 @@ mod checker;
 pub mod clock;
 mod network;
 mod operations;
+mod pairs;
 mod replicated;
 #[cfg(feature = "foundationdb")]
 mod rollback;
+mod servers;
 mod testbed;
 
 use crate::support::drill::{Deployment as _, Drill};

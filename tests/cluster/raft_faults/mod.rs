@@ -6,7 +6,7 @@
 //! - `KVTOOL_TEST_SEED`: the random seed. It reproduces the choices but not their timing.
 
 pub mod network;
-mod pairs;
+pub mod pairs;
 mod testbed;
 
 use crate::support::drill::Drill;

@@ -1,7 +1,7 @@
 //! A light load on every member. It shows who is served, and its history is checked for safety.
 
 use super::elections;
-use super::site::Site;
+use super::servers::Servers;
 use crate::support::client::Client;
 use crate::support::history::{Request, mod_revision};
 use crate::support::keyspace::{self, put_request};
@@ -83,8 +83,8 @@ pub struct Clients {
 
 impl Clients {
     /// Writes the old keys, which the load later replaces.
-    pub async fn write_old_keys(&mut self, site: &Site, random: &mut Random) {
-        let mut client = site.client(0).await;
+    pub async fn write_old_keys(&mut self, site: &impl Servers, random: &mut Random) {
+        let mut client = Client::as_kvtool(&site.endpoint(0)).await;
         for number in 0..OLD_KEYS {
             let put = put_request(format!("old/{number}"), value(random));
             self.recorder.execute(&mut client, Request::Put(put)).await;
@@ -99,11 +99,11 @@ impl Clients {
         }
     }
 
-    pub async fn start(&mut self, site: &Site, random: &mut Random) {
-        for member in site.condition.all() {
+    pub async fn start(&mut self, site: &impl Servers, random: &mut Random) {
+        for member in site.all() {
             let session = Arc::new(Session {
                 member,
-                client: site.client(member).await,
+                client: Client::as_kvtool(&site.endpoint(member)).await,
                 seen: Mutex::default(),
                 is_stopped: AtomicBool::new(false),
             });

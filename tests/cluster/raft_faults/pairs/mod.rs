@@ -4,12 +4,13 @@
 //! checked while all of them stand and after each end, and finally the history is checked for
 //! safety. `KVTOOL_FAULT_PAIRS` selects the scenarios, as `tests/README.md` describes.
 
-mod clients;
+pub mod clients;
 mod faults;
 mod operator;
 mod router;
-mod rules;
+pub mod rules;
 mod scenario;
+pub mod servers;
 mod site;
 mod stuck_member;
 
@@ -19,8 +20,8 @@ use crate::support::{needs, note, permits, skip};
 use clients::Clients;
 use faults::{Condition, Fault, KINDS, Kind};
 use parking_lot::Mutex;
-use rules::Violation;
 use scenario::{Operation, Scenario};
+use servers::Servers;
 use site::Site;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -46,7 +47,7 @@ const PERMITS_PER_SCENARIO: usize = 4;
 
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a fault stands before the next step.
-const HEAD_START: Duration = elections(5);
+pub const HEAD_START: Duration = elections(5);
 
 const fn elections(count: u32) -> Duration {
     ELECTION_TIMEOUT.saturating_mul(count)
@@ -262,17 +263,9 @@ impl Run<'_> {
     }
 
     async fn check(&mut self, phase: &str, served: &[usize]) {
-        for Violation {
-            rule,
-            member,
-            reason,
-        } in rules::check(&self.site, &self.clients, served).await
-        {
+        for violation in rules::check(&self.site, &self.clients, served).await {
             self.violations += 1;
-            let endpoint = self.site.endpoint(member);
-            let text =
-                format!("VIOLATION of {rule:?} {phase}, member {member} ({endpoint}): {reason}");
-            note(&self.scenario.to_string(), &text);
+            note(&self.scenario.to_string(), &violation.text(phase));
         }
     }
 }

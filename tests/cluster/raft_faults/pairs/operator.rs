@@ -2,6 +2,7 @@
 
 use super::clients::{Clients, PATIENCE};
 use super::elections;
+use super::servers::Servers;
 use super::site::Site;
 use crate::support::client::Client;
 use crate::support::wait::{TIMEOUT, retry};
@@ -86,7 +87,7 @@ async fn printed_revision(arguments: &[&str]) -> Result<i64> {
 }
 
 /// Saves a member's snapshot, verifies it and returns its revision.
-pub async fn save_snapshot(site: &Site, member: usize) -> Result<i64> {
+pub async fn save_snapshot(site: &dyn Servers, member: usize) -> Result<i64> {
     let file = site.file(&format!("{member}.db"));
     let _ = std::fs::remove_file(&file);
     succeeded(

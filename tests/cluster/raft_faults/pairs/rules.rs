@@ -1,9 +1,8 @@
-//! The rules on progress, truth and recovery. The [`Condition`] alone decides which of them apply.
+//! The rules on progress, truth and recovery. The standing faults alone decide which of them apply.
 
 use super::clients::{Clients, PATIENCE, Probe, WINDOW};
-use super::faults::Condition;
 use super::operator::{COMMAND_LIMIT, ask, get, save_snapshot, succeeded};
-use super::site::Site;
+use super::servers::Servers;
 use super::{ELECTION_TIMEOUT, elections};
 use Rule::*;
 use anyhow::{Result, ensure};
@@ -25,6 +24,8 @@ pub enum Rule {
     ServesFromPeer,
     /// Progress: a member that is cut off from a quorum refuses, so that its clients can go there.
     Refuses,
+    /// Progress: a member whose store is full serves reads, and rejects puts at once.
+    RejectsPuts,
     /// Progress: the end of a fault does not interrupt a member of a quorum that was serving.
     KeepsServing,
     /// Truth: a member of a quorum that serves passes `/readyz`.
@@ -41,48 +42,42 @@ pub enum Rule {
     GivesCopy,
 }
 
+impl Rule {
+    /// Returns the rules that are paired with `true`.
+    pub fn select(rules: impl IntoIterator<Item = (Self, bool)>) -> Vec<Self> {
+        let applying = rules.into_iter().filter(|(_, applies)| *applies);
+        applying.map(|(rule, _)| rule).collect()
+    }
+}
+
 /// A rule that a member has not met in time.
 pub struct Violation {
-    pub rule: Rule,
-    pub member: usize,
-    pub reason: anyhow::Error,
+    rule: Rule,
+    member: usize,
+    endpoint: String,
+    reason: anyhow::Error,
 }
 
-fn rules_for(condition: &Condition, member: usize) -> impl Iterator<Item = Rule> + use<> {
-    let first_sound = condition.all().find(|one| condition.is_sound(*one));
-    let rules = [
-        (Serves, condition.is_in_quorum(member)),
-        (ServesFromPeer, condition.can_use_peers(member)),
-        (
-            Refuses,
-            condition.is_cut_off(member) && condition.has_quorum(),
-        ),
-        (Ready, condition.is_in_quorum(member)),
-        (Unready, true),
-        (Diagnoses, first_sound == Some(member)),
-        (Watches, true),
-        (Responds, true),
-        (GivesCopy, condition.is_sound(member)),
-    ];
-    rules
-        .into_iter()
-        .filter_map(|(rule, applies)| applies.then_some(rule))
+impl Violation {
+    pub fn text(&self, phase: &str) -> String {
+        format!(
+            "VIOLATION of {:?} {phase}, member {} ({}): {}",
+            self.rule, self.member, self.endpoint, self.reason
+        )
+    }
 }
 
-/// Returns the members of a quorum that are serving now.
-pub fn serving(site: &Site, clients: &Clients) -> Vec<usize> {
-    let members = site
-        .condition
-        .all()
-        .filter(|member| site.condition.is_in_quorum(*member));
-    members
+/// Returns the members that must serve, and are serving now.
+pub fn serving(site: &impl Servers, clients: &Clients) -> Vec<usize> {
+    site.all()
+        .filter(|member| site.rules_for(*member).contains(&Serves))
         .filter(|member| all_probes(clients, *member, is_served).is_ok())
         .collect()
 }
 
-/// Checks all rules after a change of the site's condition. If that was the end of a fault,
+/// Checks all rules after a fault has begun or ended. If it has ended,
 /// `served` has the members that were [`serving`] until then.
-pub async fn check(site: &Site, clients: &Clients, served: &[usize]) -> Vec<Violation> {
+pub async fn check(site: &impl Servers, clients: &Clients, served: &[usize]) -> Vec<Violation> {
     let changed = Instant::now();
     sleep(WINDOW + PATIENCE).await;
     let check = Check {
@@ -93,12 +88,8 @@ pub async fn check(site: &Site, clients: &Clients, served: &[usize]) -> Vec<Viol
         newest: clients.newest(),
     };
     let mut checks = Vec::new();
-    for member in site.condition.all().filter(|one| site.condition.runs(*one)) {
-        // A member that has started without a quorum is silent, so that clients pass it over.
-        if site.is_starting(member) && !site.condition.is_in_quorum(member) {
-            continue;
-        }
-        for rule in rules_for(&site.condition, member) {
+    for member in site.all() {
+        for rule in site.rules_for(member) {
             checks.push(check.within(LIMIT, rule, member));
         }
     }
@@ -110,7 +101,7 @@ pub async fn check(site: &Site, clients: &Clients, served: &[usize]) -> Vec<Viol
 }
 
 struct Check<'a> {
-    site: &'a Site,
+    site: &'a dyn Servers,
     clients: &'a Clients,
     changed: Instant,
     began: Instant,
@@ -126,6 +117,7 @@ impl Check<'_> {
                 return Some(Violation {
                     rule,
                     member,
+                    endpoint: self.site.endpoint(member),
                     reason,
                 });
             }
@@ -134,17 +126,20 @@ impl Check<'_> {
     }
 
     async fn attempt(&self, rule: Rule, member: usize) -> Result<()> {
-        let condition = &self.site.condition;
-        let endpoint = &self.site.endpoint(member);
+        let site = self.site;
+        let endpoint = &site.endpoint(member);
         match rule {
             Serves | ServesFromPeer => all_probes(self.clients, member, is_served)?,
             Refuses => all_probes(self.clients, member, Probe::ended_in_time)?,
+            RejectsPuts => all_probes(self.clients, member, |probe| {
+                probe.ended_in_time() && probe.revision.is_some() == probe.written.is_none()
+            })?,
             KeepsServing => {
                 let pause = self.longest_pause(member);
                 ensure!(pause <= PAUSE_LIMIT, "no put succeeded for {pause:.0?}");
             }
             Ready => {
-                if condition.is_healthy() || all_probes(self.clients, member, is_served).is_ok() {
+                if site.is_healthy() || all_probes(self.clients, member, is_served).is_ok() {
                     ensure!(get(endpoint, "/readyz").await? == 200, "/readyz fails");
                 }
             }
@@ -157,7 +152,7 @@ impl Check<'_> {
                 }
             }
             Diagnoses => {
-                if condition
+                if site
                     .all()
                     .any(|one| self.is_sick(one, |probe| probe.written.is_some()))
                 {
@@ -170,7 +165,7 @@ impl Check<'_> {
                     let report: serde_json::Value =
                         serde_json::from_slice(&output.stdout).unwrap_or_default();
                     // Such a member looks like one behind a firewall: only its peers reach it.
-                    let is_reported = condition.all().any(|one| condition.hangs_in_shutdown(one))
+                    let is_reported = site.all().any(|one| site.hangs_in_shutdown(one))
                         && report["not_checked"]
                             .to_string()
                             .contains("was not reached");
@@ -194,11 +189,11 @@ impl Check<'_> {
             Responds => {
                 ensure!(get(endpoint, "/metrics").await? == 200, "/metrics fails");
                 let code = get(endpoint, "/livez").await?;
-                ensure!(code == 200 || !condition.is_sound(member), "/livez fails");
+                ensure!(code == 200 || !site.is_sound(member), "/livez fails");
             }
             GivesCopy => {
                 succeeded(ask(endpoint, &["status"], COMMAND_LIMIT).await?)?;
-                save_snapshot(self.site, member).await?;
+                save_snapshot(site, member).await?;
             }
         }
         Ok(())
@@ -207,7 +202,7 @@ impl Check<'_> {
     /// Returns whether a member cannot count, or has lately served none of the selected probes.
     fn is_sick(&self, member: usize, selects: fn(&Probe) -> bool) -> bool {
         let mut probes = self.clients.window(member).into_iter().filter(selects);
-        self.site.condition.cannot_count(member) || probes.all(|probe| probe.revision.is_none())
+        self.site.cannot_count(member) || probes.all(|probe| probe.revision.is_none())
     }
 
     fn longest_pause(&self, member: usize) -> Duration {

@@ -3,7 +3,9 @@
 use super::super::network::Network;
 use super::faults::{Condition, Kind::*, Member};
 use super::router::Router;
+use super::rules::Rule;
 use super::scenario::Scenario;
+use super::servers::Servers;
 use super::{ELECTION_TIMEOUT, TEST};
 use crate::support::client::Client;
 use crate::support::mount::Mount;
@@ -192,7 +194,7 @@ impl Site {
         self.cluster.start(number);
     }
 
-    pub fn is_starting(&self, member: usize) -> bool {
+    fn is_starting(&self, member: usize) -> bool {
         self.cluster.is_starting(self.hosts[member].number)
     }
 
@@ -205,10 +207,6 @@ impl Site {
 
     pub fn id(&self, member: usize) -> u64 {
         self.hosts[member].id
-    }
-
-    pub fn endpoint(&self, member: usize) -> String {
-        self.cluster.endpoint(self.hosts[member].number)
     }
 
     /// Returns the value of `--endpoints` for these members.
@@ -226,9 +224,57 @@ impl Site {
             .display()
             .to_string()
     }
+}
 
-    /// Returns the path of a temporary file, which is on no member's disk.
-    pub fn file(&self, name: &str) -> String {
+impl Servers for Site {
+    fn all(&self) -> std::ops::Range<usize> {
+        self.condition.all()
+    }
+
+    fn endpoint(&self, member: usize) -> String {
+        self.cluster.endpoint(self.hosts[member].number)
+    }
+
+    fn file(&self, name: &str) -> String {
         self.files.path().join(name).display().to_string()
+    }
+
+    fn rules_for(&self, member: usize) -> Vec<Rule> {
+        let condition = &self.condition;
+        let is_in_quorum = condition.is_in_quorum(member);
+        // A member that has started without a quorum is silent, so that clients pass it over.
+        if !condition.runs(member) || (self.is_starting(member) && !is_in_quorum) {
+            return Vec::new();
+        }
+
+        let first_sound = condition.all().find(|one| condition.is_sound(*one));
+        let is_cut_off = condition.is_cut_off(member) && condition.has_quorum();
+        Rule::select([
+            (Rule::Serves, is_in_quorum),
+            (Rule::ServesFromPeer, condition.can_use_peers(member)),
+            (Rule::Refuses, is_cut_off),
+            (Rule::Ready, is_in_quorum),
+            (Rule::Unready, true),
+            (Rule::Diagnoses, first_sound == Some(member)),
+            (Rule::Watches, true),
+            (Rule::Responds, true),
+            (Rule::GivesCopy, condition.is_sound(member)),
+        ])
+    }
+
+    fn is_healthy(&self) -> bool {
+        self.condition.is_healthy()
+    }
+
+    fn is_sound(&self, member: usize) -> bool {
+        self.condition.is_sound(member)
+    }
+
+    fn cannot_count(&self, member: usize) -> bool {
+        self.condition.cannot_count(member)
+    }
+
+    fn hangs_in_shutdown(&self, member: usize) -> bool {
+        self.condition.hangs_in_shutdown(member)
     }
 }

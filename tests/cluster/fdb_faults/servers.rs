@@ -1,0 +1,110 @@
+//! What servers on FoundationDB do about its space, its coordinators and their own names.
+
+use crate::support;
+use crate::support::client::Client;
+use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
+use crate::support::random::Random;
+use crate::support::server::{Server, free_port};
+use crate::support::wait::{eventually, retry};
+use kvtool::pb::etcdserverpb::{DeleteRangeRequest, RangeRequest, StatusRequest, StatusResponse};
+use std::process::Output;
+
+async fn start(cluster: &Cluster, instance: &str, name: &str) -> (Server, Client) {
+    let server = Server::spawn_on(cluster, instance, name, free_port());
+    assert!(server.wait_for_log("ready to serve client requests"));
+    let client = Client::connect(&server.endpoint()).await.expect("connects");
+    (server, client)
+}
+
+async fn status(client: &Client) -> StatusResponse {
+    let status = retry(async || client.clone().maintenance.status(StatusRequest {}).await);
+    status.await.into_inner()
+}
+
+fn run(server: &Server, arguments: &[&str]) -> Output {
+    let mut command = support::kvtool();
+    command.args(arguments);
+    command.args(["--endpoints", &server.endpoint()]);
+    command.output().expect("runs")
+}
+
+#[tokio::test]
+async fn servers_with_one_name_say_so_until_one_stops() {
+    let Some(cluster) = Cluster::get("one name") else {
+        return;
+    };
+    let (_first, first_client) = start(cluster, "one-name", "twin").await;
+    let (mut second, second_client) = start(cluster, "one-name", "twin").await;
+
+    for client in [&first_client, &second_client] {
+        eventually("the name is the only error", async || {
+            let errors = status(client).await.errors;
+            matches!(&errors[..], [error] if error.contains("--name"))
+        })
+        .await;
+    }
+
+    second.terminate();
+    let is_healthy = async || status(&first_client).await.errors.is_empty();
+    eventually("the error has ended", is_healthy).await;
+    assert_eq!(status(&first_client).await.db_size_quota, 0);
+}
+
+#[tokio::test]
+async fn a_pause_after_a_change_of_coordinators_ends_no_connection() {
+    let Some(cluster) = Cluster::own("new coordinators") else {
+        return;
+    };
+    let (server, client) = start(&cluster, "coordinators", "a").await;
+    let put = async || client.clone().kv.put(put_request("key", "value")).await;
+    cluster.command("coordinators description=next");
+    retry(async || put().await).await;
+
+    cluster.signal("STOP");
+    let has_noticed = server.wait_for_log("FoundationDB does not respond");
+    cluster.signal("CONT");
+    assert!(has_noticed);
+
+    retry(async || put().await).await;
+    assert_eq!(server.logged("connects again"), 0);
+}
+
+#[tokio::test]
+async fn history_does_not_fill_the_memory_engine_for_good() {
+    let Some(cluster) = Cluster::in_memory("full memory", "130MiB") else {
+        return;
+    };
+    let (server, mut client) = start(&cluster, "full", "a").await;
+    retry(async || client.kv.put(put_request("small", "value")).await).await;
+
+    let mut random = Random::new(1);
+    let value = Vec::from_iter((0..100_000).flat_map(|_| random.next().to_le_bytes()));
+    let put = put_request("large", value);
+    eventually("a put is rejected", async || {
+        let outcome = client.kv.put(put.clone()).await;
+        outcome.is_err_and(|status| status.message().contains("database space exceeded"))
+    })
+    .await;
+
+    let read = RangeRequest {
+        key: "large".into(),
+        ..RangeRequest::default()
+    };
+    retry(async || client.kv.range(read.clone()).await).await;
+    let delete = DeleteRangeRequest {
+        key: "small".into(),
+        ..DeleteRangeRequest::default()
+    };
+    retry(async || client.kv.delete_range(delete.clone()).await).await;
+
+    let advice = "kvtool compact --keep-last 1";
+    eventually("doctor advises a compaction", async || {
+        let report = run(&server, &["doctor", "--no-keys"]).stdout;
+        String::from_utf8_lossy(&report).contains(advice)
+    })
+    .await;
+    let arguments = Vec::from_iter(advice.split(' ').skip(1));
+    eventually(advice, async || run(&server, &arguments).status.success()).await;
+    retry(async || client.kv.put(put.clone()).await).await;
+}
