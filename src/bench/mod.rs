@@ -4,7 +4,7 @@
 //! - `args` holds the raw flags, which are validated into a `plan` and the servers in `target`.
 //! - `runner` prepares a server and starts one `worker` per generator thread. Each worker drives
 //!   `workload` clients or `watch` streams, limited by `pacing` and an optional `schedule`.
-//! - `patience` limits the wait for responses, and `thresholds` fails a server that is too slow.
+//! - `timeouts` limits the wait for responses, and `thresholds` fails a server that is too slow.
 //! - Workers fill a `record`, which `report` and `compare` summarize using `stats`.
 //!   `plots` draws the reports on an HTML page.
 //! - `h2_client` is the generator's connection, and `unary` its fast path for unary calls.
@@ -33,7 +33,7 @@ mod machine;
 mod memory;
 mod noop;
 mod pacing;
-mod patience;
+mod timeouts;
 mod plan;
 mod plots;
 mod prefill;

@@ -4,7 +4,7 @@
 use super::args::Target;
 use super::cleanup::Cleanup;
 use super::fdb_baseline::Cluster;
-use super::patience::Patience;
+use super::timeouts::Timeouts;
 use super::plan::{Limit, Plan, Workload};
 use super::prefill;
 use super::process::Usage;
@@ -53,7 +53,7 @@ pub struct Prepared {
     pids: Vec<u32>,
     /// The load generator and the `--watch-pid` processes.
     others: Vec<(String, u32)>,
-    patience: Patience,
+    timeouts: Timeouts,
 }
 
 /// What receives the requests, with the connection that prepares it and cleans it up.
@@ -131,7 +131,7 @@ impl Prepared {
             kind,
             pids,
             others: servers.other_processes(),
-            patience: Patience::new(server.client.command_timeout),
+            timeouts: Timeouts::new(server.client.command_timeout),
         };
         if let Err(error) = prepared.fill(plan, stop).await {
             prepared.close().await?;
@@ -233,7 +233,7 @@ impl Prepared {
                 versions: versions.clone(),
                 fanout: fanout.clone(),
                 stop: stop.clone(),
-                patience: self.patience,
+                timeouts: self.timeouts,
                 progress: progress.clone(),
                 events: events.clone(),
                 start: start.clone(),

@@ -1,7 +1,6 @@
 //! The cancellation flag that ends a run early, and the signals that set it.
 
-use crate::error::EXIT_INTERRUPTED;
-use crate::server::signals::{Signals, hangup};
+use crate::server::signals::{Signals, exit_interrupted, hangup};
 use anyhow::Result;
 use futures_util::future::OptionFuture;
 use std::sync::Arc;
@@ -34,7 +33,7 @@ pub(super) fn stop_on_signals() -> Result<Arc<Stop>> {
         tokio::time::sleep(REPEAT_WINDOW).await;
         if let Ok(mut interrupt) = signal(SignalKind::interrupt()) {
             interrupt.recv().await;
-            std::process::exit(EXIT_INTERRUPTED.into());
+            exit_interrupted();
         }
     });
 

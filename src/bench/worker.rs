@@ -9,7 +9,7 @@
 
 use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
-use super::patience::{Activity, Patience};
+use super::timeouts::{Activity, Timeouts};
 use super::plan::{Limit, Plan, Workload};
 use super::record::Record;
 use super::shard::{ShardGetSession, ShardPutSession};
@@ -77,7 +77,7 @@ pub struct Worker {
     /// Ends the run early.
     pub stop: Arc<Stop>,
     /// Limits the wait for responses.
-    pub(super) patience: Patience,
+    pub(super) timeouts: Timeouts,
     /// The number of completed operations, for the progress bar.
     pub progress: Arc<AtomicU64>,
     /// The channel to the main thread.
@@ -293,7 +293,7 @@ impl Worker {
         Some(Rc::new(Run {
             gate,
             record: RefCell::new(record),
-            patience: self.patience,
+            timeouts: self.timeouts,
             in_flight: Cell::new(0),
             last_success: Cell::new(start),
             last_failure: Cell::new(start),
@@ -307,7 +307,7 @@ pub struct Run {
     /// Admits requests.
     pub gate: Gate,
     record: RefCell<Record>,
-    patience: Patience,
+    timeouts: Timeouts,
     in_flight: Cell<u64>,
     /// When the latest operation of any kind succeeded, or else the start of the run.
     last_success: Cell<Instant>,
@@ -330,9 +330,9 @@ impl Run {
         };
         tokio::select! {
             () = work => {}
-            () = self.gate.overdue(self.patience.grace) => {}
+            () = self.gate.overdue(self.timeouts.grace) => {}
             // A run with a duration waits to its end, so that it can measure a long outage.
-            () = self.patience.stalled(observe), if !self.gate.has_deadline() => {}
+            () = self.timeouts.stalled(observe), if !self.gate.has_deadline() => {}
         }
 
         let mut record = self.record.borrow().clone();
@@ -343,7 +343,7 @@ impl Run {
             .last_failure
             .get()
             .duration_since(self.last_success.get());
-        if outage > self.patience.grace {
+        if outage > self.timeouts.grace {
             let seconds = outage.as_secs();
             record.broke_down(format!(
                 "requests only failed in the last {seconds} seconds"

@@ -182,13 +182,13 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     // Without --prefill, a comparison writes only the keys of its requests.
     let args = format!(
         "bench put --target shard --compare noop --rounds 1 --total 1 --clients 1 --key-space 20 \
-         --prefix once/ --endpoints {url}"
+         --prefix first/ --endpoints {url}"
     );
     let args = Vec::from_iter(args.split_whitespace());
     let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
     assert!(done, "{output}");
     assert_eq!(
-        keys("kvtool/shard/d/once/", "kvtool/shard/d/once0").await,
+        keys("kvtool/shard/d/first/", "kvtool/shard/d/first0").await,
         1
     );
 }

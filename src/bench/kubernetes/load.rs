@@ -16,7 +16,7 @@ use super::objects::SCATTER;
 use super::operations::Operations;
 use crate::bench::compactor::compact_forever;
 use crate::bench::pacing::{Gate, Ticket};
-use crate::bench::patience::Patience;
+use crate::bench::timeouts::Timeouts;
 use crate::bench::plan::Limit;
 use crate::bench::record::Record;
 use crate::bench::stop::Stop;
@@ -71,7 +71,7 @@ struct Step {
     size: Size,
     weights: [f64; MIX.len()],
     gate: Gate,
-    patience: Patience,
+    timeouts: Timeouts,
     operations: Operations,
     /// The number of scheduled requests that have been sent.
     sent: Cell<u64>,
@@ -158,7 +158,7 @@ pub async fn run(
         size,
         weights: args.traffic.weights(size),
         gate: Gate::new(start, Duration::ZERO, limit, rate, lists_done.clone()),
-        patience: Patience::new(args.client.command_timeout),
+        timeouts: Timeouts::new(args.client.command_timeout),
         operations: Operations::new(args, start, members),
         sent: Cell::new(0),
         compactions: Cell::new(0),
@@ -268,7 +268,7 @@ impl Step {
             let elapsed = self.gate.measured_from().elapsed();
             let unsent = planned.saturating_sub(self.sent.get());
             let outstanding = unsent + self.operations.pending.get().max(0) as u64;
-            if elapsed >= duration && (outstanding == 0 || elapsed > duration + self.patience.grace)
+            if elapsed >= duration && (outstanding == 0 || elapsed > duration + self.timeouts.grace)
             {
                 return outstanding;
             }

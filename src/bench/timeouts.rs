@@ -11,7 +11,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The limits on waiting, which a long `--command-timeout` raises.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Patience {
+pub(super) struct Timeouts {
     /// How long to wait for the outstanding responses after the run has ended.
     pub(super) grace: Duration,
     stall: Duration,
@@ -24,7 +24,7 @@ pub(super) struct Activity {
     pub(super) last_success: Instant,
 }
 
-impl Patience {
+impl Timeouts {
     pub(super) fn new(command_timeout: Duration) -> Self {
         Self {
             grace: command_timeout.max(GRACE_MIN),
@@ -57,11 +57,11 @@ mod tests {
 
     /// Returns after how many seconds a run stalls, if it does so within an hour.
     async fn seconds_until_stall(
-        patience: Patience,
+        timeouts: Timeouts,
         observe: impl Fn() -> Activity,
     ) -> Option<u64> {
         let start = tokio::time::Instant::now();
-        let stalled = timeout(Duration::from_secs(3600), patience.stalled(observe)).await;
+        let stalled = timeout(Duration::from_secs(3600), timeouts.stalled(observe)).await;
         stalled.ok().map(|()| start.elapsed().as_secs())
     }
 
@@ -73,25 +73,25 @@ mod tests {
             last_success,
         };
         for (command_timeout, expected) in [(5, 60), (300, 300)] {
-            let patience = Patience::new(Duration::from_secs(command_timeout));
-            assert_eq!(seconds_until_stall(patience, waiting).await, Some(expected));
+            let timeouts = Timeouts::new(Duration::from_secs(command_timeout));
+            assert_eq!(seconds_until_stall(timeouts, waiting).await, Some(expected));
         }
     }
 
     #[tokio::test(start_paused = true)]
     async fn busy_and_idle_runs_do_not_stall() {
-        let patience = Patience::new(GRACE_MIN);
+        let timeouts = Timeouts::new(GRACE_MIN);
         let busy = || Activity {
             outstanding: 64,
             last_success: tokio::time::Instant::now().into_std(),
         };
-        assert_eq!(seconds_until_stall(patience, busy).await, None);
+        assert_eq!(seconds_until_stall(timeouts, busy).await, None);
 
         let last_success = Instant::now();
         let idle = || Activity {
             outstanding: 0,
             last_success,
         };
-        assert_eq!(seconds_until_stall(patience, idle).await, None);
+        assert_eq!(seconds_until_stall(timeouts, idle).await, None);
     }
 }
