@@ -4,13 +4,13 @@
 use super::args::Target;
 use super::cleanup::Cleanup;
 use super::fdb_baseline::Cluster;
-use super::timeouts::Timeouts;
 use super::plan::{Limit, Plan, Workload};
 use super::prefill;
 use super::process::Usage;
 use super::record::Record;
 use super::stop::Stop;
 use super::target::{BenchServer, BenchServers, Noop};
+use super::timeouts::Timeouts;
 use super::watch::Fanout;
 use super::worker::{Destination, Event, Worker};
 use super::workload::Versions;

@@ -9,11 +9,11 @@
 
 use super::h2_client::Connection;
 use super::pacing::{Gate, Ticket};
-use super::timeouts::{Activity, Timeouts};
 use super::plan::{Limit, Plan, Workload};
 use super::record::Record;
 use super::shard::{ShardGetSession, ShardPutSession};
 use super::stop::Stop;
+use super::timeouts::{Activity, Timeouts};
 use super::workload::{
     CatchUpSession, ClientSlot, GetSession, LeaseSession, MixedSession, PageSession, PutSession,
     RangeSession, Session, TxnPutSession, Versions,

@@ -4,7 +4,6 @@
 use crate::support::{self, KVTOOL};
 use std::fs;
 use std::io::{BufRead, BufReader, Read};
-use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
 
@@ -25,8 +24,7 @@ impl Sandbox {
         command.args(["--", "sh", "-c", script, KVTOOL]);
         command.current_dir(self.0.path());
         command.env("TMPDIR", self.0.path());
-        // In the foreground of the developer's terminal, SIGINT would count as Ctrl-C.
-        command.process_group(0).stdin(Stdio::null());
+        command.stdin(Stdio::null());
         command
     }
 

@@ -16,7 +16,7 @@ static WAS_TYPED: AtomicBool = AtomicBool::new(false);
 /// Tokio's handler does not reveal the sender, but it first calls the handler that it has replaced.
 ///
 /// Nothing changes if the signal is ignored or has a handler, such as that of an embedding program.
-pub(super) fn record_sender() {
+pub(crate) fn record_sender() {
     let handler: extern "C" fn(c_int, *mut siginfo_t, *mut c_void) = on_interrupt;
 
     // SAFETY: All zeros are a valid `sigaction`, and the handler only stores to an atomic.
@@ -52,6 +52,11 @@ fn is_from_terminal(info: &siginfo_t) -> bool {
     unsafe { info.si_pid() == 0 }
 }
 
+/// Returns whether the user has typed Ctrl-C.
+pub(crate) fn was_typed() -> bool {
+    WAS_TYPED.load(Ordering::SeqCst)
+}
+
 /// Forgets a Ctrl-C that was a request to finish the job, so that the shell goes on.
 pub(crate) fn forget() {
     WAS_TYPED.store(false, Ordering::SeqCst);
@@ -60,7 +65,7 @@ pub(crate) fn forget() {
 /// Ends the process by SIGINT if the user has typed Ctrl-C. A shell reports that as exit code 130.
 /// Call this after all cleanup.
 pub(crate) fn pass_on() {
-    if !WAS_TYPED.load(Ordering::SeqCst) {
+    if !was_typed() {
         return;
     }
 

@@ -7,17 +7,17 @@ use crate::error::{EXIT_FAILURE, Interrupted};
 use crate::output::encoding::shell_word;
 use crate::output::progress;
 use crate::server::settings::Layers;
-use crate::server::signals::hangup;
+use crate::server::signals::{ctrl_c, hangup};
 use crate::server::temporary;
 use anyhow::{Context, Result, bail};
 use futures_util::future::OptionFuture;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::{OsStr, OsString};
+use std::io;
 use std::os::unix::process::ExitStatusExt;
 use std::pin::pin;
 use std::process::ExitStatus;
 use std::time::Duration;
-use std::{fs, io};
 use tokio::process::{Child, Command};
 use tokio::signal::unix::{self, SignalKind};
 use tokio::sync::{oneshot, watch};
@@ -102,15 +102,14 @@ async fn supervise(
     signals: &mut EndSignals,
 ) -> Result<i32> {
     let mut is_serving = true;
-    let mut was_interrupted = false;
     let status = loop {
         tokio::select! {
             biased;
             signal = signals.next() => {
-                was_interrupted |= signal == Signal::INT;
                 // The terminal has sent its signal to the command too, and many programs take a
                 // second Ctrl-C as the order to skip their cleanup.
-                if !is_from_keyboard(signal) {
+                let is_ctrl_c = signal == Signal::INT && ctrl_c::was_typed();
+                if !is_ctrl_c {
                     send(&child, signal);
                 }
             }
@@ -127,7 +126,8 @@ async fn supervise(
     if !is_serving {
         bail!("the server stopped before the command had ended");
     }
-    if was_interrupted && status.signal() == Some(Signal::INT.as_raw()) {
+    // If Ctrl-C has killed the command, the shell's loop around this process must stop too.
+    if ctrl_c::was_typed() && status.signal() == Some(Signal::INT.as_raw()) {
         return Err(Interrupted.into());
     }
     Ok(exit_code(status))
@@ -147,21 +147,6 @@ fn exit_code(status: ExitStatus) -> i32 {
     }
 }
 
-/// Returns whether a key sends `signal`, and this process is in the foreground of a terminal.
-fn is_from_keyboard(signal: Signal) -> bool {
-    if signal != Signal::INT && signal != Signal::QUIT {
-        return false;
-    }
-
-    // The program's name may contain spaces, so the fields are counted from its end.
-    let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    let after_name = stat.rsplit(')').next().unwrap_or_default();
-    match Vec::from_iter(after_name.split_whitespace()).as_slice() {
-        [_state, _parent, group, _session, _terminal, foreground, ..] => group == foreground,
-        _ => false,
-    }
-}
-
 /// Listeners for the signals that ask a process to end.
 struct EndSignals {
     interrupt: unix::Signal,
@@ -173,6 +158,7 @@ struct EndSignals {
 impl EndSignals {
     fn listen() -> Result<Self> {
         let listen = |kind| unix::signal(kind).context("cannot listen for signals");
+        ctrl_c::record_sender();
         Ok(Self {
             interrupt: listen(SignalKind::interrupt())?,
             quit: listen(SignalKind::quit())?,
