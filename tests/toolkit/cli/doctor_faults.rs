@@ -1,5 +1,6 @@
 //! One table of the faults that operators of etcd meet, each planted in a new cluster of three.
-//! `doctor` must report exactly the listed kinds. `KVTOOL_DOCTOR_FAULT` selects one row.
+//! `doctor` must report exactly the listed kinds, apart from the symptoms of a listed cause.
+//! `KVTOOL_DOCTOR_FAULT` selects one row.
 
 use super::doctor::{TEST, etcd_member, reference, report};
 use super::{failed, kvtool, path_in, succeeded};
@@ -13,7 +14,7 @@ use crate::support::wait::retry;
 use crate::support::{long, needs, note, skip};
 use Fault::*;
 use kvtool::pb::etcdserverpb::{self as pb, alarm_request::AlarmAction, request_op::Request};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit};
 use std::process::Command;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -40,7 +41,11 @@ enum Fault {
     StalledFollower,
     StalledLeader,
     StalledDefrag,
+    Distant,
     SlowLinks,
+    BlockedPeerPort,
+    CrashLoop,
+    FewDescriptors,
     StarvedOfCpu,
     Lists,
     OtherRevision,
@@ -68,9 +73,13 @@ const TABLE: &[(Fault, &str, &str)] = &[
     (StalledFollower, "slow-disk", "m2 has stalled"),
     (StalledLeader, "slow-disk", "m2 has stalled"),
     (StalledDefrag, "defragmenting", "m2 serves no requests"),
-    (SlowLinks, "slow-network", "nearest peer"),
-    (StarvedOfCpu, "slow-reads", "The cause is unknown"),
-    (Lists, "expensive-lists", "It sent"),
+    (Distant, "", r#""round_trip":{"#),
+    (SlowLinks, "slow-network elections", "nearest peer"),
+    (BlockedPeerPort, "peer-unreachable", "no connection to m2"),
+    (CrashLoop, "restarts", "m2 started"),
+    (FewDescriptors, "descriptors", "m2 uses"),
+    (StarvedOfCpu, "slow-reads", "check its CPU time"),
+    (Lists, "expensive-lists", "m2 sent"),
     (OtherRevision, "diverged", "revision 9 on m2"),
     (OtherValue, "diverged", "The hashes"),
     (CorruptAlarm, "corrupt", "kvtool check"),
@@ -79,11 +88,19 @@ const TABLE: &[(Fault, &str, &str)] = &[
     (Expired, "certificate", "days ago"),
 ];
 /// etcd needs a minute to measure enough round trips.
-const LONG_FAULTS: [Fault; 1] = [SlowLinks];
+const LONG_FAULTS: [Fault; 2] = [Distant, SlowLinks];
+const CAUSES: &str = "slow-disk defragmenting slow-network expensive-lists corrupt";
+/// Which of these a cause brings about depends on the timing.
+const SYMPTOMS: &str = "member-down failing-requests not-ready lag slow-reads slow-requests";
+
+fn has_kind(kinds: &str, kind: &str) -> bool {
+    kinds.split(' ').any(|listed| listed == kind)
+}
 
 struct Site<'a> {
     tasks: JoinSet<()>,
     disk: Option<SyncFault>,
+    connections: Vec<Client>,
     cluster: RaftCluster,
     data: TempDir,
     etcd: &'a Etcd,
@@ -97,6 +114,7 @@ impl<'a> Site<'a> {
         let mut site = Self {
             tasks: JoinSet::new(),
             disk: None,
+            connections: Vec::new(),
             flags: vec![format!("--endpoints={}", cluster.endpoint(0))],
             cluster,
             data: TempDir::new_in("/dev/shm").unwrap(),
@@ -116,7 +134,8 @@ impl<'a> Site<'a> {
                     command.arg("--experimental-warning-apply-duration=100us")
                 }
                 Lists if number == 2 => command.arg("--warning-apply-duration=100us"),
-                SlowLinks => {
+                BlockedPeerPort if number == 2 => command.args(["--listen-peer-urls", &spare]),
+                Distant | SlowLinks => {
                     let address = site.cluster.peer_url(number).replace("http://", "");
                     site.tasks
                         .spawn(slow_link(TcpListener::bind(address).await.unwrap(), port));
@@ -187,7 +206,7 @@ impl<'a> Site<'a> {
 
     /// Returns `None` if strace cannot attach.
     async fn plant(&mut self, fault: Fault) -> Option<()> {
-        if [Fresh, Expired, SlowLinks].contains(&fault) {
+        if [Fresh, Expired, Distant, BlockedPeerPort].contains(&fault) {
             return Some(());
         }
         let mut client = self.cluster.client(0).await;
@@ -199,7 +218,37 @@ impl<'a> Site<'a> {
         self.lead(if fault == StalledLeader { 2 } else { 0 }).await;
         let pid = self.cluster.server(2).pid();
         match fault {
-            Fresh | Expired | SlowLinks | Idle | OutOfReach | NoMetrics => {}
+            Fresh | Expired | Distant | BlockedPeerPort | Idle | OutOfReach | NoMetrics => {}
+            CrashLoop => {
+                for _ in 0..6 {
+                    self.cluster.kill(2);
+                    self.cluster.start_as(2, self.member(2, "http"));
+                    retry(async || {
+                        self.cluster
+                            .client(2)
+                            .await
+                            .kv
+                            .put(put_request("a", "b"))
+                            .await
+                    })
+                    .await;
+                }
+            }
+            FewDescriptors => {
+                for _ in 0..200 {
+                    let connection = self.cluster.client(2).await;
+                    header(&connection).await;
+                    self.connections.push(connection);
+                }
+                let open = std::fs::read_dir(format!("/proc/{pid}/fd"))
+                    .unwrap()
+                    .count() as u64;
+                let limit = Rlimit {
+                    current: Some(open + 25),
+                    maximum: Some(open + 25),
+                };
+                prlimit(Pid::from_raw(pid as i32), Resource::Nofile, limit).unwrap();
+            }
             Busy => self.repeat(move || {
                 let mut kv = client.kv.clone();
                 async move { drop(kv.put(put_request("key", "value")).await) }
@@ -228,7 +277,7 @@ impl<'a> Site<'a> {
                 ));
                 self.cluster.start_as(2, command);
             }
-            Elections => {
+            Elections | SlowLinks => {
                 for number in [1, 2, 1, 0] {
                     self.lead(number).await;
                 }
@@ -371,6 +420,9 @@ async fn check_table(etcd: &Etcd) {
             let findings = report["findings"].as_array().unwrap().iter();
             let mut kinds = Vec::from_iter(findings.map(|found| found["kind"].as_str().unwrap()));
             kinds.dedup();
+            if expected.split(' ').any(|kind| has_kind(CAUSES, kind)) {
+                kinds.retain(|kind| !has_kind(SYMPTOMS, kind));
+            }
             if kinds.join(" ") == expected && report.to_string().contains(part) {
                 return Ok(());
             }

@@ -1,45 +1,31 @@
-//! Turns the facts of a report into findings. `health` judges the members, and this module the rest.
+//! Turns the facts of a report into findings. `health` judges the members, `usage` the space, and
+//! this module the rest.
 
 use super::members::Certificate;
-use super::space::{Row, Space};
-use super::{Report, health};
+use super::{Report, health, usage};
 use crate::advice::save_snapshot;
-use crate::output::bytes;
 use serde::{Serialize, Serializer};
 use std::fmt;
 
-const QUOTA_PERCENT_MAX: u64 = 80;
-/// Below this share of the quota, a NOSPACE alarm is left over, as it is after the quota was doubled.
-const ROOM_PERCENT_MAX: u64 = 60;
-/// Free space and history are worth a finding from this size, or from a quarter of the quota.
-const WASTE_BYTES_MIN: u64 = 128 << 20;
-const KEY_HISTORY_BYTES_MIN: u64 = 32 << 20;
 const CERTIFICATE_DAYS_MIN: f64 = 14.0;
 const DAY_SECONDS: f64 = 86_400.0;
 
 /// The advice and the next command.
 pub type Remedy<'a> = (&'static str, &'a str);
 
-const INSPECT: &str = "kvtool inspect-keyspace --versions --depth 3";
-const FIND_WRITER: Remedy<'_> = (
-    "Find out what writes or deletes so much. A compaction cannot be undone, so save a snapshot first.",
-    INSPECT,
+pub const STATUS: &str = "kvtool status --cluster";
+pub const TOP: &str = "kvtool top";
+pub const READ_LOG: Remedy<'_> = (
+    "Read the member's log, and check its connections to its peers.",
+    STATUS,
+);
+const USE_OTHER_SNAPSHOT: Remedy<'_> = (
+    "Do not restore it. Save a new snapshot, or use an older one.",
+    save_snapshot!(),
 );
 const REPAIR_FIRST: Remedy<'_> = (
     "Resolve the findings above before you free any space, and then check again.",
     "kvtool doctor",
-);
-const DEFRAGMENT: Remedy<'_> = (
-    "Return that space to the file system, which also clears NOSPACE.",
-    "kvtool defrag",
-);
-const DISARM: Remedy<'_> = (
-    "If the disks have room and no switch to a standby is in progress, clear the alarm.",
-    "kvtool alarm disarm",
-);
-const RAISE_QUOTA: Remedy<'_> = (
-    "Raise --quota-backend-bytes, or save a snapshot and delete what you do not need.",
-    INSPECT,
 );
 const RENEW: Remedy<'_> = (
     "Renew it, on kubeadm with `kubeadm certs renew`, and check again.",
@@ -58,6 +44,8 @@ pub enum Kind {
     Corrupt,
     MemberDown,
     MemberCutOff,
+    PeerUnreachable,
+    Restarts,
     MemberError,
     Defragmenting,
     SlowDisk,
@@ -68,7 +56,9 @@ pub enum Kind {
     Lag,
     SlowReads,
     SlowRequests,
+    SlowWatchers,
     Elections,
+    Descriptors,
     MemberWarning,
     Nospace,
     Quota,
@@ -121,6 +111,11 @@ pub fn finding(kind: Kind, evidence: String, (advice, command): Remedy<'_>) -> F
 
 pub fn judge(report: &Report) -> Vec<Finding> {
     let mut findings = health::judge(report);
+    if report.fails_hash {
+        let evidence = "The snapshot does not match its hash.".to_owned();
+        findings.push(finding(Kind::Corrupt, evidence, USE_OTHER_SNAPSHOT));
+    }
+
     // While the members' data is in doubt, no space may be freed. A compaction could reach the
     // wrong side of a split cluster, and `alarm disarm` would clear the CORRUPT alarm too.
     let doubts = [
@@ -132,7 +127,7 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     let is_in_doubt = findings
         .iter()
         .any(|finding| doubts.contains(&finding.kind));
-    if let Some(mut finding) = space(report) {
+    if let Some(mut finding) = usage::judge(report) {
         if is_in_doubt {
             let (advice, command) = REPAIR_FIRST;
             finding.advice = advice;
@@ -157,162 +152,12 @@ fn expiry(certificate: &Certificate) -> Option<Finding> {
     Some(finding(Kind::Certificate, evidence, RENEW))
 }
 
-/// Returns the most urgent finding about space. Its remedy is that for the largest part.
-fn space(report: &Report) -> Option<Finding> {
-    let usage = Usage::of(report);
-    let (kind, mut evidence) = usage.problem()?;
-
-    let (advice, command) = usage.remedy(kind, &mut evidence);
-    Some(Finding {
-        kind,
-        evidence,
-        advice,
-        command,
-    })
-}
-
-/// What fills the database. Sizes are in bytes, and are 0 if they are unknown.
-struct Usage<'a> {
-    has_alarm: bool,
-    size: u64,
-    free: u64,
-    /// The free pages, and the unused parts of other pages if those are known.
-    reclaimable: u64,
-    live: u64,
-    history: u64,
-    quota: Option<u64>,
-    quota_percent: Option<u64>,
-    /// The key whose old versions are more than half of all data.
-    hot_key: Option<&'a Row>,
-    /// The revision at which the keys were read, if they were.
-    revision: Option<i64>,
-}
-
-impl<'a> Usage<'a> {
-    fn of(report: &'a Report) -> Self {
-        let database = report.database.unwrap_or_default();
-        let size = database.size_bytes;
-        let space = report.space.as_ref();
-        let live = space.map_or(0, |space| space.live_bytes);
-        let history = space.map_or(0, |space| space.history_bytes);
-        let is_hot = |key: &&Row| key.history_bytes > (live + history) / 2;
-
-        // etcd counts partly empty pages as in use, but a defragmentation fills them.
-        let packed = space.and_then(|space| space.packed_bytes).unwrap_or(size);
-        Self {
-            has_alarm: report.alarms.contains("NOSPACE"),
-            size,
-            free: database.free_bytes,
-            reclaimable: database.free_bytes.max(size.saturating_sub(packed)),
-            live,
-            history,
-            quota: database.quota_bytes,
-            quota_percent: database.quota_percent(),
-            hot_key: space.and_then(|space| space.keys.iter().find(is_hot)),
-            revision: space.map(|Space { revision, .. }| *revision),
-        }
-    }
-
-    /// Returns the first of these problems that applies, with its evidence:
-    ///
-    /// 1. The NOSPACE alarm is active.
-    /// 2. The database is close to its quota.
-    /// 3. Most of the database is free pages.
-    /// 4. The history is much larger than the live data, or one key has much of it.
-    fn problem(&self) -> Option<(Kind, Vec<String>)> {
-        if self.has_alarm {
-            let evidence = "The NOSPACE alarm blocks all puts.".to_owned();
-            return Some((Kind::Nospace, vec![evidence]));
-        }
-        if let Some(percent @ QUOTA_PERCENT_MAX..) = self.quota_percent {
-            let evidence = format!("The database takes {percent}% of its quota.");
-            return Some((Kind::Quota, vec![evidence]));
-        }
-
-        let waste_min = WASTE_BYTES_MIN.min(self.quota.unwrap_or(u64::MAX) / 4);
-        let is_mostly_free = self.free > self.size / 2;
-        if is_mostly_free && self.free >= waste_min {
-            return Some((Kind::Fragmentation, Vec::new()));
-        }
-
-        let is_mostly_history = self.history >= waste_min.max(3 * self.live);
-        let is_large = |key: &Row| key.history_bytes >= KEY_HISTORY_BYTES_MIN;
-        if is_mostly_history || self.hot_key.is_some_and(is_large) {
-            return Some((Kind::History, Vec::new()));
-        }
-        None
-    }
-
-    /// Returns the advice and the next command, and adds the reason for them to `evidence`. The
-    /// first remedy that applies is chosen, so that those that discard data come last:
-    ///
-    /// 1. If there is only much history, find its writer.
-    /// 2. If unused pages are a third of the database, or most of what can be freed, defragment.
-    /// 3. If the database is well below its quota, clear the alarm that is left over.
-    /// 4. If discarding the history would free enough, compact.
-    /// 5. Otherwise, raise the quota or delete keys.
-    fn remedy(&self, kind: Kind, evidence: &mut Vec<String>) -> (&'static str, String) {
-        let owned = |(advice, command): Remedy<'_>| (advice, command.to_owned());
-
-        // This kind means that the database is not near its quota, so nothing is urgent. The
-        // history may be the only copy of keys that were deleted by mistake, so propose no
-        // compaction.
-        if kind == Kind::History {
-            self.describe_history(evidence);
-            return owned(FIND_WRITER);
-        }
-
-        // More than a third of the live data is more than a quarter of the whole. With 1,500 MB
-        // live and over 500 MB to free, a full database drops below 75% of its quota, and keeps all
-        // keys.
-        let can_free_enough = self.history + self.reclaimable > self.live / 3;
-        let can_compact = self.revision.is_some() && can_free_enough;
-        let has_little_history = self.history < self.reclaimable / 4;
-        if self.reclaimable > self.size / 3 || (can_compact && has_little_history) {
-            evidence.push(format!(
-                "Free and partly empty pages waste {} of {}.",
-                bytes(self.reclaimable),
-                bytes(self.size)
-            ));
-            return owned(DEFRAGMENT);
-        }
-
-        if let Some(..ROOM_PERCENT_MAX) = self.quota_percent {
-            evidence.push("The database is well below its quota now.".to_owned());
-            return owned(DISARM);
-        }
-
-        if can_free_enough && let Some(revision) = self.revision {
-            self.describe_history(evidence);
-            let save = save_snapshot!();
-            return (
-                "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
-                format!("{save} && kvtool compact --revision {revision} && kvtool defrag"),
-            );
-        }
-
-        let in_use = self.size - self.reclaimable;
-        evidence.push(format!("{} are in use.", bytes(in_use)));
-        owned(RAISE_QUOTA)
-    }
-
-    fn describe_history(&self, evidence: &mut Vec<String>) {
-        evidence.push(format!(
-            "History takes {}, and live data {}.",
-            bytes(self.history),
-            bytes(self.live)
-        ));
-        if let Some(key) = self.hot_key {
-            evidence.push(format!("Most of it is old versions of {}.", key.name));
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::Database;
-    use super::super::measures::Latency;
+    use super::super::measures::{Descriptors, Distance, Latency, Link, Period};
     use super::super::members::{Member, State};
+    use super::super::space::{Leases, Space};
     use super::*;
     use crate::client::foundationdb;
     use crate::client::survey::Role;
@@ -329,20 +174,51 @@ mod tests {
         member
     }
 
+    /// Returns a latency with this median during the interval, and this percentile since the start.
     fn took(p50_ms: f64, p99_ms: Option<f64>) -> Option<Latency> {
         Some(Latency {
-            period: "",
+            period: Period::Interval,
             p50_ms,
             p99_ms,
+            recent_p99_ms: None,
         })
     }
 
+    /// Connects all members, and lets the others have lost the first one `losses` times.
+    fn connect(all: &mut [Member], losses: u64) {
+        for member in all {
+            for id in (0..3).filter(|id| member.id != Some(*id)) {
+                let link = Link {
+                    is_connected: true,
+                    losses: if id == 0 { losses } else { 0 },
+                };
+                member.measures.peers.insert(id, link);
+            }
+        }
+    }
+
     #[test]
-    fn causes_need_evidence_and_hide_only_their_own_symptoms() {
+    fn causes_need_evidence_and_hide_no_symptom() {
         type Fact = fn(&mut [Member]);
         let slow_reads: Fact = |all| all[0].probes.reads.ms = vec![200.0];
         let hung_reads: Fact = |all| all[0].probes.reads.failures = vec![String::new()];
-        let far: Fact = |all| all[0].measures.round_trip = took(80.0, None);
+        let slow_link: Fact = |all| all[0].measures.round_trip = took(80.0, None);
+        let far: Fact = |all| {
+            all[0].measures.round_trip = took(80.0, None);
+            all[0].measures.distance = Distance {
+                nearest_ms: 80.0,
+                farthest_ms: 80.0,
+            };
+        };
+        let elections: Fact = |all| all[0].measures.leader_changes = Some(25);
+        let recovered_disk: Fact = |all| all[0].measures.sync = took(1.0, Some(900.0));
+        let slow_leader: Fact = |all| all[2].measures.sync = took(15.0, None);
+        let just_started: Fact = |all| all[0].measures.uptime_seconds = Some(20);
+        let often_lost: Fact = |all| connect(all, 9);
+        let cut: Fact = |all| {
+            connect(all, 0);
+            all[0].measures.peers.insert(1, Link::default());
+        };
         let lists: Fact = |all| {
             all[0].measures.recent.ranges = 9.0;
             all[0].measures.recent.range_bytes = 1e9;
@@ -375,34 +251,61 @@ mod tests {
                 &[|all| all[0].measures.recent.reports_slow_disk = true],
                 "slow-disk",
             ),
+            (&[recovered_disk], ""),
+            (&[recovered_disk, slow_reads], "slow-disk slow-reads"),
+            (&[recovered_disk, elections], "slow-disk elections"),
             (
-                &[slow_reads, |all| {
-                    all[0].measures.sync = took(1.0, Some(900.0))
-                }],
+                &[|all| all[0].measures.commit = took(500.0, None)],
                 "slow-disk",
             ),
             (
                 &[slow_reads, |all| all[1].measures.sync = took(50.0, None)],
                 "slow-disk slow-reads",
             ),
+            (&[slow_leader, slow_reads], "slow-disk slow-reads"),
+            (&[slow_leader, hung_reads], "slow-disk failing-requests"),
             (
-                &[slow_reads, |all| all[2].measures.sync = took(50.0, None)],
-                "slow-disk",
+                &[slow_leader, |all| all[2].lag_revisions = Some(1)],
+                "slow-disk lag",
             ),
             (
                 &[slow_reads, |all| all[1] = Member::default()],
                 "member-down slow-reads",
             ),
-            (&[far], ""),
-            (&[far, slow_reads], "slow-network"),
+            (&[slow_link], ""),
+            (&[slow_link, slow_reads], "slow-network slow-reads"),
+            (&[far, slow_reads], ""),
+            (&[far, slow_reads, elections], "slow-network elections"),
             (
                 &[far, slow_reads, |all| {
                     all[0].probes.pings.ms = vec![1.0, 200.0]
                 }],
                 "slow-reads",
             ),
+            (&[cut], "peer-unreachable"),
+            (&[cut, |all| all[1] = Member::default()], "member-down"),
+            (&[often_lost], ""),
+            (&[often_lost, just_started], "restarts"),
+            (&[|all| connect(all, 2), just_started], ""),
+            (
+                &[|all| all[0].measures.recent.slow_watchers = 1],
+                "slow-watchers",
+            ),
+            (
+                &[|all| {
+                    all[0].measures.descriptors = Some(Descriptors {
+                        open: 88,
+                        limit: 100,
+                    })
+                }],
+                "descriptors",
+            ),
+            (
+                &[|all| all[0].errors.push("etcdserver: no leader".to_owned())],
+                "member-error",
+            ),
             (&[lists], ""),
-            (&[lists, slow_reads], "expensive-lists"),
+            (&[lists, slow_reads], "expensive-lists slow-reads"),
             (&[leads], "two-leaders"),
             (&[leads, hung_reads], "failing-requests"),
             (&[leaderless], "no-quorum"),
@@ -469,6 +372,41 @@ mod tests {
             let found = next(&filled(mebibytes, &[]));
             assert!(found.starts_with(expected), "{mebibytes:?}: {found}");
         }
+    }
+
+    #[test]
+    fn nothing_is_said_about_keys_that_were_not_read() {
+        let mut report = filled([2000, 0, 0], &["NOSPACE"]);
+        report.space = None;
+        assert!(next(&report).ends_with("--dry-run"));
+    }
+
+    #[test]
+    fn leases_are_neither_history_nor_free_pages() {
+        let mut report = filled([1, 1, 0], &["NOSPACE"]);
+        report.database.as_mut().unwrap().size_bytes = 2 << 30;
+        report.space.as_mut().unwrap().leases = Leases {
+            count: 40_000_000,
+            bytes: 1900 << 20,
+        };
+        assert_eq!(next(&report), "nospace: kvtool top");
+    }
+
+    #[test]
+    fn full_disk_costs_no_history() {
+        let mut report = filled([1, 1, 0], &["NOSPACE"]);
+        report.database.as_mut().unwrap().quota_bytes = Some(2 << 20);
+        report.members.push(member(0, Role::Leader));
+        report.members[0].measures.disk_available_bytes = Some(0);
+        assert_eq!(next(&report), "nospace: kvtool doctor");
+    }
+
+    #[test]
+    fn failed_defragmentation_is_not_simply_advised_again() {
+        let mut report = filled([1000, 10, 800], &[]);
+        report.members.push(member(0, Role::Leader));
+        report.members[0].measures.has_failed_to_defragment = true;
+        assert!(judge(&report)[0].advice.contains("make room"));
     }
 
     #[test]

@@ -1,37 +1,21 @@
 //! Turns the facts about the members into findings.
 //!
 //! A *symptom* is what clients notice, such as slow or failing requests. A *cause* is a fault that
-//! the facts prove, such as a slow disk. One slow disk on the leader gives every member symptoms,
-//! and listing them all would hide the disk. So a symptom is reported only if no cause explains it.
-//! An *absence* is a member that is down or has no leader. The *interval* is the time between the
-//! two readings of a member's metrics.
+//! the facts prove, such as a slow disk. A cause never replaces a symptom, because nothing shows
+//! that it is the only fault. A *risk* harms nobody yet, such as a lost connection between two
+//! followers. Each of the three has a module. This one judges the cluster as a whole, and *absences*,
+//! which are members that are down or have no leader.
 
-use super::Report;
 use super::agreement::Difference;
-use super::findings::{Finding, Kind, Remedy, finding};
-use super::measures::Latency;
-use super::members::{Member, State};
-use super::probe::Requests;
+use super::findings::{Finding, Kind, READ_LOG, Remedy, STATUS, TOP, finding};
+use super::members::{LEADERLESS, Member, State};
+use super::{Report, causes, risks, symptoms};
 use crate::advice::save_snapshot;
-use crate::client::survey::Role;
 use crate::error::Error;
-use crate::output::{bytes, time};
 
-const SYNC_P50_MS_MAX: f64 = 10.0;
-/// etcd's default heartbeat interval.
-const HEARTBEAT_MS: f64 = 100.0;
 /// A rolling restart or defragmentation can cause this many.
 const LEADER_CHANGES_MAX: u64 = 3;
-/// Failed or slow requests of other clients are outliers if there are fewer than this.
-const REQUESTS_MIN: f64 = 3.0;
-/// Lists are expensive if a member sends more than this for each range, and also more than
-/// `LIST_RATE_MIN` bytes per second.
-const LIST_BYTES_MIN: f64 = 65_536.0;
-const LIST_RATE_MIN: f64 = 8e6;
-const LEADERLESS: State = State::Up(Role::Leaderless);
 
-const STATUS: &str = "kvtool status --cluster";
-const TOP: &str = "kvtool top";
 const RESTORE_QUORUM: Remedy<'_> = (
     "Start or reconnect the members. If they are lost, save a survivor's data.",
     save_snapshot!(),
@@ -48,116 +32,67 @@ const START: Remedy<'_> = (
     "Start the member, or check the network if it runs. Replace it only if its data is lost.",
     "kvtool member list",
 );
-const READ_LOG: Remedy<'_> = (
-    "Read the member's log, and check its connections to its peers.",
-    STATUS,
-);
-const FASTER_DISK: Remedy<'_> = (
-    "Give the member a faster disk, or move other writers off its disk.",
-    TOP,
-);
-const FASTER_LINK: Remedy<'_> = (
-    "Check the member's network, or move it closer to its peers.",
-    TOP,
-);
-const FIND_LOAD: Remedy<'_> = (
-    "The cause is unknown. Read the member's log, and check its CPU time, disk, network and load.",
-    TOP,
+const REJOIN: Remedy<'_> = (
+    "If that is the member's address, copy its data directory and replace it. Otherwise add its address to --endpoints.",
+    "kvtool member list",
 );
 const COMPARE: Remedy<'_> = (
     "Find the member whose data differs. Copy its data directory before you replace it.",
     "kvtool check",
 );
 const FOLLOW_ADVICE: Remedy<'_> = ("Correct what the member reports.", STATUS);
-const ASK_FOUNDATIONDB: Remedy<'_> = (
-    "Run `status details` in fdbcli. The servers recover by themselves when FoundationDB does.",
-    "kvtool status",
-);
-const FREE_FOUNDATIONDB: Remedy<'_> = (
-    "Give FoundationDB more disk space or storage memory. Or save a snapshot, delete the keys that you \
-     do not need, and discard the history. Puts resume by themselves.",
-    "kvtool compact --keep-last 1",
-);
-const FIND_READER: Remedy<'_> = (
-    "Find the client in the server's log or in an audit log, and make it watch or read in pages.",
-    TOP,
-);
-const WAIT: Remedy<'_> = (
-    "Wait until it has finished, and do not stop another member.",
-    STATUS,
-);
 
 /// Returns the findings about the cluster as a whole, and about each member.
 ///
-/// - A cause, such as a slow disk, is always reported. So is what a member says about itself.
-/// - A member without a cause gets at most one more finding: its absence or its worst symptom.
-/// - That symptom is left out if a CORRUPT alarm or a cause on other members explains it.
-/// - Without a quorum, absences, symptoms and elections are left out.
+/// Without a quorum, every member is absent or fails its requests. The finding about the quorum
+/// then lists the members instead.
 pub fn judge(report: &Report) -> Vec<Finding> {
     let members = &report.members;
-    let mut findings = Vec::from_iter(lost_quorum(members));
-    let has_quorum = findings.is_empty();
-    findings.extend(two_leaders(members).or_else(|| report.difference.as_ref().map(divergence)));
+    let lost_quorum = lost_quorum(members);
+    let has_quorum = lost_quorum.is_none();
+    let elections = if has_quorum { elections(members) } else { None };
 
-    let is_corrupt = report.alarms.contains("CORRUPT");
-    if is_corrupt {
+    let mut causes = causes::find(members, elections.is_some());
+    if report.alarms.contains("CORRUPT") {
         let evidence =
             "The CORRUPT alarm is active. A switch to a standby also sets it on purpose.";
-        findings.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
+        causes.push(finding(Kind::Corrupt, evidence.to_owned(), COMPARE));
     }
 
-    let all_pings_are_steady = members.iter().all(has_steady_pings);
-    let causes = Vec::from_iter(
-        members
-            .iter()
-            .map(|member| causes(member, all_pings_are_steady)),
-    );
-    let explains_all = is_corrupt || delays_all_requests(members, &causes);
-    let is_explained = |symptom: &Finding| {
-        // The revisions of members that differ say nothing about their lag.
-        explains_all || (symptom.kind == Kind::Lag && report.difference.is_some())
-    };
-    for (member, causes) in members.iter().zip(causes) {
-        if has_quorum && causes.is_empty() {
-            let symptom = symptom(member).filter(|symptom| !is_explained(symptom));
+    let mut findings = separate_histories(report);
+    let has_one_history = findings.is_empty();
+    if has_quorum {
+        for member in members {
+            // The revisions of members with separate histories say nothing about their lag.
+            let symptom = symptoms::worst(member)
+                .filter(|symptom| has_one_history || symptom.kind != Kind::Lag);
             findings.extend(absence(member).or(symptom));
         }
-        findings.extend(causes);
-        findings.extend(reports(member));
+    }
+    if has_one_history {
+        findings.extend(risks::lost_connections(members));
     }
 
-    if has_quorum {
-        findings.extend(elections(members));
-    }
+    findings.extend(members.iter().flat_map(reports));
+    findings.extend(risks::of_members(members));
+    findings.extend(causes);
+    findings.extend(lost_quorum);
+    findings.extend(elections);
     findings
 }
 
-/// Returns whether a member has responded to all pings in about the same time. A member that lacks
-/// CPU time lengthens the round trips as a slow network does, but it also delays some pings.
-fn has_steady_pings(member: &Member) -> bool {
-    let pings = &member.probes.pings;
-    let upper_quartile = pings.ms.get(pings.ms.len() * 3 / 4);
-    pings.failures.is_empty()
-        && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
-}
-
-/// Returns whether the members that have `causes` delay the requests on the others too. All
-/// requests wait for a quorum and for the leader.
-fn delays_all_requests(members: &[Member], causes: &[Vec<Finding>]) -> bool {
-    let mut with_cause = Vec::new();
-    for (member, causes) in members.iter().zip(causes) {
-        if !causes.is_empty() {
-            with_cause.push(member);
-        }
+/// Returns the signs that the members lead separate clusters, or else that their data differs.
+fn separate_histories(report: &Report) -> Vec<Finding> {
+    let mut findings = Vec::from_iter(two_leaders(&report.members));
+    for split in &report.splits {
+        let evidence = format!("{split}.");
+        findings.push(finding(Kind::TwoLeaders, evidence, STOP_ONE_SIDE));
     }
-    // With two of three members affected, or two of four, the others cannot form a quorum alone.
-    let affects_every_quorum = 2 * with_cause.len() >= members.len();
 
-    // If several members claim to lead, the affected one may have been replaced without noticing,
-    // and then no request waits for it.
-    let leaders = members.iter().filter(|member| member.kept_leading).count();
-    let affects_leader = leaders == 1 && with_cause.iter().any(|member| member.kept_leading);
-    affects_every_quorum || affects_leader
+    if findings.is_empty() {
+        findings.extend(report.difference.as_ref().map(divergence));
+    }
+    findings
 }
 
 /// Returns a finding if some members respond, but none has a leader. Servers on FoundationDB need
@@ -219,6 +154,14 @@ fn absence(member: &Member) -> Option<Finding> {
     let name = &member.name;
     let errors = member.errors.join("; ");
     let (kind, evidence, remedy) = match member.state {
+        State::Unreachable if member.is_displaced => (
+            Kind::MemberDown,
+            format!(
+                "is missing, and another server responds at {}: it may have formed its own cluster",
+                member.endpoint
+            ),
+            REJOIN,
+        ),
         State::Unreachable => (
             Kind::MemberDown,
             format!("is down or out of reach: {errors}"),
@@ -229,7 +172,8 @@ fn absence(member: &Member) -> Option<Finding> {
             format!("accepts connections, but reports no status: {errors}"),
             READ_LOG,
         ),
-        LEADERLESS => (
+        // On FoundationDB, the finding about that store already says that there is no leader.
+        LEADERLESS if member.probes.foundationdb.is_none() => (
             Kind::MemberCutOff,
             "has no leader, although other members have one".to_owned(),
             READ_LOG,
@@ -244,7 +188,9 @@ fn reports(member: &Member) -> Vec<Finding> {
     let name = &member.name;
     let mut findings = Vec::new();
     for error in &member.errors {
-        if matches!(member.state, State::Up(_)) && *error != Error::NoLeader.to_string() {
+        // A status has its errors only as texts. This one repeats what the state already says.
+        let is_repetition = member.state == LEADERLESS && *error == Error::NoLeader.to_string();
+        if matches!(member.state, State::Up(_)) && !is_repetition {
             let evidence = format!("{name} reports: {error}.");
             findings.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));
         }
@@ -255,220 +201,6 @@ fn reports(member: &Member) -> Vec<Finding> {
         findings.push(finding(Kind::MemberWarning, evidence, FOLLOW_ADVICE));
     }
     findings
-}
-
-/// Returns the causes of slowness or failures for which a member shows evidence. The network is
-/// blamed only if `all_pings_are_steady`, because a lack of CPU time looks the same otherwise.
-fn causes(member: &Member, all_pings_are_steady: bool) -> Vec<Finding> {
-    let mut findings = Vec::from_iter(foundationdb_problem(member));
-    findings.extend(disk_problem(member));
-    if all_pings_are_steady {
-        findings.extend(slow_network(member));
-    }
-    findings.extend(expensive_lists(member));
-    findings
-}
-
-fn foundationdb_problem(member: &Member) -> Option<Finding> {
-    let store = member.probes.foundationdb.as_ref()?;
-    let problem = store.problem(member.state == LEADERLESS)?;
-    let evidence = format!("{} reports that {problem}.", member.name);
-    let remedy = if store.lacks_space() {
-        FREE_FOUNDATIONDB
-    } else {
-        ASK_FOUNDATIONDB
-    };
-    Some(finding(Kind::FoundationDb, evidence, remedy))
-}
-
-/// Returns the first that applies: a defragmentation, a stalled disk, slow syncs, or the member's
-/// own report of a slow disk.
-fn disk_problem(member: &Member) -> Option<Finding> {
-    let Member { name, measures, .. } = member;
-    let recent = &measures.recent;
-    if recent.is_defragmenting {
-        let evidence = format!("{name} serves no requests while it defragments.");
-        return Some(finding(Kind::Defragmenting, evidence, WAIT));
-    }
-
-    let evidence = if member.has_stalled() {
-        format!(
-            "The disk of {name} has stalled: its log has work, but no sync has ended in {:.0} s.",
-            recent.seconds
-        )
-    } else if let Some(slow) = excess(measures.sync, SYNC_P50_MS_MAX) {
-        format!("The syncs of {name} took {slow}.")
-    } else if recent.reports_slow_disk {
-        format!("{name} reports a slow or stalled disk.")
-    } else {
-        return None;
-    };
-    Some(finding(Kind::SlowDisk, evidence, FASTER_DISK))
-}
-
-/// The histogram of round trips may be old. Each linearizable read takes a round trip too, so the
-/// network is blamed only if even the fastest read was slow.
-fn slow_network(member: &Member) -> Option<Finding> {
-    let evidence = slow_round_trips(member)?;
-    let fastest_read_ms = *member.probes.reads.ms.first()?;
-    let is_still_slow = fastest_read_ms > HEARTBEAT_MS / 4.0;
-    is_still_slow.then(|| finding(Kind::SlowNetwork, evidence, FASTER_LINK))
-}
-
-/// Lists are blamed only if the member has a symptom, and sends much data to other clients.
-fn expensive_lists(member: &Member) -> Option<Finding> {
-    let symptom = symptom(member)?;
-
-    let recent = &member.measures.recent;
-    let has_other_readers = recent.ranges > member.probes.reads.ms.len() as f64;
-    let bytes_min = (LIST_RATE_MIN * recent.seconds).max(LIST_BYTES_MIN * recent.ranges);
-    let is_expensive = has_other_readers && recent.range_bytes > bytes_min;
-    if !is_expensive {
-        return None;
-    }
-
-    let evidence = format!(
-        "{} It sent {} for {} ranges in {:.1} s.",
-        symptom.evidence.join(" "),
-        bytes(recent.range_bytes as u64),
-        recent.ranges,
-        recent.seconds
-    );
-    Some(finding(Kind::ExpensiveLists, evidence, FIND_READER))
-}
-
-/// Returns the worst symptom of a member. The checks are in order of severity.
-fn symptom(member: &Member) -> Option<Finding> {
-    failing_requests(member)
-        .or_else(|| not_ready(member))
-        .or_else(|| lag(member))
-        .or_else(|| slow_median(member))
-        .or_else(|| slow_applies(member))
-        .or_else(|| unexplained_round_trips(member))
-}
-
-/// Returns the requests that this command has sent, each with the kind of finding if they are slow,
-/// and their name in messages.
-fn own_requests(member: &Member) -> [(Kind, &'static str, &Requests); 2] {
-    let probes = &member.probes;
-    [
-        (Kind::SlowReads, "Linearizable reads", &probes.reads),
-        (Kind::SlowRequests, "Writes to the log", &probes.writes),
-    ]
-}
-
-/// One failure of this command's own requests counts. Of all clients' requests, one in twenty must
-/// have failed.
-fn failing_requests(member: &Member) -> Option<Finding> {
-    let name = &member.name;
-    for (_, what, requests) in own_requests(member) {
-        if let Some(error) = requests.failures.last() {
-            let evidence = format!("{what} on {name} have failed: {error}.");
-            return Some(finding(Kind::FailingRequests, evidence, FIND_LOAD));
-        }
-    }
-
-    let recent = &member.measures.recent;
-    if recent.failed_requests >= REQUESTS_MIN.max(recent.requests / 20.0) {
-        let evidence = format!(
-            "{} of {} requests on {name} have failed.",
-            recent.failed_requests, recent.requests
-        );
-        return Some(finding(Kind::FailingRequests, evidence, FIND_LOAD));
-    }
-    None
-}
-
-fn not_ready(member: &Member) -> Option<Finding> {
-    let checks = member.probes.unready.as_ref()?;
-    let evidence = format!("{} fails /readyz: {checks}.", member.name);
-    Some(finding(Kind::NotReady, evidence, READ_LOG))
-}
-
-fn lag(member: &Member) -> Option<Finding> {
-    let lag = member.lag_revisions.filter(|lag| *lag > 0)?;
-    let name = &member.name;
-    let evidence = format!("{name} lacks {lag} revisions that are older than the interval.");
-    Some(finding(Kind::Lag, evidence, FIND_LOAD))
-}
-
-/// Returns a finding for the first kind of request whose median exceeds a heartbeat interval. This
-/// command's own requests come before those of other clients.
-fn slow_median(member: &Member) -> Option<Finding> {
-    let mut medians = Vec::new();
-    for (kind, what, requests) in own_requests(member) {
-        if let Some(ms) = requests.ms.get(requests.ms.len() / 2) {
-            medians.push((kind, what.to_owned(), *ms));
-        }
-    }
-    if let Some((method, ms)) = member.measures.recent.slowest {
-        medians.push((Kind::SlowRequests, format!("{method} requests"), ms));
-    }
-
-    let (kind, what, ms) = medians.into_iter().find(|(_, _, ms)| *ms > HEARTBEAT_MS)?;
-    let evidence = format!(
-        "{what} on {} took {} (median).",
-        member.name,
-        time(ms * 1e3)
-    );
-    Some(finding(kind, evidence, FIND_LOAD))
-}
-
-/// Returns a finding if etcd has logged at least one slow request per second.
-fn slow_applies(member: &Member) -> Option<Finding> {
-    let recent = &member.measures.recent;
-    if recent.slow_applies >= REQUESTS_MIN.max(recent.seconds) {
-        let evidence = format!(
-            "{} has logged that {} requests took too long.",
-            member.name, recent.slow_applies
-        );
-        return Some(finding(Kind::SlowRequests, evidence, FIND_LOAD));
-    }
-    None
-}
-
-/// Reports slow round trips as a symptom, without blaming the network.
-fn unexplained_round_trips(member: &Member) -> Option<Finding> {
-    // A median may rest on the first few round trips of a member that was busy starting. It counts
-    // only if there are enough of them for a 99th percentile, or if reads are slow now.
-    let has_many_samples = member.measures.round_trip?.p99_ms.is_some();
-    let has_slow_reads = member.read_ms.is_some_and(|ms| ms > HEARTBEAT_MS / 4.0);
-    if !has_many_samples && !has_slow_reads {
-        return None;
-    }
-    Some(finding(
-        Kind::SlowRequests,
-        slow_round_trips(member)?,
-        FIND_LOAD,
-    ))
-}
-
-fn slow_round_trips(member: &Member) -> Option<String> {
-    let slow = excess(member.measures.round_trip, HEARTBEAT_MS / 2.0)?;
-    Some(format!(
-        "The round trips from {} to its nearest peer took {slow}.",
-        member.name
-    ))
-}
-
-/// Describes a latency whose median is above `limit_ms`, or its 99th percentile above ten times that.
-fn excess(latency: Option<Latency>, limit_ms: f64) -> Option<String> {
-    let latency = latency?;
-    let describe = |ms: f64, what: &str, period: &str, limit_ms: f64| {
-        format!("{} ({what} {period}, limit {limit_ms} ms)", time(ms * 1e3))
-    };
-    if latency.p50_ms > limit_ms {
-        return Some(describe(latency.p50_ms, "median", latency.period, limit_ms));
-    }
-
-    let limit_ms = 10.0 * limit_ms;
-    let p99_ms = latency.p99_ms.filter(|ms| *ms > limit_ms)?;
-    Some(describe(
-        p99_ms,
-        "99th percentile",
-        "since its start",
-        limit_ms,
-    ))
 }
 
 /// Returns a finding for the first member that has seen more than one leader change per hour and

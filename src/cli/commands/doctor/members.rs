@@ -4,7 +4,7 @@
 //! `--interval`, and is sampled again. Together, these make an `Observation`, which becomes a
 //! `Member` of the report. This module only records facts. `health` draws the conclusions.
 
-use super::measures::{Measures, active_peers, now};
+use super::measures::{HEARTBEAT_MS, Measures, active_peers, now};
 use super::probe::{Probes, Sample, is_denial, role};
 use super::{Database, DoctorArgs, Report, agreement};
 use crate::api::tls;
@@ -13,6 +13,7 @@ use crate::cli::commands::top::metrics_endpoints;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
+use crate::client::split::{self, Split};
 use crate::client::survey::{Problem, Reached, Role, Survey, Target};
 use crate::client::{Client, Dialer, ServerKind};
 use crate::error::UsageError;
@@ -30,6 +31,7 @@ use tokio::time::timeout;
 
 /// etcd's default quota, which the status of kvtool also has if there is no quota.
 const DEFAULT_QUOTA_BYTES: u64 = 2 << 30;
+pub(crate) const LEADERLESS: State = State::Up(Role::Leaderless);
 
 #[derive(Default, Serialize)]
 pub struct Member {
@@ -51,6 +53,9 @@ pub struct Member {
     /// Whether it has led at the start and at the end of the interval.
     #[serde(skip)]
     pub kept_leading: bool,
+    /// Whether another server responds at the URL that it advertises.
+    #[serde(skip)]
+    pub is_displaced: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Serialize)]
@@ -92,7 +97,9 @@ pub async fn observe(
     let survey = discover(dialer, &dialer.connect().await?).await;
     let mut targets = survey.targets(dialer, urls);
 
-    let observations = observe_targets(server, &mut targets, args.interval).await?;
+    let first = sample_all(dialer, &mut targets).await;
+    report.splits = find_splits(&first).await?;
+    let observations = observe_targets(server, &mut targets, first, args.interval).await;
     let mut readers = add_members(observations, &survey, dialer, report);
     report.members.sort_by(|a, b| a.name.cmp(&b.name));
     add_own_certificates(&server.args, report);
@@ -101,7 +108,8 @@ pub async fn observe(
     // nothing to compare.
     readers.usable.dedup_by_key(|(_, server)| server.id);
     let has_own_data = |member: &Member| member.probes.foundationdb.is_none();
-    if readers.usable.len() > 1 && report.members.iter().all(has_own_data) {
+    let is_one_cluster = report.splits.is_empty();
+    if is_one_cluster && readers.usable.len() > 1 && report.members.iter().all(has_own_data) {
         let hash_time = (!args.no_keys).then_some(server.args.command_timeout);
         agreement::compare(&readers.usable, hash_time, report).await;
     }
@@ -142,20 +150,29 @@ impl Readers {
     }
 }
 
-/// Samples all targets, sends requests to them for `interval`, and samples them again.
+/// Returns the servers that only seem to be one cluster. Fails if they do not even seem to.
+async fn find_splits(samples: &[Sample]) -> Result<Vec<Split>> {
+    let servers = Vec::from_iter(samples.iter().flat_map(|sample| &sample.server).cloned());
+    let splits = split::find(&servers).await;
+
+    let clusters = BTreeSet::from_iter(servers.iter().map(|server| server.id.cluster));
+    ensure!(
+        clusters.len() < 2 || !splits.is_empty(),
+        UsageError::new(
+            "the endpoints belong to separate clusters: give those of one, or compare the \
+             --initial-cluster of their members if they were meant to be one"
+        )
+    );
+    Ok(splits)
+}
+
+/// Sends requests to the targets for `interval`, after their `first` samples, and samples them again.
 async fn observe_targets<'a>(
     server: &Server,
     targets: &'a mut [Target],
+    first: Vec<Sample>,
     interval: Duration,
-) -> Result<Vec<Observation<'a>>> {
-    let first = sample_all(&server.dialer, targets).await;
-    let reached = first.iter().flat_map(|sample| &sample.server);
-    let clusters = BTreeSet::from_iter(reached.map(|server| server.id.cluster));
-    ensure!(
-        clusters.len() < 2,
-        UsageError::new("--endpoints has members of separate clusters: give those of one")
-    );
-
+) -> Vec<Observation<'a>> {
     let send = |(target, first)| Probes::send(target, first, interval);
     let probes = join_all(targets.iter().zip(&first).map(send)).await;
 
@@ -179,7 +196,7 @@ async fn observe_targets<'a>(
             certificate_expiry: expiry,
         });
     }
-    Ok(observations)
+    observations
 }
 
 async fn sample_all(dialer: &Dialer, targets: &mut [Target]) -> Vec<Sample> {
@@ -312,6 +329,15 @@ impl Member {
             && (self.state == State::Unresponsive || !self.probes.writes.failures.is_empty())
     }
 
+    /// Returns whether it has responded to all pings in about the same time. A member that lacks
+    /// CPU time lengthens the round trips as a slow network does, but it also delays some pings.
+    pub fn has_steady_pings(&self) -> bool {
+        let pings = &self.probes.pings;
+        let upper_quartile = pings.ms.get(pings.ms.len() * 3 / 4);
+        pings.failures.is_empty()
+            && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
+    }
+
     /// Adds what the samples show to this member and to the report.
     fn add_samples(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
         self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
@@ -323,7 +349,11 @@ impl Member {
                 self.add_errors_and_alarms(server, report);
                 report.add_database(self, server, last.metrics.as_ref());
             }
-            Err(error) => self.errors.push(error_message(error)),
+            Err(error) => {
+                let problem = error.downcast_ref::<Problem>();
+                self.is_displaced = matches!(problem, Some(Problem::OtherServer(_)));
+                self.errors.push(error_message(error));
+            }
         }
     }
 
@@ -343,14 +373,22 @@ impl Member {
 
     fn add_measures(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
         let name = &self.name;
-        let (Some(before), Some(all)) = (&first.metrics, &last.metrics) else {
+        let Some(all) = &last.metrics else {
             if last.server.is_ok() {
                 report.not_checked.push(format!(
-                    "the syncs, round trips, elections and load of {name}: see --metrics-urls"
+                    "the syncs, peers, elections and load of {name}: see --metrics-urls"
                 ));
             }
             return;
         };
+
+        // A member in a crash loop may have been down at first, and its totals still show that.
+        let before = first.metrics.as_ref().unwrap_or(all);
+        if first.metrics.is_none() {
+            report.not_checked.push(format!(
+                "the load of {name}, which served no metrics at the start of the interval"
+            ));
+        }
         self.measures = Measures::new(before, all, last.at - first.at);
 
         let expiry = all

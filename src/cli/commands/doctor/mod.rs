@@ -1,23 +1,30 @@
 //! `kvtool doctor`: says why a cluster is full or slow.
 //!
 //! `members` observes a running cluster with `probe`, `measures` and `agreement`, and `space` reads
-//! what fills a database. `findings` and `health` judge those facts, and `text` draws the report.
+//! what fills a database. `findings` judges those facts: the space with `usage`, and the members
+//! with `health`, which combines `causes`, `symptoms` and `risks`. `text` draws the report.
 
 mod agreement;
+mod causes;
 mod findings;
 mod health;
 mod measures;
 mod members;
 mod probe;
+mod risks;
 mod space;
+mod symptoms;
 mod text;
+mod usage;
 
 use super::top;
 use crate::client::ConnectError;
 use crate::client::errors::error_message;
+use crate::client::split::Split;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
 use crate::source::{HashCheck, Source, SourceArgs};
+use crate::upstream::snapshot::matches_hash;
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -27,10 +34,10 @@ use std::time::Duration;
 /// Find out why a cluster is full or slow
 ///
 /// Shows the live, history and free bytes, the resources and keys behind them, and who writes those.
-/// It reports slow and failing requests, members that are down or differ, alarms and expiring
-/// certificates. It names a disk, the network, expensive lists or FoundationDB as the cause only
-/// with evidence. Each finding has the next command. It changes nothing. The
-/// keys of a running etcd are read from a snapshot in TMPDIR.
+/// It reports slow and failing requests, members that are down, restart, differ or cannot reach each
+/// other, alarms and expiring certificates. It names a disk, the network, expensive lists or
+/// FoundationDB as the cause only with evidence. Each finding has the next command. It changes
+/// nothing. The keys of a running etcd are read from a snapshot in TMPDIR.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -88,6 +95,11 @@ struct Report {
     space: Option<space::Space>,
     #[serde(skip)]
     difference: Option<agreement::Difference>,
+    #[serde(skip)]
+    splits: Vec<Split>,
+    /// Whether the source is a snapshot that does not match the hash at its end.
+    #[serde(skip)]
+    fails_hash: bool,
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
@@ -119,7 +131,10 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     if let Source::Server(server) = &source {
         // This comes first, so that the reading of the keys does not affect the measurements.
         client = Box::pin(members::observe(server, &args, &mut report)).await?;
+        let doubts = report.members.iter().flat_map(causes::doubts);
+        report.not_checked.extend(doubts);
     } else if let Source::Snapshot(snapshot) = &source {
+        report.fails_hash = matches_hash(&snapshot.file, &|_| ())? == Some(false);
         let alarms = snapshot.reader.alarms()?;
         for member in &alarms {
             let name = member.alarm().as_str_name();

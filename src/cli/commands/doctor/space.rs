@@ -6,6 +6,7 @@
 //! manager that has changed it last.
 
 use super::DoctorArgs;
+use crate::bolt::Database;
 use crate::cli::commands::inspect::prefixes::{Naming, size};
 use crate::client::scan::KeyRange;
 use crate::client::{Client, ServerKind};
@@ -49,30 +50,64 @@ pub struct Space {
     /// For a snapshot, an estimate of its size after a defragmentation.
     #[serde(skip)]
     pub packed_bytes: Option<u64>,
+    /// The leases of a snapshot.
+    #[serde(skip)]
+    pub leases: Leases,
 }
 
-/// Fills pages as etcd's defragmentation does: to 90%, and with at least two versions each.
+#[derive(Clone, Copy, Default)]
+pub struct Leases {
+    pub count: u64,
+    /// The pages that they take after a defragmentation.
+    pub bytes: u64,
+}
+
+impl Leases {
+    fn read(database: &Database) -> Result<Self, Error> {
+        let mut count = 0;
+        let mut packing = Packing::default();
+        if let Some(bucket) = database.bucket("lease")? {
+            bucket.walk::<Error>(|id, record, _| {
+                count += 1;
+                packing.add(id.len() + record.len());
+                Ok(())
+            })?;
+        }
+        Ok(Self {
+            count,
+            bytes: packing.total_bytes(),
+        })
+    }
+}
+
+/// Fills pages as etcd's defragmentation does: to 90%, and with at least two records each.
 #[derive(Default)]
 struct Packing {
     bytes: u64,
     leaf_bytes: u64,
-    leaf_versions: usize,
+    leaf_records: usize,
 }
 
 impl Packing {
     const PAGE_BYTES: u64 = 4096;
-    /// The header of an element, and the revision that is its key.
-    const ELEMENT_BYTES: u64 = 33;
+    const RECORD_HEADER_BYTES: u64 = 16;
+    /// The size of the revision under which a version is stored.
+    const REVISION_BYTES: usize = 17;
 
-    fn add(&mut self, kv: &KeyValue) {
-        let size = prost::Message::encoded_len(kv) as u64 + Self::ELEMENT_BYTES;
-        if self.leaf_versions >= 2 && self.leaf_bytes + size > Self::PAGE_BYTES * 9 / 10 {
+    /// Adds a record whose key and value have this size together.
+    fn add(&mut self, record_bytes: usize) {
+        let size = record_bytes as u64 + Self::RECORD_HEADER_BYTES;
+        if self.leaf_records >= 2 && self.leaf_bytes + size > Self::PAGE_BYTES * 9 / 10 {
             self.bytes += self.leaf_bytes.next_multiple_of(Self::PAGE_BYTES);
             self.leaf_bytes = 0;
-            self.leaf_versions = 0;
+            self.leaf_records = 0;
         }
         self.leaf_bytes += size;
-        self.leaf_versions += 1;
+        self.leaf_records += 1;
+    }
+
+    fn total_bytes(&self) -> u64 {
+        self.bytes + self.leaf_bytes
     }
 }
 
@@ -237,7 +272,7 @@ impl Tally<'_> {
             let change = change?;
             let mut kv = change.kv;
             let main = change.at.main;
-            packing.add(&kv);
+            packing.add(Packing::REVISION_BYTES + prost::Message::encoded_len(&kv));
             // `add` recognizes a deletion by the version 0.
             kv.version = i64::from(!change.is_deletion);
             if last.is_none_or(|last| main <= last) && !kv.key.is_empty() {
@@ -249,7 +284,8 @@ impl Tally<'_> {
         })?;
 
         let mut space = self.finish(revision, reader.database.usage());
-        space.packed_bytes = Some(packing.bytes + packing.leaf_bytes);
+        space.leases = Leases::read(&reader.database)?;
+        space.packed_bytes = Some(packing.total_bytes() + space.leases.bytes);
         Ok(space)
     }
 
@@ -285,6 +321,7 @@ impl Tally<'_> {
             keys: largest(self.keys),
             page_bytes,
             packed_bytes: None,
+            leases: Leases::default(),
         }
     }
 }
