@@ -38,6 +38,10 @@ JSON and YAML fields:
 The exit code is 4 if a member is unhealthy or NOSPACE stays.")]
 pub(crate) struct DefragArgs {
     /// Show the plan, and change nothing
+    ///
+    /// It fails as the real run would if a member is unhealthy, the user lacks the root role, or
+    /// NOSPACE would certainly stay. An idle etcd may gain more than the plan shows, because it
+    /// counts the pages that a compaction has freed as in use until its next write.
     #[arg(long)]
     dry_run: bool,
     /// Skip members that would shrink by less than this or 1 MiB
@@ -94,6 +98,9 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         step.map_err(|obstacle| refusal(&obstacle.to_string()))
     };
     let mut step = next_step(&cluster, &[])?;
+    if args.dry_run && step.is_some() {
+        survey::check_permission(&dialer).await?;
+    }
     if !args.dry_run && cluster.alarms.is_empty() {
         // The first survey has shown that it is safe to begin, but its sizes may be out of date.
         // A server that rejects writes can still be defragmented.
@@ -141,7 +148,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     report.nospace = "none";
     if !cluster.alarms.is_empty() {
         report.nospace = "active";
-        if outcome.is_ok() && !args.dry_run {
+        if args.dry_run {
+            if let Some(reason) = cluster.certain_reason_to_keep_alarms() {
+                bail!(refusal(&format!("NOSPACE would stay, because {reason}")));
+            }
+        } else if outcome.is_ok() {
             outcome = clear_alarms(&dialer, cluster, size_at_alarm).await;
             report.nospace = if outcome.is_ok() { "cleared" } else { "active" };
         }

@@ -135,6 +135,22 @@ impl Cluster {
         healthy.find(|other| !other.is_leader).cloned()
     }
 
+    /// Returns why the NOSPACE alarms would stay even if a defragmentation freed everything. How much
+    /// it really frees is unknown during an alarm.
+    pub(super) fn certain_reason_to_keep_alarms(&self) -> Option<String> {
+        let mut best_case = self.clone();
+        for member in &mut best_case.members {
+            if member.problem.is_some() {
+                continue;
+            }
+            member.quota.get_or_insert(u64::MAX);
+            if !member.is_learner {
+                member.size = 0;
+            }
+        }
+        best_case.reason_to_keep_alarms()
+    }
+
     /// Returns why the NOSPACE alarms must stay, unless every member is known to have space.
     pub(super) fn reason_to_keep_alarms(&self) -> Option<String> {
         let manual_advice =

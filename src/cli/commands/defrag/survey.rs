@@ -5,11 +5,11 @@ use crate::cli::commands::{alarm, refusal};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{self, Reached, Role, Survey};
-use crate::client::{Client, Dialer, header};
+use crate::client::{Client, Dialer, header, is_denied};
 use crate::error::Error;
 use crate::error::retry::is_transient;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
-use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest};
+use crate::pb::etcdserverpb::{AuthUserListRequest, LeaseGrantRequest, LeaseRevokeRequest};
 use anyhow::{Context, Result, ensure};
 use futures_util::future::join_all;
 use std::collections::HashMap;
@@ -34,6 +34,19 @@ pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     client.lease.lease_revoke(revoke).await?;
     sleep(COMMIT_TIME).await;
     Ok(())
+}
+
+/// Fails if the user lacks the root role, which a defragmentation needs. Listing the users needs
+/// that role too, and changes nothing.
+pub(super) async fn check_permission(dialer: &Dialer) -> Result<()> {
+    let mut client = dialer.connect().await?;
+    let request = client.request(AuthUserListRequest {});
+    match client.auth.user_list(request).await {
+        Err(status) if is_denied(&status) => {
+            Err(status).context("a defragmentation needs the root role")
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Returns the state of the cluster, and a connection to each member that responds, by its ID.
