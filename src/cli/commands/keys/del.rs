@@ -99,6 +99,12 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         // A user may be allowed to delete keys but not to count them. The count is then taken as 0,
         // so the limit on the size of a delete does not apply.
         Err(status) if status.code() == Code::PermissionDenied && !args.dry_run => {
+            if !range.range_end.is_empty() && !args.force && args.rate.is_none() {
+                progress::warn(format_args!(
+                    "this user may not count the keys, so the limit of {AT_ONCE_KEYS_MAX} keys for \
+                     one delete is not checked: add --force to accept that"
+                ));
+            }
             Default::default()
         }
         counted => counted?,
