@@ -1,15 +1,16 @@
 //! `--all-tenants`: repeats a command for each instance of a server.
 
+pub(super) use super::each::Reported;
+
+use super::each::{Named, Repetition};
 use crate::client::endpoint::ClientArgs;
-use crate::client::errors::error_message;
 use crate::client::{Client, tenant};
-use crate::error::{Interrupted, UsageError};
-use crate::output::{OutputArgs, progress};
-use crate::upstream::tenants::{self, Manifest, some_of};
+use crate::error::UsageError;
+use crate::output::OutputArgs;
+use crate::upstream::tenants::{self, Manifest};
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
-use std::io::IsTerminal;
 
 #[derive(Debug, Clone, Copy, Args)]
 pub(super) struct AllTenantsArgs {
@@ -31,20 +32,9 @@ impl AllTenantsArgs {
     }
 }
 
-/// A report, and whether the command has nevertheless failed.
-pub(super) type Reported<R> = (R, Result<()>);
-
 #[derive(Serialize)]
 struct Reports<R> {
     tenants: Vec<Named<R>>,
-}
-
-#[derive(Serialize)]
-struct Named<R> {
-    name: String,
-    error: Option<String>,
-    #[serde(flatten)]
-    report: Option<R>,
 }
 
 /// Returns the instances of the server.
@@ -61,51 +51,15 @@ pub(super) async fn each<R: Serialize>(
     draw: impl Fn(&R) -> String,
     mut run: impl AsyncFnMut(&str) -> Result<Reported<R>>,
 ) -> Result<()> {
+    let mut repetition = Repetition::new(manifest.tenants.len());
     let mut tenants = Vec::new();
-    let mut failed = Vec::new();
-    let mut first_error = None;
-    for (index, name) in manifest.tenants.keys().enumerate() {
-        // A progress bar would collide with those of the instance's steps.
-        if std::io::stderr().is_terminal() {
-            let number = index + 1;
-            let count = manifest.tenants.len();
-            progress::note(format_args!("{number} of {count}: {}", some_of(&[name])));
-        }
-
+    for name in manifest.tenants.keys() {
         tenant::select(Some(name));
-        let (report, outcome) = match progress::about(name, run(name)).await {
-            Ok((report, outcome)) => (Some(report), outcome),
-            Err(error) if error.is::<Interrupted>() => return Err(error),
-            Err(error) => (None, Err(error)),
-        };
-
-        let error = outcome.as_ref().err().map(error_message);
-        if error.is_some() {
-            failed.push(name.clone());
-        }
-        first_error = first_error.or(outcome.err());
-        tenants.push(Named {
-            name: name.clone(),
-            error,
-            report,
-        });
+        tenants.push(repetition.run(name, run(name)).await?);
     }
 
     output.print(&Reports { tenants }, |Reports { tenants }| {
-        let draw_tenant = |tenant: &Named<R>| {
-            let report = tenant.report.iter().map(&draw);
-            let lines = report.chain(tenant.error.iter().map(|error| format!("failed: {error}")));
-            let text = Vec::from_iter(lines)
-                .join("\n")
-                .trim_end()
-                .replace('\n', "\n  ");
-            format!("{}:\n  {text}\n", some_of(&[&tenant.name]))
-        };
-        tenants.iter().map(draw_tenant).collect()
+        tenants.iter().map(|tenant| tenant.draw(&draw)).collect()
     })?;
-
-    match first_error {
-        Some(error) => Err(error.context(format!("the command failed for {}", some_of(&failed)))),
-        None => Ok(()),
-    }
+    repetition.finish()
 }

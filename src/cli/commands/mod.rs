@@ -13,6 +13,7 @@ pub(crate) mod defrag;
 pub(crate) mod diff;
 pub(crate) mod doctor;
 pub(crate) mod dump;
+mod each;
 pub(crate) mod enable_compression;
 pub(crate) mod force_new_cluster;
 pub(crate) mod inspect;
