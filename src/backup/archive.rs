@@ -12,7 +12,7 @@ use super::http::{Refusal, with_refusal};
 use super::location::{self, CredentialArgs};
 use super::retries::{Retries, WAIT_MAX};
 use crate::error::UsageError;
-use crate::upstream::tenants::path_of;
+use crate::upstream::tenants::{file_name_of, path_of};
 use futures_util::future::ready;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
@@ -174,15 +174,27 @@ impl Archive {
 
     /// Returns the archive of a tenant below this one, or else this one.
     pub(crate) fn of_tenant(&self, name: Option<&str>) -> Self {
-        let Some(path) = name.map(path_of) else {
+        let Some(name) = name else {
             return self.clone();
         };
+        Self {
+            parent: Some(Arc::new((self.clone(), name.to_owned()))),
+            ..self.below(path_of(name))
+        }
+    }
+
+    /// Returns the archive of a group below this one, which is that of a sharded service.
+    pub(crate) fn of_group(&self, name: &str) -> Self {
+        self.below(format!("groups/{}", file_name_of(name)))
+    }
+
+    fn below(&self, path: String) -> Self {
         Self {
             url: format!("{}/{path}", self.url.trim_end_matches('/')),
             store: Arc::new(PrefixStore::new(self.store.clone(), path)),
             retries: self.retries.clone(),
             merged: Arc::default(),
-            parent: name.map(|name| Arc::new((self.clone(), name.to_owned()))),
+            parent: None,
         }
     }
 

@@ -134,6 +134,9 @@ impl Catalog {
 
         let problem = if archive.has(&MANIFEST.into()).await? {
             "holds the archives of tenants: choose one with --tenant"
+        } else if archive.has_service().await? {
+            "holds the archives of a sharded service: add --all-groups, or add /groups/NAME to the \
+             URL for one group"
         } else {
             "holds no backup: check the URL, or start one with `kvtool backup run`"
         };

@@ -10,7 +10,8 @@
 //! - `run`, `restore`, `verify`, `prune`, `merge`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
-//! - `base`, `log`, `tenants`, `archive`: read and write the objects.
+//! - `service`: restores all groups of a sharded service.
+//! - `base`, `log`, `tenants`, `epoch`, `archive`: read and write the objects.
 //! - `segment`, `merged`, `encryption`: the formats.
 //! - `location`, `http`, `retries`: reach the store, and retry reads from it.
 //! - `credentials_file`, `external_account`: the credentials that `object_store` cannot read.
@@ -23,6 +24,7 @@ mod base;
 pub(crate) mod catalog;
 mod credentials_file;
 mod encryption;
+mod epoch;
 mod error;
 mod external_account;
 pub(crate) mod fuzzing;
@@ -38,6 +40,7 @@ mod retries;
 mod rollback;
 pub(crate) mod run;
 mod segment;
+pub(crate) mod service;
 mod tenants;
 mod time;
 pub(crate) mod verify;

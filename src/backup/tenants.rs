@@ -164,7 +164,7 @@ impl Archive {
         Ok(())
     }
 
-    async fn read_whole(&self, object: &str) -> Result<Option<Bytes>, ArchiveError> {
+    pub(super) async fn read_whole(&self, object: &str) -> Result<Option<Bytes>, ArchiveError> {
         let response = match self.get(&object.into()).await {
             Err(ArchiveError::Missing(_)) => return Ok(None),
             response => response?,

@@ -50,6 +50,24 @@ impl Remote {
         })))
     }
 
+    /// Returns the connection flags, which include the password if there is one.
+    pub(crate) fn args(&self) -> &ClientArgs {
+        &self.0.dialer.args
+    }
+
+    /// Returns the flags for other `endpoints`, with the same credentials and TLS settings.
+    pub(crate) fn args_beside(&self, endpoints: &[String]) -> Result<ClientArgs> {
+        let mut args = self.args().clone();
+        // A password must not go to an endpoint that is less protected than the given ones.
+        let has_secret = args.user.is_some();
+        args.endpoints = if has_secret {
+            args.protected(endpoints, has_secret)?
+        } else {
+            endpoints.to_vec()
+        };
+        Ok(args)
+    }
+
     /// Returns the client, connecting first if necessary.
     pub async fn client(&self) -> Result<Client> {
         // Limit the wait for the lock, so callers do not queue up behind a connect to a frozen
@@ -120,16 +138,10 @@ impl Keyspace for Remote {
     /// Returns the keyspace at other `endpoints`, with the same credentials and TLS settings.
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault> {
         let refused = |text: String| Fault::Refused(Error::relayed(Code::InvalidArgument, &text));
-        let mut args = self.0.dialer.args.clone();
-        // A password must not go to an endpoint that is less protected than the given ones.
-        let has_secret = args.user.is_some();
-        args.endpoints = if has_secret {
-            let protected = args.protected(endpoints, has_secret);
-            protected.map_err(|error| refused(error.to_string()))?
-        } else {
-            endpoints.to_vec()
-        };
-        Self::from_args(&args).map_err(|error| refused(error_message(&error)))
+        let remote = self
+            .args_beside(endpoints)
+            .and_then(|args| Self::from_args(&args));
+        remote.map_err(|error| refused(error_message(&error)))
     }
 
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {

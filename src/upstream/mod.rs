@@ -5,6 +5,7 @@
 //! - `unversioned` reads leases, users and roles.
 //! - `origin` is the generation of a source.
 //! - `tenants` records the instances of a source, and names those that a command leaves out.
+//! - `shards` reaches the groups of a sharded service, and warns if a command leaves them out.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.
 
@@ -15,6 +16,7 @@ pub(crate) mod feed;
 mod kine;
 pub(crate) mod origin;
 pub(crate) mod replica;
+pub(crate) mod shards;
 pub(crate) mod snapshot;
 pub(crate) mod tenants;
 pub(crate) mod unversioned;

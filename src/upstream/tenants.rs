@@ -161,10 +161,14 @@ impl Manifest {
     }
 }
 
-/// Returns the path of an instance's archive, or of its snapshot without `.db`. A name can hold any
-/// text, so each unusual byte becomes `_` and two hexadecimal digits. For example, the name `a/b`
-/// has the path `tenants/a_2fb`.
+/// Returns the path of an instance's archive, or of its snapshot without `.db`.
 pub(crate) fn path_of(name: &str) -> String {
+    format!("{FOLDER}/{}", file_name_of(name))
+}
+
+/// Returns the file name for a name that can hold any text. Each unusual byte becomes `_` and two
+/// hexadecimal digits, so `a/b` becomes `a_2fb`.
+pub(crate) fn file_name_of(name: &str) -> String {
     let escaped = name.bytes().enumerate().map(|(index, byte)| {
         let is_inner_dot = byte == b'.' && index > 0;
         if byte.is_ascii_alphanumeric() || byte == b'-' || is_inner_dot {
@@ -182,7 +186,7 @@ pub(crate) fn path_of(name: &str) -> String {
         let hash = digest(&SHA256, name.as_bytes());
         escaped.extend(hash.as_ref()[..16].iter().map(|byte| format!("{byte:02x}")));
     }
-    format!("{FOLDER}/{escaped}")
+    escaped
 }
 
 /// Lists the instances of a source, without those that a restore has not finished.

@@ -3,6 +3,8 @@
 #![allow(clippy::unwrap_used)]
 
 mod access;
+#[cfg(feature = "backup")]
+mod backup;
 mod control;
 mod demo;
 mod model;
@@ -10,6 +12,7 @@ mod nodes;
 mod pipeline;
 mod recovery;
 mod rest;
+mod toolkit;
 
 use crate::recovery::snapshots::run;
 use crate::support;

@@ -18,10 +18,12 @@
 //! - `other`: waits for another backup of the same archive.
 //! - `pending`: what waits for the next segment.
 //! - `tenants`: runs a backup for each instance of the source.
+//! - `groups`: runs a backup for each group of a sharded service.
 //! - `status`: the metrics and the reports of errors.
 
 mod changes;
 mod decisions;
+mod groups;
 mod other;
 mod ownership;
 mod pending;
@@ -47,10 +49,11 @@ use super::{Archive, Time};
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer};
-use crate::error::Interrupted;
 use crate::error::retry::Backoff;
+use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
+use crate::upstream::shards::warn_of_groups;
 use crate::upstream::tenants::{list, warn_of_others};
 use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
@@ -171,6 +174,10 @@ impl Backup {
         if !self.status.has_started() {
             warn_of_others(&self.dialer, &source.client, true).await?;
         }
+        if !self.status.has_started() && !self.status.is_part() {
+            self.refuse_archive_of_service().await?;
+            warn_of_groups(&source.client).await;
+        }
 
         if let Some(name) = self.instance_name(&source.client).await {
             self.archive.reserve_for(&name).await?;
@@ -211,6 +218,19 @@ impl Backup {
                 Step::End(end) => return Ok(end),
             };
         }
+    }
+
+    /// Fails if `--all-groups` has made the archive. Its complete points would cease to advance.
+    async fn refuse_archive_of_service(&self) -> Result<()> {
+        if !self.archive.has_service().await? {
+            return Ok(());
+        }
+        let url = &self.archive.url;
+        let fix = "add --all-groups, or use another URL";
+        Err(UsageError::new(format!(
+            "{url} holds the archives of a sharded service: {fix}"
+        ))
+        .into())
     }
 
     /// Returns the name of the instance that the backup reads: the tenant that the user has chosen,

@@ -18,7 +18,7 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(5);
 #[derive(Debug, Default)]
 pub(crate) struct Status {
     state: Mutex<State>,
-    /// The status of the backup of all tenants, if this backup is for one of them.
+    /// The status of the backup of all tenants or groups, if this backup is for one of them.
     whole: Option<Arc<Status>>,
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct Newest {
 }
 
 impl Status {
-    /// Creates the status of one tenant's backup, within the backup of all tenants.
+    /// Creates the status of the backup of one tenant or group, within the backup of all of them.
     pub(super) fn part_of(whole: &Arc<Self>) -> Self {
         Self {
             state: Mutex::default(),
@@ -53,7 +53,7 @@ impl Status {
         }
     }
 
-    /// Returns whether this is the status of one tenant within the backup of all tenants.
+    /// Returns whether this is the status of one tenant or group within the backup of all of them.
     pub(super) fn is_part(&self) -> bool {
         self.whole.is_some()
     }

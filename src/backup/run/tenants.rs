@@ -135,6 +135,7 @@ impl Backup {
     /// Like [`run`](Self::run), for all instances. Returns their number at the end.
     pub(crate) async fn run_all(&self) -> Result<usize> {
         self.archive.check_writable().await?;
+        self.refuse_archive_of_service().await?;
         let mut manifest = self.archive.manifest().await?;
         let mut stored_idle = match self.archive.idle().await {
             Err(ArchiveError::Corrupt { .. }) => Idle::default(),

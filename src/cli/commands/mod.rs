@@ -1,6 +1,7 @@
 //! One module per subcommand.
 
 pub(crate) mod alarm;
+mod all_groups;
 mod all_tenants;
 #[cfg(feature = "backup")]
 pub(crate) mod backup;

@@ -6,11 +6,20 @@
 //! takes the file in chunks of consecutive keys, and makes the range up to each chunk's last key
 //! match that chunk. If the first chunk ends at `f` and the second at `m`, the second step deletes
 //! every key after `f` and up to `m` that the file lacks, and writes those that differ.
+//!
+//! The snapshot of a whole service is a `directory` of such files, which `service` restores.
+//! `pinned` finds the revisions at which the groups are read for it.
 
+mod directory;
 mod file;
+mod pinned;
+mod service;
 mod unfinished;
 
+pub(crate) use directory::{Contents, DirectoryWriter};
 pub(crate) use file::Header;
+pub(crate) use pinned::{Assignments, Piece, Pinned};
+pub(crate) use service::ServiceRestore;
 pub(crate) use unfinished::Unfinished;
 
 use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches};
@@ -35,7 +44,12 @@ async fn blocking<T: Send + 'static>(
 ) -> Result<T> {
     let result = crate::runtime::task::spawn_blocking(work).await;
     let result = result.unwrap_or_else(|error| Err(io::Error::other(error)));
-    result.map_err(|error| match error.kind() {
+    result.map_err(|error| file_error(name, error))
+}
+
+/// Converts an I/O error of the file that is called `name`.
+fn file_error(name: &str, error: io::Error) -> Error {
+    match error.kind() {
         ErrorKind::AlreadyExists => {
             let problem = "the file already exists: choose another name";
             Error::rejected(name, Code::AlreadyExists, problem)
@@ -43,7 +57,7 @@ async fn blocking<T: Send + 'static>(
         ErrorKind::NotFound => Error::rejected(name, Code::NotFound, error),
         ErrorKind::InvalidData => Error::rejected(name, Code::DataLoss, error),
         _ => Error::rejected(name, Code::Internal, error),
-    })
+    }
 }
 
 /// A snapshot whose revision is fixed and whose file is started.
@@ -122,19 +136,23 @@ impl<K: Keyspace> Restore<K> {
         name: String,
         force: bool,
     ) -> Result<Self> {
-        let reader = blocking(&name, move || Reader::open(&path)).await?;
+        let restore = Self::open(&operator.0, path, name.clone()).await?;
         let stored = operator.0.load().await?;
-        if reader.header.plane != stored.configuration.plane && !force {
+        if restore.header.plane != stored.configuration.plane && !force {
             let problem = "it is a snapshot of another sharded service: to discard this service's \
                            keys in its range and restore it here, save a snapshot, and then use \
                            --force, or `force` in the request";
             return Err(Error::rejected(name, Code::FailedPrecondition, problem));
         }
+        Ok(restore)
+    }
 
+    async fn open(router: &Router<K>, path: PathBuf, name: String) -> Result<Self> {
+        let reader = blocking(&name, move || Reader::open(&path)).await?;
         Ok(Self {
             header: reader.header.clone(),
             name,
-            router: operator.0.clone(),
+            router: router.clone(),
             reader,
         })
     }
@@ -144,8 +162,14 @@ impl<K: Keyspace> Restore<K> {
     /// master keeps a record of the restore until it has finished.
     pub(crate) async fn run(self, progress: impl Fn(u64)) -> Result<()> {
         let file = self.name.trim_matches('"');
-        let record = Unfinished::begin(&self.router, &self.header, file).await?;
+        let router = self.router.clone();
+        let record = Unfinished::begin(&router, &self.header, file).await?;
+        self.write_keys(&record, progress).await?;
+        record.remove(&router).await
+    }
 
+    /// Replaces the keys of the range, for as long as the master has the `record` of the restore.
+    async fn write_keys(self, record: &Unfinished, progress: impl Fn(u64)) -> Result<()> {
         let mut reader = self.reader;
         let mut restored_keys = 0;
         let mut start = self.header.start.clone();
@@ -155,13 +179,12 @@ impl<K: Keyspace> Restore<K> {
             let Some((last, _)) = wanted.last_key_value() else {
                 // The file has ended, so the rest of the range must be empty.
                 let end = Some(self.header.end).filter(|end| !end.is_empty());
-                replace(&self.router, &record, start, end, wanted).await?;
-                return record.remove(&self.router).await;
+                return replace(&self.router, record, start, end, wanted).await;
             };
 
             let end = successor(last);
             restored_keys += wanted.len() as u64;
-            replace(&self.router, &record, start, Some(end.clone()), wanted).await?;
+            replace(&self.router, record, start, Some(end.clone()), wanted).await?;
             start = end;
             progress(restored_keys);
         }

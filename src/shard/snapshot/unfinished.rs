@@ -25,7 +25,7 @@ pub(crate) struct Unfinished {
     id: String,
     /// The snapshot file, as the operator named it.
     file: String,
-    /// The partition from which the snapshot was saved.
+    /// The partition from which the snapshot was saved, or 0 for the snapshot of a whole service.
     partition: u64,
     #[serde(
         rename = "start_base64",
@@ -45,7 +45,10 @@ pub(crate) struct Unfinished {
 impl fmt::Display for Unfinished {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let file = self.file.escape_debug();
-        write!(f, "restoring partition {} from {file}", self.partition)
+        match self.partition {
+            0 => write!(f, "restoring all partitions from {file}"),
+            partition => write!(f, "restoring partition {partition} from {file}"),
+        }
     }
 }
 

@@ -1,9 +1,11 @@
 //! `kvtool backup list`, `verify` and `prune`.
 
-use super::ArchiveArgs;
+use super::{ArchiveArgs, groups};
 use crate::backup::catalog::{Catalog, Period};
+use crate::backup::prune::Pruned;
+use crate::backup::service::Overview;
 use crate::backup::verify::Verified;
-use crate::backup::{self, IdentityArgs, Time};
+use crate::backup::{self, Archive, IdentityArgs, Time};
 use crate::cli::commands::all_tenants;
 use crate::client::tenant;
 use crate::error::UsageError;
@@ -30,10 +32,14 @@ The exit code is 5 if an object is missing or corrupt.
 
 JSON and YAML fields:
   periods (timeline, from, to, first_revision, last_revision, bases, encrypted, cluster_id),
-  gaps (from, to, reason), bytes, problems, warnings")]
+  gaps (from, to, reason), bytes, problems, warnings
+  With --all-groups: complete_to, problems, groups (each with name, error and the fields above)")]
 pub(super) struct ListArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
+    /// List each group of a sharded service, and the last complete point
+    #[arg(long)]
+    all_groups: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -53,7 +59,8 @@ The exit code is 5 if an object is missing or corrupt.
 
 JSON and YAML fields:
   segments, bases, rebuilt_bases, problems (up to 1000), not_verified
-  With --all-tenants: tenants (each with name, error and those fields)")]
+  With --all-tenants: tenants (each with name, error and those fields)
+  With --all-groups: complete_to, problems, groups (each with name, error and those fields)")]
 pub(super) struct VerifyArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -64,6 +71,9 @@ pub(super) struct VerifyArgs {
     /// Deleted tenants are left out. A failure does not keep the command from the other instances.
     #[arg(long)]
     all_tenants: bool,
+    /// Verify each group of a sharded service, and that it has the last complete point
+    #[arg(long, conflicts_with = "all_tenants")]
+    all_groups: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -81,7 +91,8 @@ Examples:
 
 JSON and YAML fields:
   objects, bytes (both deleted), thinned_bases, merged_segments, first_revision, first_time (the
-  earliest remaining state)")]
+  earliest remaining state)
+  With --all-groups: complete_to, problems, groups (each with name, error and the fields above)")]
 pub(super) struct PruneArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -98,6 +109,9 @@ pub(super) struct PruneArgs {
     /// Show what would be deleted and merged
     #[arg(long)]
     dry_run: bool,
+    /// Prune each group of a sharded service
+    #[arg(long, conflicts_with = "expire_timeline")]
+    all_groups: bool,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -140,8 +154,23 @@ struct Gap {
 
 pub(super) async fn list(args: ListArgs) -> Result<()> {
     let archive = args.archive.open()?;
-    let spinner = progress::status().with_message("listing");
-    let mut catalog = Catalog::read_existing(&archive).await?;
+    if args.all_groups {
+        let overview = Overview::read(&archive).await?;
+        let list_one = async |name: &str| {
+            let listing = read_listing(&archive.of_group(name)).await?;
+            let outcome = fail_on(&listing.problems, Ok(()));
+            Ok((listing, outcome))
+        };
+        return groups::each(&overview, &args.output, draw, list_one).await;
+    }
+
+    let listing = read_listing(&archive).await?;
+    fail_on(&listing.problems, args.output.print(&listing, draw))
+}
+
+async fn read_listing(archive: &Archive) -> Result<Listing> {
+    let _spinner = progress::status().with_message("listing");
+    let mut catalog = Catalog::read_existing(archive).await?;
 
     let row = |period: &Period| Row {
         timeline: period.end.timeline.number,
@@ -159,16 +188,13 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         reason: neighbors[1].end.timeline.cause.to_string(),
     };
 
-    let listing = Listing {
-        bytes: catalog.find_missing(&archive).await?,
+    Ok(Listing {
+        bytes: catalog.find_missing(archive).await?,
         periods: catalog.periods.iter().map(row).collect(),
         gaps: catalog.periods.windows(2).map(gap).collect(),
-        warnings: Vec::from_iter(catalog.rollbacks(&archive).iter().map(ToString::to_string)),
+        warnings: Vec::from_iter(catalog.rollbacks(archive).iter().map(ToString::to_string)),
         problems: catalog.problems.iter().map(ToString::to_string).collect(),
-    };
-    drop(spinner);
-
-    fail_on(&listing.problems, args.output.print(&listing, draw))
+    })
 }
 
 fn draw(listing: &Listing) -> String {
@@ -210,6 +236,9 @@ fn fail_on(problems: &BTreeSet<String>, printed: Result<()>) -> Result<()> {
 
 pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
     let root = args.archive.open()?;
+    if args.all_groups {
+        return verify_groups(&root, &args).await;
+    }
     if !args.all_tenants {
         let verified = backup::verify::verify(root, args.identities.load()?).await?;
         let printed = args.output.print(&verified, draw_verified);
@@ -235,6 +264,22 @@ pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
     all_tenants::each(&manifest, &args.output, draw_verified, verify_one).await
 }
 
+async fn verify_groups(root: &Archive, args: &VerifyArgs) -> Result<()> {
+    let overview = Overview::read(root).await?;
+    overview.check_configuration(&args.identities)?;
+
+    let verify_one = async |name: &str| {
+        let archive = root.of_group(name);
+        let has_backup = backup::restore::latest(&archive).await?.is_some();
+        ensure!(has_backup, corrupt("the group has no backup"));
+        let verified = backup::verify::verify(archive, args.identities.load()?).await?;
+        let has_point = overview.check_group(root, name).await;
+        let outcome = fail_on(&verified.problems, has_point.map_err(anyhow::Error::from));
+        Ok((verified, outcome))
+    };
+    groups::each(&overview, &args.output, draw_verified, verify_one).await
+}
+
 fn draw_verified(verified: &Verified) -> String {
     let columns = ["INTACT SEGMENTS", "INTACT BASES", "REBUILT BASES"];
     let counts = [verified.segments, verified.bases, verified.rebuilt_bases];
@@ -251,10 +296,12 @@ fn draw_verified(verified: &Verified) -> String {
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
     let archive = args.archive.open()?;
     let expirable = args.expire_timeline.unwrap_or(0);
-    let pruned = backup::prune::prune(&archive, args.keep, expirable, args.dry_run).await?;
-
-    args.output.print(&pruned, |pruned| {
-        let deleted = if args.dry_run { "would delete" } else { "deleted" };
+    let draw = |pruned: &Pruned| {
+        let deleted = if args.dry_run {
+            "would delete"
+        } else {
+            "deleted"
+        };
         let merged = if args.dry_run { "merge" } else { "merged" };
         format!(
             "{deleted} {} objects ({}) and {merged} {} segments, leaving everything from revision {} \
@@ -265,5 +312,20 @@ pub(super) async fn prune(args: PruneArgs) -> Result<()> {
             pruned.first_revision,
             pruned.first_time
         )
-    })
+    };
+    if !args.all_groups {
+        let pruned = backup::prune::prune(&archive, args.keep, expirable, args.dry_run).await?;
+        return args.output.print(&pruned, draw);
+    }
+
+    let overview = Overview::read(&archive).await?;
+    if !args.dry_run {
+        archive.prune_epochs(args.keep).await?;
+    }
+    let prune_one = async |name: &str| {
+        let group = archive.of_group(name);
+        let pruned = backup::prune::prune(&group, args.keep, expirable, args.dry_run).await?;
+        Ok((pruned, Ok(())))
+    };
+    groups::each(&overview, &args.output, draw, prune_one).await
 }

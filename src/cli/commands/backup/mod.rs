@@ -1,5 +1,6 @@
 //! `kvtool backup`: continuous backup, with a restore to any moment.
 
+mod groups;
 mod maintain;
 mod restore;
 mod run;

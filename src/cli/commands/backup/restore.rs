@@ -1,6 +1,6 @@
 //! `kvtool backup restore`.
 
-use super::ArchiveArgs;
+use super::{ArchiveArgs, groups};
 use crate::backup::restore::{Needed, Restored, plan, restore};
 use crate::backup::{IdentityArgs, Target, Time};
 use crate::cli::commands::snapshot::create_output;
@@ -22,11 +22,13 @@ Examples:
   kvtool backup restore /mnt/backup latest.db
   kvtool backup restore /mnt/backup before.db --to-time '2026-12-26 14:03'
   kvtool backup restore s3://backups/prod before.db --to-revision 4711 --identity backup.key
+  kvtool backup restore /mnt/service restored --all-groups
 
 JSON and YAML fields:
   file, total_size (bytes), timeline, revision, time (up to which the file has all changes),
   bump_revision (what Kubernetes needs for --bump-revision); with --dry-run, objects (object,
-  bytes) replace file, and total_size is their sum")]
+  bytes) replace file, and total_size is their sum
+  With --all-groups: directory, time, keys, partitions (each with partition, group, revision, keys)")]
 pub(super) struct RestoreArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -50,6 +52,12 @@ pub(super) struct RestoreArgs {
     /// are intact or --identity fits; `kvtool backup verify` does that.
     #[arg(long)]
     dry_run: bool,
+    /// Restore a sharded service, from an archive of `backup run --all-groups`
+    ///
+    /// The output is then a new directory with each key exactly once, which `kvtool shard restore
+    /// --all-groups` loads into a running service. The default is the last complete point.
+    #[arg(long, conflicts_with_all = ["to_revision", "timeline", "dry_run"])]
+    all_groups: bool,
     #[command(flatten)]
     identities: IdentityArgs,
     #[command(flatten)]
@@ -95,6 +103,12 @@ async fn print_plan(args: &RestoreArgs, target: Target) -> Result<()> {
 }
 
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
+    if args.all_groups {
+        let archive = args.archive.open()?;
+        let identities = &args.identities;
+        return groups::restore(&archive, identities, args.to_time, &args.file, &args.output).await;
+    }
+
     let target = args.to_time.map(Target::Time);
     let target = target
         .or(args.to_revision.map(Target::Revision))

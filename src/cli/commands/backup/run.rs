@@ -12,6 +12,7 @@ use crate::client::{ConnectError, Dialer};
 use crate::error::Interrupted;
 use crate::output::{OutputArgs, progress};
 use crate::server::signals::Signals;
+use crate::upstream::shards::Service;
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use axum::routing::get;
@@ -35,10 +36,12 @@ Examples:
   kvtool backup run s3://backups/prod --recipients-file backup.pub --keep 7d \\
       --listen-metrics 127.0.0.1:2382
   kvtool backup run s3://backups/fleet --all-tenants --cert operator.pem --key operator.key
+  kvtool backup run s3://backups/service --all-groups --keep 7d
 
 JSON and YAML fields, printed at the end:
   timeline, revision, time
-  With --all-tenants: instances (their number)")]
+  With --all-tenants: instances (their number)
+  With --all-groups: complete_to (the time of the last complete point)")]
 pub(super) struct RunArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -64,6 +67,12 @@ pub(super) struct RunArgs {
     /// Serve /metrics over HTTP at this address
     #[arg(long, value_name = "IP:PORT")]
     listen_metrics: Option<SocketAddr>,
+    /// Back up the whole sharded service whose master is at --endpoints
+    ///
+    /// Each group gets an archive below the URL. The backup also records complete points, at which
+    /// those archives together have each key exactly once, even while partitions move.
+    #[arg(long, conflicts_with_all = ["all_tenants", "new_cluster_id", "take_over"])]
+    all_groups: bool,
     #[command(flatten)]
     all: AllTenantsArgs,
     #[command(flatten)]
@@ -75,7 +84,14 @@ pub(super) struct RunArgs {
 pub(super) async fn run(args: RunArgs) -> Result<()> {
     let all_tenants = args.all.is_set()?;
     let recipients = args.recipients.load()?;
-    let dialer = Dialer::new(&args.client)?;
+    let mut service = None;
+    if args.all_groups {
+        service = Some(Service::connect(&args.client).await?);
+    }
+
+    // The service's flags include the password, so that the user is asked for it only once.
+    let master_args = service.as_ref().map(|service| service.master.args());
+    let dialer = Dialer::new(master_args.unwrap_or(&args.client))?;
     Box::pin(check_creation(&args.archive.url, &dialer, all_tenants)).await?;
     let archive = Archive::create(&args.archive.url, args.archive.credentials)?;
     if recipients.id.is_none() {
@@ -108,6 +124,12 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         tokio::time::timeout(STOP_TIMEOUT, signals.next()).await
     };
     let run_and_report = async {
+        if let Some(service) = &service {
+            let time = Box::pin(backup.run_groups(service)).await?;
+            let report = serde_json::json!({"complete_to": time});
+            let draw = |_: &_| format!("the last complete point of the archive is {time}");
+            return args.output.print(&report, draw);
+        }
         if all_tenants {
             let count = Box::pin(backup.run_all()).await?;
             let report = serde_json::json!({"instances": count});

@@ -11,6 +11,7 @@ mod estimate;
 mod samples;
 
 use super::alarm;
+use super::all_groups::{self, Cluster};
 use super::all_tenants::{self, AllTenantsArgs, Reported};
 use super::defrag::steps;
 use crate::client::endpoint::{ClientArgs, Endpoint};
@@ -29,6 +30,7 @@ use crate::pb::etcdserverpb::{
 };
 use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
+use crate::upstream::shards::{Service, warn_of_groups};
 use crate::upstream::tenants::warn_of_others;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -72,6 +74,7 @@ JSON and YAML fields:
   defragmented (a list of endpoint, seconds, before, after),
   estimate (with --dry-run, otherwise null: freed_bytes, freed_percent, db_size_in_use_bytes)
   With --all-tenants: tenants (each with name, error and the fields above)
+  With --all-groups: master and groups (each with name, error and the fields above)
 
 The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
 revision does not exist yet. See kvtool --help for the other exit codes."
@@ -116,6 +119,11 @@ pub struct CompactArgs {
     /// The estimate reads the live keys at two revisions, and samples of the history.
     #[arg(long)]
     dry_run: bool,
+    /// Compact the master at --endpoints and each group of its sharded service
+    ///
+    /// A failure does not keep the command from the other groups.
+    #[arg(long, conflicts_with_all = ["all_tenants", "revision", "state"])]
+    all_groups: bool,
     #[command(flatten)]
     all: AllTenantsArgs,
     #[command(flatten)]
@@ -181,8 +189,14 @@ struct ServerState {
 }
 
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
+    if args.all_groups {
+        let service = Service::connect(&args.client).await?;
+        let compact_one = async |cluster: Cluster| run_one(&args, &cluster.client).await;
+        let (reports, outcome) = all_groups::each(&service, compact_one).await?;
+        return outcome.and(reports.print(&args.output, draw));
+    }
     if !args.all.is_set()? {
-        let (report, outcome) = run_one(&args).await?;
+        let (report, outcome) = run_one(&args, &args.client).await?;
         args.output.print(&report, draw)?;
         return outcome;
     }
@@ -198,16 +212,20 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
 
     let manifest = all_tenants::list(&args.client).await?;
     all_tenants::each(&manifest, &args.output, draw, async |_| {
-        run_one(&args).await
+        run_one(&args, &args.client).await
     })
     .await
 }
 
-async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
-    let dialer = Dialer::new(&args.client)?;
+/// Compacts the cluster that `connection` leads to.
+async fn run_one(args: &CompactArgs, connection: &ClientArgs) -> Result<Reported<Report>> {
+    let dialer = Dialer::new(connection)?;
     let mut client = dialer.connect().await?;
     warn_of_others(&dialer, &client, false).await?;
     let initial = server_state(&mut client).await?;
+    if !args.all_groups {
+        warn_of_groups(&client).await;
+    }
 
     // Only kine reports revision 0, so other servers are spared the request that detects it.
     if initial.revision == 0 && Kine::detect(&mut client).await?.is_some() {

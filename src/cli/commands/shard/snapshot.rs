@@ -1,11 +1,13 @@
 //! `kvtool shard snapshot` and `kvtool shard restore`.
 
 use super::connect;
+use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::member::Common;
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::{OutputArgs, progress, table};
 use crate::shard::Operator;
-use crate::shard::snapshot::{Header, Restore, Save};
+use crate::shard::snapshot::{Header, Restore, Save, ServiceRestore};
+use crate::upstream::tenants::some_of;
 use anyhow::Result;
 use clap::Args;
 use serde::Serialize;
@@ -43,13 +45,22 @@ pub(super) struct SnapshotArgs {
 #[command(after_help = "\
 Examples:
   kvtool shard restore partition-2.snapshot
+  kvtool shard restore backups/monday --all-groups
 
 JSON and YAML fields:
-  file, partition, revision (of the group), keys")]
+  file, partition, revision (of the group), keys
+  With --all-groups: directory, keys, partitions (as saved: partition, group, revision, keys)")]
 pub(super) struct RestoreArgs {
     /// File written by `kvtool shard snapshot` or the control plane
     #[arg(value_name = "FILE")]
     file: PathBuf,
+    /// Replace all keys of the service
+    ///
+    /// FILE is then a directory that `kvtool snapshot save` or `kvtool backup restore` has written
+    /// with --all-groups. A service without keys needs no --force, and also gets the saved
+    /// partitions, each in the group with the saved name.
+    #[arg(long)]
+    all_groups: bool,
     /// Accept a snapshot of another sharded service
     #[arg(long)]
     force: bool,
@@ -75,6 +86,15 @@ pub(super) async fn save(args: SnapshotArgs) -> Result<()> {
 }
 
 pub(super) async fn restore(args: RestoreArgs) -> Result<()> {
+    if args.all_groups {
+        return restore_all(args).await;
+    }
+    if args.file.is_dir() {
+        let shown = args.file.display();
+        let text = format!("{shown} is a directory: to restore a whole service, add --all-groups");
+        return Err(UsageError::new(text).into());
+    }
+
     let router = connect(args.common.client).await?;
     let operator = Operator::new(router.clone());
     let name = args.file.display().to_string();
@@ -91,6 +111,36 @@ pub(super) async fn restore(args: RestoreArgs) -> Result<()> {
 
     restored.map_err(Error::from)?;
     print(&args.common.output, &args.file, &header)
+}
+
+async fn restore_all(args: RestoreArgs) -> Result<()> {
+    let router = connect(args.common.client).await?;
+    let operator = Operator::new(router.clone());
+
+    let spinner = progress::status().with_message("verifying the snapshot");
+    let restore = ServiceRestore::prepare(&operator, &args.file, args.force).await;
+    let restore = restore.map_err(Error::from)?;
+    spinner.set_message("creating the partitions");
+    let missing_groups = restore.arrange_partitions().await.map_err(Error::from)?;
+    spinner.finish_and_clear();
+    if !missing_groups.is_empty() {
+        progress::warn(format_args!(
+            "the service lacks the groups {}, so their partitions go to other groups",
+            some_of(&missing_groups)
+        ));
+    }
+
+    let bar = progress::counted("restoring", "keys");
+    let restored = restore
+        .run(|keys| progress::advance(&bar, keys, restore.contents.keys))
+        .await;
+    bar.finish_and_clear();
+    router.close().await;
+
+    restored.map_err(Error::from)?;
+    args.common.output.print(&restore.contents, |contents| {
+        format!("restored {}", describe(contents))
+    })
 }
 
 #[derive(Serialize)]

@@ -6,10 +6,12 @@
 //! - `row`: the fields of a row.
 //! - `endpoint`: queries one endpoint.
 //! - `cluster`: chooses the endpoints, and adds the errors that only a comparison of them shows.
+//! - `groups`: repeats the query for each cluster of a sharded service.
 //! - `text`: draws the rows.
 
 mod cluster;
 mod endpoint;
+mod groups;
 mod row;
 mod text;
 
@@ -17,6 +19,7 @@ use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::output::{OutputArgs, progress};
+use crate::upstream::shards::warn_of_groups;
 use anyhow::Result;
 use clap::Args;
 use cluster::query_rows;
@@ -56,7 +59,8 @@ JSON and YAML fields:
   of the values that were written last
   Only on FoundationDB, for administrators, also after an error: foundationdb, with available,
   libraries (path, version and error of each client library, the main one first),
-  fault_tolerance, limited_by, commit_seconds and free_bytes (the last four are null if unknown)")]
+  fault_tolerance, limited_by, commit_seconds and free_bytes (the last four are null if unknown)
+  With --all-groups: master and groups (each with name, error, problem and endpoints, the records)")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -78,13 +82,32 @@ pub struct StatusArgs {
     /// --endpoints uses TLS, URLs without TLS are not used.
     #[arg(long)]
     cluster: bool,
+    /// Query the master at --endpoints and each group of its sharded service
+    ///
+    /// A group that cannot serve all its partitions fails --check, even if its servers are healthy.
+    #[arg(long)]
+    all_groups: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
 
+impl StatusArgs {
+    fn requirement(&self) -> Requirement {
+        if self.check || self.wait.is_some() {
+            Requirement::Healthy
+        } else {
+            Requirement::Reachable
+        }
+    }
+}
+
 pub(crate) async fn run(args: StatusArgs) -> Result<()> {
+    if args.all_groups {
+        return Box::pin(groups::run(&args)).await;
+    }
+
     let dialer = Dialer::new(&args.client)?;
     let started = Instant::now();
     let spinner = args.wait.map(|_| progress::status());
@@ -115,14 +138,16 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
         ));
     }
 
-    let requirement = if args.check || args.wait.is_some() {
-        Requirement::Healthy
-    } else {
-        Requirement::Reachable
-    };
+    // An endpoint that does not respond must not delay the command a second time.
+    if rows.iter().all(|row| row.status.is_some())
+        && let Ok(client) = dialer.connect().await
+    {
+        warn_of_groups(&client).await;
+    }
+
     // In `kvtool status --check | head -1`, printing may fail with a closed pipe, which ends the
     // command with exit code 0. So the verdict takes precedence over an error from printing.
-    verdict(&rows, requirement).and(printed)
+    verdict(&rows, args.requirement()).and(printed)
 }
 
 /// What every endpoint must be for the command to succeed.

@@ -1,0 +1,325 @@
+//! The snapshot of a whole service, which `docs/LAYOUT.md` describes. All I/O blocks.
+//!
+//! It is a directory with the configuration, and an ordinary snapshot file for each partition. The
+//! configuration is written last, so a directory that has it is complete.
+
+use super::file::{Header, Reader, Writer};
+use super::file_error;
+use crate::error;
+use crate::mvcc::keyspace::KeyRange;
+use crate::mvcc::snapshot::reader::SnapshotReader;
+use crate::pb::mvccpb::KeyValue;
+use crate::shard::config::Configuration;
+use crate::shard::layout::{data_range, fence_range, user_key};
+use crate::shard::{Error, Result};
+use serde::{Deserialize, Serialize};
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind, Read, Write};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+use tempfile::{NamedTempFile, TempDir};
+use tonic::Code;
+
+const MANIFEST: &str = "configuration.json";
+const PARTITIONS: &str = "partitions";
+const FORMAT: u32 = 1;
+/// The limit on the manifest, far above the size of a configuration that a master can store.
+const MANIFEST_BYTES_MAX: u64 = 64 << 20;
+
+#[derive(Serialize, Deserialize)]
+struct Manifest<T> {
+    format: u32,
+    configuration: T,
+}
+
+/// What the snapshot of a service holds.
+#[derive(Debug, Serialize)]
+pub(crate) struct Contents {
+    pub(crate) directory: String,
+    pub(crate) keys: u64,
+    pub(crate) partitions: Vec<SavedPartition>,
+}
+
+#[derive(Debug, Serialize)]
+pub(crate) struct SavedPartition {
+    pub(crate) partition: u64,
+    /// The group from which the keys were read.
+    pub(crate) group: String,
+    /// The revision of that group.
+    pub(crate) revision: i64,
+    pub(crate) keys: u64,
+}
+
+impl Contents {
+    fn new(path: &Path) -> Self {
+        Self {
+            directory: path.display().to_string(),
+            keys: 0,
+            partitions: Vec::new(),
+        }
+    }
+
+    fn add(&mut self, header: &Header, group: &str) {
+        self.keys += header.keys;
+        self.partitions.push(SavedPartition {
+            partition: header.partition,
+            group: group.to_owned(),
+            revision: header.revision,
+            keys: header.keys,
+        });
+    }
+}
+
+fn file_name(partition: u64) -> String {
+    format!("{partition}.snapshot")
+}
+
+/// Returns the path of a partition's file in the snapshot `directory`.
+pub(super) fn partition_path(directory: &Path, partition: u64) -> PathBuf {
+    directory.join(PARTITIONS).join(file_name(partition))
+}
+
+/// Returns the header of a partition's file, without its revision and its number of keys.
+fn header_of(configuration: &Configuration, id: u64) -> Result<Header> {
+    let (partition, end) = configuration.find(id)?;
+    Ok(Header {
+        plane: configuration.plane.clone(),
+        partition: id,
+        start: partition.start.clone(),
+        end: end.cloned().unwrap_or_default(),
+        ..Header::default()
+    })
+}
+
+/// Writes the snapshot of a service. If it is dropped unfinished, the directory is left empty.
+pub(crate) struct DirectoryWriter {
+    path: PathBuf,
+    /// Holds the files of the partitions until all are complete.
+    partial: TempDir,
+    configuration: Configuration,
+    contents: Contents,
+}
+
+/// Writes the file of one partition.
+pub(crate) struct PartitionWriter {
+    writer: Writer,
+    header: Header,
+    /// The name of the directory, for errors.
+    name: String,
+    written_keys: u64,
+}
+
+impl PartitionWriter {
+    /// Adds the next key, which is a user key.
+    pub(crate) fn append(&mut self, kv: KeyValue) -> Result<()> {
+        self.written_keys += 1;
+        let appended = self.writer.append(&[(kv.key, kv.value)]);
+        appended.map_err(|error| file_error(&self.name, error))
+    }
+}
+
+impl DirectoryWriter {
+    /// Starts a snapshot in a new or empty directory, so that two snapshots never get mixed.
+    pub(crate) fn create(path: &Path, configuration: Configuration) -> Result<Self> {
+        let contents = Contents::new(path);
+        let is_empty = path
+            .read_dir()
+            .is_ok_and(|mut entries| entries.next().is_none());
+        if path == Path::new("-") || (path.exists() && !is_empty) {
+            let problem = "it is not a new or empty directory: choose another one";
+            return Err(Error::rejected(
+                contents.directory,
+                Code::InvalidArgument,
+                problem,
+            ));
+        }
+
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(path);
+        let partial = created.and_then(|()| TempDir::new_in(path));
+        Ok(Self {
+            path: path.to_owned(),
+            partial: partial.map_err(|error| file_error(&contents.directory, error))?,
+            configuration,
+            contents,
+        })
+    }
+
+    /// Starts the file of a partition that had this number of `keys` at its group's `revision`.
+    pub(crate) fn start(
+        &self,
+        partition: u64,
+        revision: i64,
+        keys: u64,
+    ) -> Result<PartitionWriter> {
+        let header = Header {
+            revision,
+            keys,
+            ..header_of(&self.configuration, partition)?
+        };
+        let name = self.contents.directory.clone();
+        let path = self.partial.path().join(file_name(partition));
+        Ok(PartitionWriter {
+            writer: Writer::create(&path, &header).map_err(|error| file_error(&name, error))?,
+            header,
+            name,
+            written_keys: 0,
+        })
+    }
+
+    /// Completes the file of a partition.
+    pub(crate) fn add(&mut self, file: PartitionWriter) -> Result<()> {
+        let header = &file.header;
+        let group = &self.configuration.find(header.partition)?.0.group;
+        if file.written_keys != header.keys {
+            let problem = format!(
+                "it counted {} keys in partition {}, but returned {}",
+                header.keys, header.partition, file.written_keys
+            );
+            return Err(Error::rejected(group, Code::DataLoss, problem));
+        }
+
+        let finished = file.writer.finish();
+        finished.map_err(|error| file_error(&file.name, error))?;
+        self.contents.add(header, group);
+        Ok(())
+    }
+
+    /// Writes all partitions of `group` from an etcd snapshot of its cluster. Fails unless the
+    /// group owned them at the revision of that snapshot.
+    pub(crate) fn add_group(&mut self, group: &str, snapshot: &SnapshotReader) -> Result<()> {
+        let unreadable = |error: error::Error| Error::Keyspace {
+            group: group.to_owned(),
+            error,
+        };
+        let fences = read_fences(snapshot).map_err(unreadable)?;
+        if let Some(partition) = self.configuration.first_unfenced(group, fences) {
+            let problem = format!("it did not own partition {partition} at the restored revision");
+            return Err(Error::rejected(group, Code::DataLoss, problem));
+        }
+
+        // Building an index reads the whole snapshot, so one index serves all partitions.
+        let (start, end) = data_range(b"", None);
+        let index = snapshot.index(&KeyRange::Span(start, Some(end)), 0);
+        let index = index.map_err(unreadable)?;
+        let position = |key: &[u8]| index.entries.partition_point(|entry| *entry.key < *key);
+
+        let configuration = self.configuration.clone();
+        for (partition, end) in configuration.ranges() {
+            if partition.group != group {
+                continue;
+            }
+            let (start, end) = data_range(&partition.start, end.map(AsRef::as_ref));
+            let entries = &index.entries[position(&start)..position(&end)];
+
+            let mut file = self.start(partition.id, index.revision, entries.len() as u64)?;
+            for entry in entries {
+                let mut kv = snapshot.read(&index, entry).map_err(unreadable)?;
+                kv.key = user_key(&kv.key);
+                file.append(kv)?;
+            }
+            self.add(file)?;
+        }
+        Ok(())
+    }
+
+    /// Makes the snapshot complete and durable. All partitions must have been added.
+    pub(crate) fn finish(self) -> Result<Contents> {
+        let published = self.publish();
+        published.map_err(|error| file_error(&self.contents.directory, error))?;
+        Ok(self.contents)
+    }
+
+    fn publish(&self) -> io::Result<()> {
+        let manifest = Manifest {
+            format: FORMAT,
+            configuration: &self.configuration,
+        };
+        let mut file = NamedTempFile::new_in(&self.path)?;
+        writeln!(file, "{}", serde_json::to_string_pretty(&manifest)?)?;
+        file.as_file().sync_all()?;
+
+        fs::rename(self.partial.path(), self.path.join(PARTITIONS))?;
+        file.persist_noclobber(self.path.join(MANIFEST))?;
+        File::open(&self.path)?.sync_all()
+    }
+}
+
+fn read_fences(snapshot: &SnapshotReader) -> error::Result<Vec<KeyValue>> {
+    let (start, end) = fence_range();
+    let index = snapshot.index(&KeyRange::Span(start, Some(end)), 0)?;
+    let entries = index.entries.iter();
+    entries.map(|entry| snapshot.read(&index, entry)).collect()
+}
+
+/// Reads all files of a snapshot, and fails unless together they hold the whole key space.
+pub(super) fn verify(directory: &Path) -> Result<(Configuration, Contents)> {
+    let configuration = read_manifest(directory)?;
+
+    let mut contents = Contents::new(directory);
+    for partition in &configuration.partitions {
+        let path = partition_path(directory, partition.id);
+        let name = path.display().to_string();
+        let header = Reader::open(&path)
+            .map_err(|error| file_error(&name, error))?
+            .header;
+
+        let expected = Header {
+            revision: header.revision,
+            keys: header.keys,
+            ..header_of(&configuration, partition.id)?
+        };
+        if header != expected {
+            let problem = format!("it has another range or service than {MANIFEST} lists");
+            return Err(Error::rejected(name, Code::DataLoss, problem));
+        }
+        contents.add(&header, &partition.group);
+    }
+    Ok((configuration, contents))
+}
+
+fn read_manifest(directory: &Path) -> Result<Configuration> {
+    let path = directory.join(MANIFEST);
+    if !path.is_file() {
+        let problem = format!(
+            "it has no {MANIFEST}: give a directory that `kvtool snapshot save` or `kvtool backup \
+             restore` has written with --all-groups"
+        );
+        return Err(Error::rejected(
+            directory.display(),
+            Code::InvalidArgument,
+            problem,
+        ));
+    }
+
+    let mut text = Vec::new();
+    let read =
+        File::open(&path).and_then(|file| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut text));
+    read.and_then(|_| decode_manifest(&text))
+        .map_err(|error| file_error(&path.display().to_string(), error))
+}
+
+fn decode_manifest(text: &[u8]) -> io::Result<Configuration> {
+    let invalid = |problem: String| io::Error::new(ErrorKind::InvalidData, problem);
+    let malformed = |error: serde_json::Error| invalid(format!("it is malformed: {error}"));
+
+    // A later format may not parse as a configuration, so the number is checked first.
+    let manifest: Manifest<serde_json::Value> = serde_json::from_slice(text).map_err(malformed)?;
+    if manifest.format != FORMAT {
+        let format = manifest.format;
+        return Err(invalid(format!(
+            "it has format {format}: use a newer kvtool"
+        )));
+    }
+
+    let configuration: Configuration =
+        serde_json::from_value(manifest.configuration).map_err(malformed)?;
+    let partitions = &configuration.partitions;
+    let starts_at_first_key = partitions
+        .first()
+        .is_some_and(|first| first.start.is_empty());
+    let is_ascending = partitions.is_sorted_by(|one, next| one.start < next.start);
+    if !starts_at_first_key || !is_ascending {
+        return Err(invalid("its partitions do not cover all keys".to_owned()));
+    }
+    Ok(configuration)
+}

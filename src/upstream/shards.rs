@@ -1,0 +1,82 @@
+//! The clusters of a sharded service, and the warning about those that a command leaves out.
+
+use super::tenants::some_of;
+use crate::client::Client;
+use crate::client::endpoint::ClientArgs;
+use crate::client::shard::Remote;
+use crate::error::{Error, UsageError};
+use crate::output::progress;
+use crate::pb::etcdserverpb::RangeRequest;
+use crate::shard::{self, Configuration, Router};
+use anyhow::{Result, bail};
+use bytes::Bytes;
+
+/// The key that only a master has, and the one that only a group has. `docs/LAYOUT.md` lists them.
+const MASTER_KEY: &str = "kvtool/shard/configuration";
+const GROUP_KEY: &str = "kvtool/shard/group";
+
+/// A sharded service, which is reached through its master.
+pub(crate) struct Service {
+    pub(crate) master: Remote,
+    pub(crate) router: Router<Remote>,
+    /// The configuration at the time of the connection.
+    pub(crate) configuration: Configuration,
+}
+
+impl Service {
+    /// Fails unless `args` lead to the master of a service that has a group.
+    pub(crate) async fn connect(args: &ClientArgs) -> Result<Self> {
+        let master = Remote::new(args.clone())?;
+        let client = master.client().await?;
+        let router = Router::new(master.clone());
+
+        let configuration = match router.newest_known().await {
+            Err(shard::Error::NoGroups) => bail!(UsageError::new(format!(
+                "{} is not the master of a sharded service that has groups: give the master in \
+                 --endpoints, or omit --all-groups",
+                client.url()
+            ))),
+            loaded => loaded.map_err(Error::from)?,
+        };
+        Ok(Self {
+            master,
+            router,
+            configuration,
+        })
+    }
+}
+
+/// Warns if the cluster is the master or a group of a sharded service, for a command that could
+/// cover all of the service with `--all-groups`.
+pub(crate) async fn warn_of_groups(client: &Client) {
+    let (configuration, group) = tokio::join!(read(client, MASTER_KEY), read(client, GROUP_KEY));
+
+    if configuration.is_some() {
+        progress::warn(
+            "this covers only the master of a sharded service, and leaves out its groups: add \
+             --all-groups",
+        );
+    } else if let Some(record) = group {
+        // The record has the ID of the service, a space, and the name of the group.
+        let record = String::from_utf8_lossy(&record);
+        let (_, name) = record.split_once(' ').unwrap_or_default();
+        progress::warn(format_args!(
+            "this covers only the group {} of a sharded service: to include the other groups, give \
+             the master in --endpoints and add --all-groups",
+            some_of(&[name])
+        ));
+    }
+}
+
+/// Reads a key without needing a quorum. An error counts as a missing key, because the user need
+/// not have the permission to read it.
+async fn read(client: &Client, key: &'static str) -> Option<Bytes> {
+    let request = client.request(RangeRequest {
+        key: key.into(),
+        serializable: true,
+        ..RangeRequest::default()
+    });
+    let response = client.kv.clone().range(request).await.ok()?;
+    let found = response.into_inner().kvs.pop()?;
+    (found.key == key).then_some(found.value)
+}
