@@ -4,6 +4,7 @@
 //! - `data` and `rest`: the data plane over gRPC and over plain HTTP.
 //! - `control` and `jobs`: the control plane, and its snapshots and restores.
 //! - `access`: identifies callers by token or certificate.
+//! - `service_id`: rejects calls that are meant for another sharded service.
 //! - `wire`: conversions to and from protobuf messages.
 //!
 //! [`ShardApi`] checks the caller's role before it routes a request, so no handler has to.
@@ -14,6 +15,7 @@ mod control;
 mod data;
 mod jobs;
 mod rest;
+mod service_id;
 pub(crate) mod wire;
 
 use super::gateway::Allowed;
@@ -33,10 +35,12 @@ use crate::pb::kvtool::data::v1::data_server::{self, DataServer};
 use crate::pb::kvtool::master::v1::master_server::{self, MasterServer};
 use crate::shard::{DataPlane, Keyspace, Operator};
 use access::{Access, Role};
+use axum::middleware::from_fn_with_state;
 use axum::response::IntoResponse;
 use data::{Data, Inline, InlineMethod};
 use futures_util::future::{BoxFuture, Either, ready};
 use futures_util::{FutureExt, TryFutureExt};
+use service_id::Precheck;
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -71,8 +75,8 @@ struct Shared {
 }
 
 enum Plane {
-    /// The data plane, with the handler of the calls that bypass tonic.
-    Data(Inline),
+    /// The data plane, with the handler of the calls that bypass tonic, and its condition.
+    Data(Inline, Precheck),
     /// The control plane, with the state of its rate limit.
     Control(Rates),
 }
@@ -98,10 +102,12 @@ impl ShardApi {
             .add_service(conditional)
             .add_service(HealthServer::new(Health::new(stopping)));
 
-        let routes = grpc.into_axum_router().reset_fallback();
+        let precheck = service_id::precheck(plane.router.clone());
+        let check = from_fn_with_state(plane.router.clone(), service_id::check::<K>);
+        let routes = grpc.into_axum_router().reset_fallback().route_layer(check);
         let calls = Arc::new(ShardCalls::new());
         let routes = routes.merge(rest::routes(plane, hosts, calls.clone()));
-        Self::new(routes, access, Plane::Data(data.inline()), calls)
+        Self::new(routes, access, Plane::Data(data.inline(), precheck), calls)
     }
 
     /// Returns the control plane. Without a `snapshot_dir`, it rejects snapshots and restores.
@@ -137,14 +143,15 @@ impl ShardApi {
         request: Request<RequestBody>,
         origin: &Origin,
     ) -> Either<BoxFuture<'static, Response<UnaryBody>>, Request<RequestBody>> {
-        let Plane::Data(inline) = &self.shared.plane else {
+        let Plane::Data(inline, precheck) = &self.shared.plane else {
             return Either::Right(request);
         };
         let Some(method) = InlineMethod::of(&request) else {
             return Either::Right(request);
         };
-        // The usual path repeats this check, and sends the rejection.
-        if self.shared.rejection(&request, Some(origin)).is_some() {
+        // The usual path repeats these checks, and sends the rejection.
+        let is_rejected = self.shared.rejection(&request, Some(origin)).is_some();
+        if is_rejected || !precheck(request.headers()) {
             return Either::Right(request);
         }
 
@@ -200,7 +207,7 @@ impl Shared {
         let path = request.uri().path();
         let needed = match &self.plane {
             Plane::Control(_) => Some(Role::Admin),
-            Plane::Data(_) => data_role(request.method(), path),
+            Plane::Data(..) => data_role(request.method(), path),
         };
         if let Some(needed) = needed {
             self.access.check(request.headers(), origin, needed)?;

@@ -6,6 +6,9 @@ use prost::Message;
 use prost_types::Any;
 use tonic::Status;
 
+/// The gRPC header with the ID of a sharded service.
+pub(crate) const SERVICE_HEADER: &str = "kvtool-shard-service";
+
 const BAD_NODE_TYPE: &str = "type.googleapis.com/kvtool.data.v1.BadNode";
 
 /// `google.rpc.Status`, the standard form of a status with details.

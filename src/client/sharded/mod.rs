@@ -27,7 +27,8 @@
 //!
 //! The endpoints are either gateways or shard nodes. With nodes, the client caches the configuration,
 //! sends each request to the owning group and follows `BadNode` errors. It numbers its writes and
-//! retries them for 30 seconds, so each call is applied at most once.
+//! retries them for 30 seconds, so each call is applied at most once. It stays with the service that
+//! first responds to it: a server of another service rejects its calls.
 
 mod routing;
 mod streams;

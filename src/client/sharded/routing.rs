@@ -9,6 +9,7 @@
 //! configuration, so that later calls go to the right group at once.
 
 use super::bad_node;
+use crate::api::shard::wire::SERVICE_HEADER;
 use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::client::endpoint::{ClientArgs, Unprotected};
 use crate::client::errors::error_message;
@@ -19,7 +20,7 @@ use anyhow::{Context, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 use tonic::metadata::{Ascii, MetadataValue};
@@ -32,19 +33,27 @@ use tonic::{Code, Request, Response, Status};
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection to one server.
-pub(super) type Stub = DataClient<InterceptedService<Channel, Bearer>>;
+pub(super) type Stub = DataClient<InterceptedService<Channel, Headers>>;
 
-/// Adds the token, if any, to every request.
+/// What the client adds to every request.
 #[derive(Clone)]
-pub(super) struct Bearer(Option<MetadataValue<Ascii>>);
+pub(super) struct Headers {
+    bearer: Option<MetadataValue<Ascii>>,
+    /// The ID of the service, once a server has named it.
+    service: Arc<OnceLock<MetadataValue<Ascii>>>,
+}
 
-impl Interceptor for Bearer {
+impl Interceptor for Headers {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        if let Some(value) = &self.0 {
-            request
-                .metadata_mut()
-                .insert("authorization", value.clone());
+        let metadata = request.metadata_mut();
+        if let Some(bearer) = &self.bearer {
+            metadata.insert("authorization", bearer.clone());
         }
+
+        // An empty value asks the server to name its service.
+        let service = self.service.get().cloned();
+        let service = service.unwrap_or_else(|| MetadataValue::from_static(""));
+        metadata.insert(SERVICE_HEADER, service);
         Ok(request)
     }
 }
@@ -60,7 +69,7 @@ pub(super) enum Target {
 /// What a client knows about the servers.
 pub(super) struct Routing {
     args: ClientArgs,
-    bearer: Bearer,
+    headers: Headers,
     /// The last response to `Locate`, which holds the cached configuration.
     located: Mutex<Option<Arc<LocateResponse>>>,
     /// The open connections, by URL.
@@ -76,7 +85,10 @@ impl Routing {
         let bearer = token.map(|token| format!("Bearer {token}").parse::<MetadataValue<Ascii>>());
         Ok(Self {
             args,
-            bearer: Bearer(bearer.transpose().context("the token is not valid ASCII")?),
+            headers: Headers {
+                bearer: bearer.transpose().context("the token is not valid ASCII")?,
+                service: Arc::default(),
+            },
             located: Mutex::default(),
             stubs: Mutex::default(),
             failures: Mutex::default(),
@@ -215,7 +227,7 @@ impl Routing {
     {
         let refused = |url: Unprotected| Status::failed_precondition(url.to_string());
         // A token must not go to a URL that is less protected than the given endpoints.
-        let urls: &[String] = match self.bearer.0 {
+        let urls: &[String] = match self.headers.bearer {
             Some(_) => &self.args.protected(urls, true).map_err(refused)?,
             None => urls,
         };
@@ -232,7 +244,14 @@ impl Routing {
             Err(status) => Ok(Err(status)),
         };
         let status = match result {
-            Ok(Ok(response)) => return Ok(response.into_inner()),
+            Ok(Ok(response)) => {
+                if let Some(service) = response.metadata().get(SERVICE_HEADER)
+                    && !service.is_empty()
+                {
+                    self.headers.service.get_or_init(|| service.clone());
+                }
+                return Ok(response.into_inner());
+            }
             Ok(Err(status)) if status.code() == Code::Unimplemented => {
                 Status::unimplemented(format!(
                     "{url} is not a shard node: start it with --shard-group, or connect to \
@@ -263,7 +282,7 @@ impl Routing {
         let channel =
             channel.map_err(|cause| Status::unavailable(format!("cannot reach {url}: {cause}")))?;
 
-        let stub = DataClient::with_interceptor(channel, self.bearer.clone());
+        let stub = DataClient::with_interceptor(channel, self.headers.clone());
         let stub = stub.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
         // If a concurrent call has connected in the meantime, its connection is kept.
         let mut stubs = self.stubs.lock();
