@@ -14,7 +14,7 @@ use super::layout::{
 use super::lock::{IS_COPY, Record};
 use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
-use super::saved::without_quorum;
+use super::saved::{self, without_quorum};
 use super::{Error, Result};
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -22,7 +22,7 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// How long the URLs of a group must stay silent before another keyspace may replace it.
-pub(super) const ABSENCE: Duration = Duration::from_millis(if cfg!(test) { 500 } else { 5000 });
+pub(super) const ABSENCE: Duration = Duration::from_secs(5);
 /// How long a check waits for a group that it can do without.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -153,6 +153,22 @@ impl<K: Keyspace> Router<K> {
             return Ok(Listed::Same);
         }
         Ok(Listed::Other)
+    }
+
+    /// Gives every group that responds a copy of the master's configuration, so that a rebuild finds
+    /// all groups from any one of them.
+    pub(super) async fn tell_all_groups(&self) {
+        let Ok(known) = self.configuration(None).await else {
+            return;
+        };
+        let names = known.groups.keys();
+        let groups = Vec::from_iter(names.filter_map(|name| self.group(&known, name).ok()));
+
+        let mut offers = Vec::new();
+        for group in &groups {
+            offers.push(saved::offer(group, &known));
+        }
+        join_all(offers).await;
     }
 
     /// Fails if a group that responds has seen a later configuration than the master's, `known`.

@@ -115,8 +115,11 @@ impl<K: Keyspace> Operator<K> {
         };
         self.run_change_with(joined, operations).await?;
 
-        // No task touches a group without partitions, but a rebuild may have to start from it.
-        if let Ok(known) = self.configuration(None).await {
+        // New URLs are not spread. This may be the master of a rehearsal, which still lists the
+        // live URLs of the other groups.
+        if !checked.is_listed {
+            self.0.tell_all_groups().await;
+        } else if let Ok(known) = self.configuration(None).await {
             saved::offer(&group, &known).await;
         }
         Ok(())
@@ -320,6 +323,7 @@ impl<K: Keyspace> Operator<K> {
         let group = self.0.group(known, name)?;
         let stored_name = group.read_key(&name_key()).await;
         self.run_change(|known| known.left(name)).await?;
+        self.0.tell_all_groups().await;
 
         match stored_name {
             Ok(Some(stored_name)) => release(&group, stored_name.mod_revision).await,

@@ -10,7 +10,7 @@ use super::identity::{ABSENCE, Identity, Listed};
 use super::lock::IS_COPY;
 use super::master::{Stored, forget_loss};
 use super::operator::Operator;
-use super::{Error, Result, saved};
+use super::{Error, Result};
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use tokio::time::timeout;
@@ -179,10 +179,7 @@ impl<K: Keyspace> Operator<K> {
         self.run_change(skip_numbers).await?;
 
         // A later copy in its groups stops a process that still runs a change of the lost master.
-        let known = self.configuration(None).await?;
-        for name in known.groups.keys() {
-            saved::offer(&self.0.group(&known, name)?, &known).await;
-        }
+        self.0.tell_all_groups().await;
         Ok(())
     }
 
