@@ -4,13 +4,15 @@ use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{
     Compare, DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, RequestOp, TxnRequest,
-    TxnResponse, WatchCreateRequest, WatchResponse,
+    TxnResponse, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse,
 };
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
+use futures_util::{Stream, StreamExt, stream};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +23,10 @@ pub(super) const WRITE_KEYS: usize = 1000;
 pub(super) const WRITE_BYTES: usize = 1 << 20;
 /// The maximum number of keys per page.
 pub(super) const PAGE_KEYS: i64 = 1000;
+
+/// How often [`Keyspace::watch_with_progress`] asks for progress. The pause of a move waits for one
+/// such response.
+const PROGRESS_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The responses to a watch.
 pub type WatchStream = BoxStream<'static, Result<WatchResponse, Fault>>;
@@ -88,6 +94,34 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
         let unsupported = Error::Unsupported("this keyspace does not support watches");
         std::future::ready(Err(Fault::Refused(unsupported)))
     }
+
+    /// Opens a watch that reports its progress every few milliseconds. Returns `None` if the
+    /// keyspace cannot do that reliably, and a move then reads the changes of the whole group.
+    fn watch_with_progress(
+        &self,
+        _request: WatchCreateRequest,
+    ) -> impl Future<Output = Result<Option<WatchStream>, Fault>> + Send {
+        std::future::ready(Ok(None))
+    }
+}
+
+/// Returns the requests that create a watch and keep its stream open.
+pub(crate) fn create_watch(request: WatchCreateRequest) -> impl Stream<Item = WatchRequest> + Send + 'static {
+    let request = WatchRequest {
+        request_union: Some(RequestUnion::CreateRequest(request)),
+    };
+    stream::iter([request]).chain(stream::pending())
+}
+
+/// Returns the requests that create a watch and then keep asking for its progress.
+pub(crate) fn create_watch_with_progress(request: WatchCreateRequest) -> impl Stream<Item = WatchRequest> + Send + 'static {
+    let progress = stream::repeat(()).then(|()| async {
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        WatchRequest {
+            request_union: Some(RequestUnion::ProgressRequest(WatchProgressRequest {})),
+        }
+    });
+    create_watch(request).take(1).chain(progress)
 }
 
 /// Returns a compare that succeeds if the key's value equals `value`.

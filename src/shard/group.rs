@@ -1,7 +1,8 @@
 //! Requests to one group's keyspace, with retries.
 
 use super::backend::{
-    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, delete, get, get_results, keys_only,
+    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, create_watch, create_watch_with_progress,
+    delete, get, get_results, keys_only,
     when,
 };
 use super::layout::{Range, name_key};
@@ -95,9 +96,21 @@ impl<K: Keyspace> Group<K> {
     /// Opens a watch.
     pub async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
         match &self.local {
-            Some(instance) => Ok(local::watch(instance, request)),
+            Some(instance) => Ok(local::watch(instance, create_watch(request))),
             None => self.keyspace.watch(request).boxed().await,
         }
+    }
+
+    /// Opens a watch that keeps reporting its progress, or returns `None` if the group cannot.
+    pub async fn watch_with_progress(
+        &self,
+        request: WatchCreateRequest,
+    ) -> Result<Option<WatchStream>, Fault> {
+        let Some(instance) = &self.local else {
+            return self.keyspace.watch_with_progress(request).boxed().await;
+        };
+        let requests = create_watch_with_progress(request);
+        Ok(Some(local::watch(instance, requests)))
     }
 
     /// Executes an idempotent transaction, retrying while the outcome is unknown.

@@ -120,6 +120,16 @@ pub(super) fn done_range() -> Range {
     (format!("{PREFIX}s/").into(), format!("{PREFIX}s0").into())
 }
 
+/// Returns the key that a move writes in its source at the end of each round of replay.
+pub(super) fn step_key() -> Bytes {
+    format!("{PREFIX}step").into()
+}
+
+/// Returns the range of all markers, floors and clocks, and of [`step_key`].
+pub(super) fn records_range() -> Range {
+    (format!("{PREFIX}s/").into(), format!("{PREFIX}t0").into())
+}
+
 /// Returns the range of everything that the sharded plane stores.
 pub(super) fn whole_range() -> Range {
     (PREFIX.into(), "kvtool/shard0".into())
@@ -149,6 +159,10 @@ mod tests {
         assert!((first..last).contains(&fence_key(u64::MAX)));
         let (first, last) = done_range();
         assert!((first..last).contains(&done_key(u128::MAX, u64::MAX)));
+        let (first, last) = records_range();
+        for key in [done_key(0, 0), step_key(), clock_key(u64::MAX)] {
+            assert!((&first..&last).contains(&&key));
+        }
         assert!(is_floor_key(&floor_key(7)) && !is_floor_key(&done_key(7, 1)));
     }
 }

@@ -3,9 +3,8 @@
 use super::backend::{Fault, WatchStream};
 use crate::error::Error;
 use crate::mvcc::Instance;
-use crate::pb::etcdserverpb::watch_request::RequestUnion;
-use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest};
-use futures_util::{StreamExt, stream};
+use crate::pb::etcdserverpb::WatchRequest;
+use futures_util::{Stream, StreamExt};
 use tonic::Code;
 
 /// Classifies an error of the keyspace.
@@ -18,11 +17,7 @@ pub(super) fn fault(error: Error) -> Fault {
 }
 
 /// Opens a watch.
-pub(super) fn watch(instance: &Instance, request: WatchCreateRequest) -> WatchStream {
-    let request = WatchRequest {
-        request_union: Some(RequestUnion::CreateRequest(request)),
-    };
-    let requests = stream::iter([request]).chain(stream::pending());
+pub(super) fn watch(instance: &Instance, requests: impl Stream<Item = WatchRequest> + Send + 'static) -> WatchStream {
     let responses = instance.watch(None, requests).map(|output| {
         let response = output.map_err(fault)?.into_response();
         response.map_err(|error| Fault::Unsettled(error.to_string().into()))

@@ -6,7 +6,8 @@
 //! 1. Note the source's revision, and copy the keys while the source keeps serving. Each page is
 //!    read at a different revision, so the copy is not consistent yet.
 //! 2. Replay the source's writes since the noted revision, from its history. This takes several
-//!    *rounds*, each of which replays what was written during the one before.
+//!    *rounds*, each of which replays what was written during the one before. Of the source's other
+//!    partitions, only the markers are read.
 //! 3. Delete the source's fence, which stops its writes, and replay the last round.
 //! 4. Write the destination's fence.
 //!
@@ -24,7 +25,7 @@ use super::backend::{
 use super::config::Configuration;
 use super::history::{self, Event, History};
 use super::layout::{
-    Range, clock_key, data_range, done_range, fence_key, is_floor_key, origin_key,
+    Range, clock_key, data_range, done_range, fence_key, is_floor_key, origin_key, records_range, step_key,
 };
 use super::lock::ChangeLock;
 use super::read::{FIRST_PAGE_KEYS, next_page_keys};
@@ -43,6 +44,8 @@ use tokio::time::{Instant, timeout};
 const CHUNKS_PER_READ: i64 = if cfg!(test) { 2 } else { 4 };
 /// A round of replay that is this short is followed by the last one.
 const SHORT_ROUND: Duration = Duration::from_millis(50);
+/// After a round that is this long, the watches may hold many unread responses.
+const LONG_ROUND: Duration = Duration::from_secs(1);
 /// The maximum number of rounds, in case the partition is written as fast as it can be replayed.
 const ROUNDS_MAX: usize = 8;
 /// The longest time without a write to the destination, where other processes look for progress.
@@ -92,6 +95,15 @@ pub(super) async fn move_partition<K: Keyspace>(
 
 fn contains((start, end): &Range, key: &Bytes) -> bool {
     start <= key && key < end
+}
+
+/// The parts of the source's history that a move replays. They need no common order, because the
+/// destination serves the partition only after both have ended.
+struct Histories<K> {
+    /// The partition's keys.
+    data: History<K>,
+    /// The markers, floors and clocks of all partitions.
+    records: History<K>,
 }
 
 /// A move in progress.
@@ -175,29 +187,49 @@ impl<K: Keyspace> Transfer<K> {
     /// Deletes the source's fence and returns the revision, which follows its last write.
     async fn stop_source(&mut self) -> Result<i64> {
         let stop = delete(&self.fence, &Bytes::new());
-        self.source.write(vec![stop]).await
+        self.end_round(vec![stop]).await
+    }
+
+    /// Applies `operations` to the source and returns the revision. The write also causes an event
+    /// among the records, which shows their replay when it has caught up.
+    async fn end_round(&mut self, mut operations: Vec<RequestOp>) -> Result<i64> {
+        operations.push(put(&step_key(), Bytes::new(), 0));
+        self.source.write(operations).await
     }
 
     /// Replays the changes after `revision`, and stops the source before the last round.
     async fn replay_and_stop_source(&mut self, revision: i64) -> Result<()> {
-        let mut history = History::after(self.source.group.clone(), revision);
+        let source = &self.source.group;
+        let mut histories = Histories {
+            data: History::of_range(source.clone(), revision, self.keys.clone()).keeping_up(),
+            records: History::of_range(source.clone(), revision, records_range()),
+        };
         for _ in 0..ROUNDS_MAX {
             let started = Instant::now();
-            let end = self.source.heartbeat().await?;
-            self.replay_until(&mut history, end).await?;
+            let end = self.end_round(Vec::new()).await?;
+            self.replay_round(&mut histories, end).await?;
             if started.elapsed() < SHORT_ROUND {
                 break;
+            }
+
+            // The unread responses of two watches could fill the window of their connection, and
+            // hold up the response to the next write.
+            if started.elapsed() > LONG_ROUND {
+                histories.records.close();
             }
         }
 
         let end = self.stop_source().await?;
-        self.replay_until(&mut history, end).await
+        self.replay_round(&mut histories, end).await
     }
 
-    /// Replays changes up to at least the revision `end`.
-    ///
-    /// `end` must be the revision of a write by this move to the source. The watch then delivers an
-    /// event at that revision, which shows that the replay has caught up even if clients are idle.
+    /// Replays the round that [`end_round`](Self::end_round) has ended at the revision `end`.
+    async fn replay_round(&mut self, histories: &mut Histories<K>, end: i64) -> Result<()> {
+        self.replay_until(&mut histories.data, end).await?;
+        self.replay_until(&mut histories.records, end).await
+    }
+
+    /// Replays the changes of one history up to at least the revision `end`.
     async fn replay_until(&mut self, history: &mut History<K>, end: i64) -> Result<()> {
         let markers = done_range();
         // Only the last event of each key is kept, because a transaction may write a key only once.

@@ -1,10 +1,12 @@
-//! Lost groups, missing masters, failed moves, interrupted restores and restarts.
+//! Lost and copied groups, missing masters, failed moves, interrupted restores and restarts.
 
 use super::nodes::registered;
 use super::{Plane, call};
+use crate::recovery::snapshots::run;
 use crate::support;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::eventually;
+use kvtool::client::sharded::ShardClient;
 use serde_json::{Value, json};
 use std::fs;
 use std::process::Stdio;
@@ -55,7 +57,7 @@ impl Setup {
 fn dump(server: &Server, selection: &[&str]) -> String {
     let url = server.endpoint();
     let args = [&["dump", "--endpoints", &url], selection].concat();
-    let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
+    let (done, output) = run(support::KVTOOL, &args);
     assert!(done, "{output}");
     output
 }
@@ -238,4 +240,93 @@ async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
         assert!(plane.changed(&["list"])["restores"].is_null());
         assert_eq!(plane.done(&["get", "k"]), value);
     }
+}
+
+#[tokio::test]
+async fn copy_of_a_serving_group_stops_and_says_why() {
+    let setup = Setup::new();
+    let mut node = setup.add_node("a").await;
+    assert_eq!(call(&node, "PUT", KEY, "v").await.0, 204);
+    node.kill();
+    let path = |name: &str| setup.directory.path().join(name).display().to_string();
+    assert!(run("cp", &["-r", &path("a"), &path("copy")]).0);
+    let node = setup.start_node("a", node.port());
+    assert!(node.wait_for_log("is registered"), "{}", node.log());
+
+    let flags = ["--shard-group", "a", "--shard-master", &setup.plane.0];
+    let copy = setup.start("copy", free_port(), &flags);
+    eventually("the copy's decision", async || {
+        copy.log().contains("is a copy") || copy.log().contains("is registered")
+    })
+    .await;
+
+    let groups = &setup.plane.changed(&["list"])["groups"];
+    assert_eq!(*groups, json!({"a": [node.endpoint()]}));
+    let (status, text) = call(&copy, "PUT", KEY, "lost").await;
+    assert!(status == 503 && text.contains("is a copy"), "{status} {text}");
+    assert_eq!(call(&node, "GET", KEY, "").await, (200, "v".to_owned()));
+}
+
+#[tokio::test]
+async fn emptied_master_founds_no_service_and_is_rebuilt() {
+    let directory = tempfile::tempdir().unwrap();
+    let port = free_port();
+    let plane = Plane(format!("http://127.0.0.1:{port}"));
+    let start = |group: &str, port: u16, flags: &[&str]| {
+        Server::start_at(&Program::Kvtool, &directory.path().join(group), port, flags)
+    };
+    let a_flags = ["--shard-group", "a", "--shard-master", &plane.0];
+    let b_flags = ["--shard-group", "b", "--shard-master", &plane.0];
+    let mut a = start("a", port, &a_flags);
+    registered(&plane, "a", 1).await;
+    let b = start("b", free_port(), &b_flags);
+    registered(&plane, "b", 1).await;
+    let id = plane.changed(&["split", "m"])["partitions"][1]["id"].to_string();
+    let before = plane.changed(&["move", &id, "b"]);
+    assert_eq!(call(&b, "PUT", "/v1/kv/z", "v").await.0, 204);
+
+    // The node's flags are added later, so that the test does not race with its wait.
+    a.kill();
+    fs::remove_dir_all(directory.path().join("a")).unwrap();
+    let mut a = start("a", port, &[]);
+    assert!(b.wait_for_log("lost the configuration"), "{}", b.log());
+    a.kill();
+    let a = start("a", port, &a_flags);
+    let (status, text) = call(&a, "GET", "/v1/kv/z", "").await;
+    assert!(status == 503 && text.contains("shard rebuild"), "{text}");
+    assert_eq!(call(&b, "GET", "/v1/kv/z", "").await, (200, "v".to_owned()));
+
+    let planned = plane.done(&["rebuild", "--dry-run"]);
+    assert!(planned.contains("group a has lost its data"), "{planned}");
+    assert!(!plane.run(&["list"]).0);
+    let rebuilt = plane.changed(&["rebuild"]);
+    assert_eq!(rebuilt["plane"], before["plane"]);
+    assert_eq!(rebuilt["partitions"], before["partitions"]);
+    assert_eq!(plane.done(&["get", "z"]), "v\n");
+
+    plane.done(&["join", "a", &a.endpoint(), "--force"]);
+    plane.done(&["put", "c", "new"]);
+    let (done, output) = plane.run(&["rebuild"]);
+    assert!(!done && output.contains("nothing to rebuild"), "{output}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn client_stays_with_its_service() {
+    let own = Setup::new();
+    let other = Setup::new();
+    for setup in [&own, &other] {
+        setup.plane.done(&["join", "a", &setup.plane.0]);
+    }
+    let mut gateway = own.plane.serve();
+    let foreign = other.plane.serve();
+    let spare = own.plane.serve();
+    own.plane.done(&["put", "k", "own"]);
+
+    let endpoints = [gateway.endpoint(), foreign.endpoint(), spare.endpoint()];
+    let client = ShardClient::new(endpoints).unwrap();
+    assert_eq!(client.get("k").await.unwrap().unwrap(), "own");
+    gateway.kill();
+    assert_eq!(client.get("k").await.unwrap().unwrap(), "own");
+    client.put("k", "new").await.unwrap();
+    assert_eq!(own.plane.done(&["get", "k"]), "new\n");
 }

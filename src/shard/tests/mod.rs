@@ -2,8 +2,10 @@
 //! or delayed messages.
 
 mod data;
+mod mistakes;
 mod moves;
 mod network;
+mod outages;
 
 use super::layout::{change_key, data_key, data_range, fence_range};
 use super::*;

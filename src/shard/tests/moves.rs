@@ -4,7 +4,7 @@ use super::{Network, assert_no_leftovers, put, with_groups};
 use crate::pb::etcdserverpb::TxnRequest;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::shard::backend::delete;
-use crate::shard::layout::{data_range, fence_key};
+use crate::shard::layout::{data_range, fence_key, fence_range};
 use crate::shard::lock::ChangeLock;
 use crate::shard::snapshot::{Restore, Save};
 use crate::shard::{Configuration, Error, Identity, PAIR_BYTES_MAX, Write, WriteRequest};
@@ -97,6 +97,37 @@ async fn puts_and_deletes_during_a_move_arrive() {
         assert_eq!(*network.compactions.lock(), 0);
         let found = router.scan(Bytes::new(), None, usize::MAX).await.unwrap();
         assert!(BTreeMap::from_iter(found.pairs) == expected, "move to {to}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn move_does_not_read_the_values_of_other_partitions() {
+    const NEIGHBOR_BYTES: usize = 100_000;
+    for lacks_progress in [false, true] {
+        let network = with_groups(1).await;
+        let (router, operator) = (network.router(), network.operator());
+        network.lacks_progress.store(lacks_progress, Ordering::Relaxed);
+        operator.split(b"m").await.unwrap();
+
+        // Both partitions are written between any two requests of the move.
+        let mut moving = std::pin::pin!(async { operator.relocate(1, "b").await.unwrap() });
+        let mut expected = String::new();
+        while network.run_for(1, &mut moving).await {
+            let large = Bytes::from("v".repeat(NEIGHBOR_BYTES));
+            let write = Write::Put([("z".into(), large)].into());
+            router.write(write).await.unwrap();
+
+            let fences = network.names("a", fence_range()).await;
+            if fences.contains(&fence_key(1)) {
+                let append = Write::Append("k".into(), "x".into());
+                router.write(append).await.unwrap();
+                expected.push('x');
+            }
+        }
+
+        assert_eq!(router.get(b"k").await.unwrap().unwrap(), expected);
+        let watched = network.watched_bytes.load(Ordering::Relaxed);
+        assert_eq!(watched > NEIGHBOR_BYTES, lacks_progress, "{watched} bytes");
     }
 }
 

@@ -6,6 +6,8 @@ use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RequestOp, TxnRequest, TxnResponse,
     WatchCreateRequest,
 };
+use crate::shard::backend::{create_watch, create_watch_with_progress, put, when, with_values};
+use crate::shard::layout::whole_range;
 use crate::shard::local::{self, fault};
 use crate::shard::{Fault, Keyspace, Operator, Router, WatchStream};
 use crate::store::Store;
@@ -13,12 +15,15 @@ use crate::store::memory::Memory;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use parking_lot::Mutex;
+use prost::Message;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
+use tokio::sync::Notify;
 
 /// In-process keyspaces behind an unreliable network.
 #[derive(Clone)]
@@ -35,6 +40,21 @@ pub(super) struct Network {
     pub(super) compactions: Arc<Mutex<usize>>,
     /// Every transaction that was sent, if this is set.
     pub(super) log: Arc<Mutex<Option<Vec<TxnRequest>>>>,
+    /// The URLs at which no server responds.
+    pub(super) silent: Arc<Mutex<HashSet<String>>>,
+    /// How many transactions are still sent before `interrupted` is notified.
+    countdown: Arc<Mutex<Option<usize>>>,
+    interrupted: Arc<Notify>,
+    /// Whether the keyspaces are too old for progress requests.
+    pub(super) lacks_progress: Arc<AtomicBool>,
+    /// The size of all events that watches have delivered.
+    pub(super) watched_bytes: Arc<AtomicUsize>,
+}
+
+pub(super) async fn empty_keyspace() -> Instance {
+    let store = Store::Memory(Memory::new());
+    let opened = Instance::open(store, "new", Options::default()).await;
+    opened.unwrap()
 }
 
 /// The random generator, the fault rate as one in N requests (0 disables faults), and the range of
@@ -56,6 +76,11 @@ impl Network {
             full: Arc::default(),
             compactions: Arc::default(),
             log: Arc::default(),
+            silent: Arc::default(),
+            countdown: Arc::default(),
+            interrupted: Arc::default(),
+            lacks_progress: Arc::default(),
+            watched_bytes: Arc::default(),
         }
     }
 
@@ -65,6 +90,68 @@ impl Network {
 
     pub(super) fn operator(&self) -> Operator<Self> {
         Operator::new(self.router())
+    }
+
+    /// Returns the router of a shard node of `group` that has just started at `url`.
+    pub(super) fn node(&self, group: &str, url: &str) -> Router<Self> {
+        let instance = self.all.lock()[url].clone();
+        Router::with_home(self.clone(), Some((group.to_owned(), instance)))
+    }
+
+    /// Returns a new keyspace with the keys that the one at `url` has now, as a restore would.
+    pub(super) async fn back_up(&self, url: &str) -> Instance {
+        let original = self.all.lock()[url].clone();
+        let (start, end) = whole_range();
+        let all = original.range(with_values(&start, &end, 0)).await.unwrap();
+
+        let copy = empty_keyspace().await;
+        for kv in all.kvs {
+            let request = when(Vec::new(), vec![put(&kv.key, kv.value, 0)]);
+            copy.txn(request).await.unwrap();
+        }
+        copy
+    }
+
+    /// Polls `work` until it is about to send one more than `count` transactions. Returns `false`
+    /// if it ends before that.
+    pub(super) async fn run_for(&self, count: usize, work: impl Future) -> bool {
+        *self.countdown.lock() = Some(count);
+        let is_interrupted = tokio::select! {
+            biased;
+            () = self.interrupted.notified() => true,
+            _ = work => false,
+        };
+        *self.countdown.lock() = None;
+        is_interrupted
+    }
+
+    /// Returns whether this transaction is the one at which `run_for` stops.
+    fn count_down(&self) -> bool {
+        let mut countdown = self.countdown.lock();
+        let is_due = *countdown == Some(0);
+        *countdown = countdown.and_then(|count| count.checked_sub(1));
+        is_due
+    }
+
+    /// Adds faults to the responses of a watch, and counts their events.
+    fn deliver(&self, responses: WatchStream) -> Result<WatchStream, Fault> {
+        let mut compactions = self.compactions.lock();
+        if *compactions > 0 {
+            *compactions -= 1;
+            return Err(Fault::Refused(crate::error::Error::Compacted));
+        }
+
+        let network = self.clone();
+        let responses = responses.map(move |response| {
+            if network.draw() != 0 {
+                return Err(Fault::Unsettled("a fault".into()));
+            }
+            let response = response?;
+            let bytes: usize = response.events.iter().map(Message::encoded_len).sum();
+            network.watched_bytes.fetch_add(bytes, Ordering::Relaxed);
+            Ok(response)
+        });
+        Ok(responses.boxed())
     }
 
     pub(super) fn set_faults(&self, one_in: u32) {
@@ -122,6 +209,15 @@ impl Keyspace for Network {
     }
 
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
+        if self.count_down() {
+            self.interrupted.notify_one();
+            tokio::task::yield_now().await;
+        }
+        let is_silent = self.silent.lock().contains(&self.url);
+        if is_silent {
+            return Err(Fault::Unsettled("no response".into()));
+        }
+
         if let Some(log) = &mut *self.log.lock() {
             log.push(request.clone());
         }
@@ -151,18 +247,19 @@ impl Keyspace for Network {
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
-        let mut compactions = self.compactions.lock();
-        if *compactions > 0 {
-            *compactions -= 1;
-            return Err(Fault::Refused(crate::error::Error::Compacted));
+        self.deliver(local::watch(&self.instance()?, create_watch(request)))
+    }
+
+    async fn watch_with_progress(
+        &self,
+        request: WatchCreateRequest,
+    ) -> Result<Option<WatchStream>, Fault> {
+        if self.lacks_progress.load(Ordering::Relaxed) {
+            return Ok(None);
         }
-        let network = self.clone();
-        let responses = local::watch(&self.instance()?, request);
-        let responses = responses.map(move |response| match network.draw() {
-            0 => response,
-            _ => Err(Fault::Unsettled("a fault".into())),
-        });
-        Ok(responses.boxed())
+        let requests = create_watch_with_progress(request);
+        let responses = local::watch(&self.instance()?, requests);
+        self.deliver(responses).map(Some)
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
