@@ -106,7 +106,9 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
 }
 
 /// Returns the requests that create a watch and keep its stream open.
-pub(crate) fn create_watch(request: WatchCreateRequest) -> impl Stream<Item = WatchRequest> + Send + 'static {
+pub(crate) fn create_watch(
+    request: WatchCreateRequest,
+) -> impl Stream<Item = WatchRequest> + Send + 'static {
     let request = WatchRequest {
         request_union: Some(RequestUnion::CreateRequest(request)),
     };
@@ -114,7 +116,9 @@ pub(crate) fn create_watch(request: WatchCreateRequest) -> impl Stream<Item = Wa
 }
 
 /// Returns the requests that create a watch and then keep asking for its progress.
-pub(crate) fn create_watch_with_progress(request: WatchCreateRequest) -> impl Stream<Item = WatchRequest> + Send + 'static {
+pub(crate) fn create_watch_with_progress(
+    request: WatchCreateRequest,
+) -> impl Stream<Item = WatchRequest> + Send + 'static {
     let progress = stream::repeat(()).then(|()| async {
         tokio::time::sleep(PROGRESS_INTERVAL).await;
         WatchRequest {

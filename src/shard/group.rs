@@ -1,9 +1,8 @@
 //! Requests to one group's keyspace, with retries.
 
 use super::backend::{
-    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, create_watch, create_watch_with_progress,
-    delete, get, get_results, keys_only,
-    when,
+    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, create_watch,
+    create_watch_with_progress, delete, get, get_results, keys_only, when,
 };
 use super::layout::{Range, name_key};
 use super::{Result, local};

@@ -17,7 +17,10 @@ pub(super) fn fault(error: Error) -> Fault {
 }
 
 /// Opens a watch.
-pub(super) fn watch(instance: &Instance, requests: impl Stream<Item = WatchRequest> + Send + 'static) -> WatchStream {
+pub(super) fn watch(
+    instance: &Instance,
+    requests: impl Stream<Item = WatchRequest> + Send + 'static,
+) -> WatchStream {
     let responses = instance.watch(None, requests).map(|output| {
         let response = output.map_err(fault)?.into_response();
         response.map_err(|error| Fault::Unsettled(error.to_string().into()))

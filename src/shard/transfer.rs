@@ -25,7 +25,8 @@ use super::backend::{
 use super::config::Configuration;
 use super::history::{self, Event, History};
 use super::layout::{
-    Range, clock_key, data_range, done_range, fence_key, is_floor_key, origin_key, records_range, step_key,
+    Range, clock_key, data_range, done_range, fence_key, is_floor_key, origin_key, records_range,
+    step_key,
 };
 use super::lock::ChangeLock;
 use super::read::{FIRST_PAGE_KEYS, next_page_keys};

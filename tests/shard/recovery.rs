@@ -263,7 +263,10 @@ async fn copy_of_a_serving_group_stops_and_says_why() {
     let groups = &setup.plane.changed(&["list"])["groups"];
     assert_eq!(*groups, json!({"a": [node.endpoint()]}));
     let (status, text) = call(&copy, "PUT", KEY, "lost").await;
-    assert!(status == 503 && text.contains("is a copy"), "{status} {text}");
+    assert!(
+        status == 503 && text.contains("is a copy"),
+        "{status} {text}"
+    );
     assert_eq!(call(&node, "GET", KEY, "").await, (200, "v".to_owned()));
 }
 

@@ -99,7 +99,10 @@ impl Simulation {
         let operator = self.network.operator();
         let at = [self.random.random_range(b'a'..=b'z')];
         let result = operator.split(&at).await;
-        assert!(matches!(result, Ok(()) | Err(Error::Refused(_))), "{result:?}");
+        assert!(
+            matches!(result, Ok(()) | Err(Error::Refused(_))),
+            "{result:?}"
+        );
 
         let known = self.configuration().await;
         let partition = known.partition_of(&at).unwrap();

@@ -106,7 +106,9 @@ async fn move_does_not_read_the_values_of_other_partitions() {
     for lacks_progress in [false, true] {
         let network = with_groups(1).await;
         let (router, operator) = (network.router(), network.operator());
-        network.lacks_progress.store(lacks_progress, Ordering::Relaxed);
+        network
+            .lacks_progress
+            .store(lacks_progress, Ordering::Relaxed);
         operator.split(b"m").await.unwrap();
 
         // Both partitions are written between any two requests of the move.

@@ -144,7 +144,10 @@ async fn move_is_canceled_or_completed_after_any_step_with_either_group_down() {
             let closed = network.close(down);
             let result = network.operator().cancel().await;
             network.open(down, closed);
-            assert!(matches!(result, Ok(()) | Err(Error::Refused(_))), "{result:?}");
+            assert!(
+                matches!(result, Ok(()) | Err(Error::Refused(_))),
+                "{result:?}"
+            );
 
             // The process of the move wakes up. It may not even have started the change yet.
             let _ = moving.await;
@@ -173,7 +176,14 @@ async fn nodes_follow_a_move_without_the_master() {
     destination.check().await.unwrap();
 
     let mut moving = Box::pin(change(network.clone(), Kind::Move));
-    while network.operator().configuration(None).await.unwrap().change.is_none() {
+    while network
+        .operator()
+        .configuration(None)
+        .await
+        .unwrap()
+        .change
+        .is_none()
+    {
         assert!(network.run_for(1, &mut moving).await);
     }
     run_without_master(network, moving).await;
