@@ -87,7 +87,7 @@ async fn a_command_without_a_server_ignores_the_connection_flags_of_an_etcdctl_s
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let file = path_in(&keyspace.data, "saved.db");
     keyspace.warned(&["snapshot", "save", &file]);
-    let status = succeeded(kvtool(&["snapshot", "status", &file]));
+    let plain = kvtool(&["snapshot", "status", &file]).output().unwrap();
 
     let endpoints = format!("--endpoints=127.0.0.1:{}", free_port());
     let flags = ["--cacert", "ca.crt", "--cert=me.crt", "--key", "me.key"];
@@ -98,11 +98,8 @@ async fn a_command_without_a_server_ignores_the_connection_flags_of_an_etcdctl_s
     ]
     .concat();
     let output = kvtool(&args).output().unwrap();
-    assert_eq!(
-        String::from_utf8_lossy(&output.stdout),
-        status,
-        "{output:?}"
-    );
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(output.stdout, plain.stdout);
     let note = String::from_utf8_lossy(&output.stderr);
     assert!(
         note.contains("--endpoints, --cacert, --cert, --key"),
