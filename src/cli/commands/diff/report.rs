@@ -3,7 +3,7 @@
 use super::fields::{self, Field};
 use super::lines;
 use crate::kubernetes::{self, secrets::REDACTED};
-use crate::output::encoding::{Name, printable};
+use crate::output::encoding::{Name, printable, printable_key};
 use crate::output::objects::ObjectArgs;
 use crate::output::{Format, one_line, yaml};
 use crate::pb::mvccpb::KeyValue;
@@ -12,8 +12,8 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::io::{self, BufWriter, StdoutLock, Write};
 
-/// How much of a key, and of a value or a field, is shown to people.
-const KEY_CHARS_MAX: usize = 1000;
+/// How much of the name of a source, and of a value or a field, is shown to people.
+const SOURCE_CHARS_MAX: usize = 1000;
 const VALUE_CHARS_MAX: usize = 120;
 
 /// What one side was read from.
@@ -81,7 +81,7 @@ impl Report {
         match format {
             Format::Table => {
                 for (sign, origin) in [("---", a), ("+++", b)] {
-                    let source = printable(origin.source.as_bytes(), KEY_CHARS_MAX);
+                    let source = printable(origin.source.as_bytes(), SOURCE_CHARS_MAX);
                     writeln!(out, "{sign} {source}@{}", origin.revision)?;
                 }
             }
@@ -139,7 +139,7 @@ impl Report {
         let text = match self.format {
             Format::Table => {
                 let is_same_value = old.map(|kv| &kv.value) == new.map(|kv| &kv.value);
-                let key = printable(&kv.key, KEY_CHARS_MAX);
+                let key = printable_key(&kv.key);
                 format!("{sign} {key}\n{}", details(&difference, is_same_value))
             }
             Format::Json => format!(

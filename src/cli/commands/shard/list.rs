@@ -1,6 +1,6 @@
 //! Prints a configuration, with or without the sizes of its partitions.
 
-use crate::output::encoding::{NAME_CHARS_MAX, printable};
+use crate::output::encoding::{NAME_CHARS_MAX, printable, printable_key};
 use crate::output::{OutputArgs, bytes, or_dash, table};
 use crate::shard::snapshot::Unfinished;
 use crate::shard::{Change, Configuration, Partition, Usage};
@@ -8,8 +8,6 @@ use anyhow::Result;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The maximum length of a key in a table.
-const KEY_CHARS_MAX: usize = 40;
 /// The maximum length of the error of a group.
 const PROBLEM_CHARS_MAX: usize = 2000;
 
@@ -85,7 +83,7 @@ fn draw(configuration: &Configuration, rows: &[Row<'_>], state: &State) -> Strin
         };
         let cells = [
             partition.id.to_string(),
-            or_dash((!start.is_empty()).then(|| printable(start, KEY_CHARS_MAX))),
+            or_dash((!start.is_empty()).then(|| printable_key(start))),
             text(&partition.group),
             partition.since.to_string(),
             or_dash(usage.map(|usage| usage.keys.to_string())),
