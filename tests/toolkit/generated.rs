@@ -55,18 +55,20 @@ fn reference() -> String {
         page += &format!("| [`{name}`](#kvtool-{name}) | {} |\n", escaped(about));
     }
     // Only the program knows the flags that it adds to every command.
-    let mut help = support::kvtool();
-    let help = help
-        .env_clear()
-        .args(["help", "connection"])
-        .output()
-        .unwrap();
-    let help = String::from_utf8(help.stdout).unwrap();
-    let shared = help.split("\n\n").find(|it| it.starts_with("Connection:"));
-    let (shared, codes) = (shared.unwrap(), tree.get_after_help().unwrap());
-    page += &format!("\n## Connection flags and exit codes\n\n```text\n{shared}\n\n{codes}\n```\n");
+    let connection = help_topic("connection");
+    let (_, flags) = connection.split_once("\nConnection:\n").unwrap();
+    let scripts = help_topic("scripts");
+    page += &format!(
+        "\n## Connection flags and exit codes\n\n```text\nConnection:\n{flags}\n{scripts}```\n"
+    );
     add_sections("kvtool", &tree, &mut page);
     page
+}
+
+fn help_topic(name: &str) -> String {
+    let mut help = support::kvtool();
+    let output = help.env_clear().args(["help", name]).output().unwrap();
+    String::from_utf8(output.stdout).unwrap()
 }
 
 fn add_sections(path: &str, parent: &Command, page: &mut String) {

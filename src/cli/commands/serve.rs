@@ -14,7 +14,7 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-/// The flags that `-h` shows. `--help` shows all of them.
+/// The flags that `--help` shows. It lists the others by task.
 const COMMON_FLAGS: &str = "name data-dir store config-file print-config listen-client-urls \
     advertise-client-urls listen-metrics-urls cert-file key-file trusted-ca-file listen-peer-urls \
     initial-advertise-peer-urls initial-cluster cluster-size fdb-cluster-file quota-backend-bytes \
@@ -38,8 +38,7 @@ Examples:
 /// Sizes take units such as 2GiB, 2Gi or 2GB, and durations take units such as 500ms or 1h30m.
 #[derive(Debug, Args)]
 #[command(mut_args = hide_unless_common)]
-#[command(after_help = format!("{EXAMPLES}\n\nThese are the most common flags. --help shows all of them."))]
-#[command(after_long_help = format!("\
+#[command(after_help = format!("\
 {EXAMPLES}
 
 On SIGTERM or SIGINT, the server stops accepting requests, gives requests in progress five seconds

@@ -71,7 +71,7 @@ pub(super) fn write(page: &mut Page, command: &Command, detail: Detail) {
         }
     }
 
-    if detail == Detail::Summary && !command.has_subcommands() {
+    if detail == Detail::Summary {
         pointers.push(Row::new(help_command(command), omitted));
     }
     page.list("More help", &pointers);

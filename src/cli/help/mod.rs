@@ -14,6 +14,7 @@ mod command_page;
 mod page;
 mod topics;
 
+use super::exit::EXIT_CODES_HELP;
 use super::typed::Typed;
 use crate::error::UsageError;
 use crate::output::encoding::shell_word;
@@ -107,6 +108,7 @@ fn overview(page: &mut Page, root: &Command) {
         page.list(job, &rows);
     }
     page.paragraphs(WHICH_COMMAND);
+    page.paragraphs(EXIT_CODES_HELP);
 
     let mut rows = vec![
         page::Row::new(

@@ -138,10 +138,18 @@ fn fill(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// Breaks a long shell command before its flags, so that it can still be pasted.
+/// Breaks a long shell command before its flags, so that it can still be pasted. A comment moves
+/// above it.
 fn break_command(command: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = command.to_owned();
+    if command.len() > width
+        && let Some((start, comment)) = command.split_once("  # ")
+    {
+        lines.push(format!("  # {comment}"));
+        rest = start.trim_end().to_owned();
+    }
+
     while rest.len() > width {
         // A backslash would not continue the line inside quotes or a comment.
         let can_break = |start: &str| {
@@ -171,7 +179,9 @@ mod tests {
             break_command("  kvtool a --one 1 --two 'x --y' --three", 31),
             ["  kvtool a --one 1 \\", "      --two 'x --y' --three"]
         );
-        let commented = "  kvtool a # and not --one --two";
-        assert_eq!(break_command(commented, 30), [commented]);
+        assert_eq!(
+            break_command("  kvtool a --one   # and not --two", 30),
+            ["  # and not --two", "  kvtool a --one"]
+        );
     }
 }
