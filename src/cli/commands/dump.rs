@@ -7,8 +7,8 @@ use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
 use crate::output::encoding::{Encoding, shell_bytes};
 use crate::output::objects::ObjectArgs;
-use crate::output::progress;
 use crate::output::records::{Printer, RecordFormat};
+use crate::output::{progress, terminal};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Query, Source, SourceArgs, Values};
 use anyhow::{Context, Result, bail};
@@ -177,7 +177,8 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     }
 
     let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout().lock());
-    let mut printer = Printer::new(out, args.format, args.encoding, records.head.revision);
+    let mut printer = Printer::new(out, args.format, args.encoding, records.head.revision)
+        .within(terminal::width());
     if args.keys_only {
         printer = printer.without_values();
     }

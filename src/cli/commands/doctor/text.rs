@@ -86,8 +86,7 @@ fn draw_sizes(report: &Report) -> String {
     table(&columns, &[]).add_row(cells).draw()
 }
 
-/// Aligns the columns itself, because a table would turn into blocks of lines if one name were too
-/// long for the terminal.
+/// Aligns the columns itself, so that a name that is too long for the terminal can still be copied.
 fn draw_ranking(title: &str, rows: &[Row]) -> String {
     let writers = rows.iter().flat_map(|row| &row.writer);
     let width = writers.map(String::len).fold("WRITER".len(), usize::max);

@@ -33,7 +33,7 @@ use crate::client::{Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::files::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
-use crate::output::encoding::printable;
+use crate::output::encoding::printable_key;
 use crate::output::{OutputArgs, progress, table};
 use crate::source::dump::{DumpFile, Format};
 use anyhow::{Context, Result};
@@ -59,8 +59,6 @@ const CONCURRENT_BATCHES: usize = 16;
 const STAGE_PAUSE: Duration = Duration::from_secs(2);
 /// The number of objects that get a warning of their own.
 const WARNINGS_MAX: usize = 20;
-/// How much of a key a dry run shows to people.
-const KEY_CHARS_MAX: usize = 1000;
 
 /// Write the keys of a dump to a server
 ///
@@ -393,7 +391,7 @@ fn draw(counts: &Counts) -> String {
     let mut text = String::new();
     if let Some(listed) = &counts.writes {
         for write in listed {
-            let key = printable(write.key.bytes(), KEY_CHARS_MAX);
+            let key = printable_key(write.key.bytes());
             text += &format!("{:9}  {key}\n", write.action);
         }
         let others = counts.created + counts.overwritten - listed.len() as u64;
