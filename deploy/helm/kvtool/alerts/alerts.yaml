@@ -140,7 +140,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The FoundationDB of {{ $labels.instance }} has less than 256 MiB left on a disk."
+          summary: "The FoundationDB of {{ $labels.instance }} has less than 256 MiB left. See `kvtool doctor`."
       - alert: KvtoolFoundationDbThrottles
         expr: kvtool_fdb_throttling == 1
         for: 5m
