@@ -116,7 +116,8 @@ pub struct CompactArgs {
     defrag: bool,
     /// Estimate the space freed, without compacting
     ///
-    /// The estimate reads the live keys at two revisions, and samples of the history.
+    /// The estimate reads the live keys at two revisions, and samples of the history. The command
+    /// fails if the server would refuse the compaction.
     #[arg(long)]
     dry_run: bool,
     /// Compact the master at --endpoints and each group of its sharded service
@@ -249,7 +250,7 @@ async fn run_one(args: &CompactArgs, connection: &ClientArgs) -> Result<Reported
             return Err(Status::from(Error::FutureRevision))
                 .context(format!("cannot compact to revision {revision}"));
         }
-        Some(_) if args.dry_run => Outcome::DryRun,
+        Some(_) if args.dry_run => rehearse(&mut client).await?,
         Some(revision) => compact(&mut client, revision, !args.no_wait).await?,
     };
     let seconds = round(started.elapsed().as_secs_f64(), 3);
@@ -264,6 +265,9 @@ async fn run_one(args: &CompactArgs, connection: &ClientArgs) -> Result<Reported
     if args.defrag && !args.dry_run {
         defragmentation = defragment_all(&dialer).await;
         note_other_members(&dialer, &client, defragmentation.done.len()).await;
+    }
+    if args.defrag && args.dry_run {
+        defragmentation.failure = reach_all(&dialer).await.err();
     }
     if initial.has_errors {
         warn_of_nospace(&dialer, &client).await;
@@ -288,6 +292,30 @@ async fn run_one(args: &CompactArgs, connection: &ClientArgs) -> Result<Reported
         estimate: estimated,
     };
     Ok((report, failure.map_or(Ok(()), Err)))
+}
+
+/// Fails if the server would refuse a compaction, as it does without a permission or a quorum.
+///
+/// The request is for a revision before the first, so it cannot discard anything. A server that has
+/// passed all other checks responds that this revision is compacted.
+async fn rehearse(client: &mut Client) -> Result<Outcome> {
+    let request = client.request(CompactionRequest {
+        revision: -1,
+        physical: false,
+    });
+    match client.kv.compact(request).await {
+        Err(status) if !is_compacted(&status) => Err(status).context("the compaction would fail"),
+        _ => Ok(Outcome::DryRun),
+    }
+}
+
+/// Fails if an endpoint does not respond, which would stop `--defrag` before its first step.
+async fn reach_all(dialer: &Dialer) -> Result<()> {
+    for endpoint in leader_last(dialer).await {
+        let reach = async { anyhow::Ok(Reached::over(dialer.connect_to(endpoint).await?).await?) };
+        reach.await.context("the defragmentation would fail")?;
+    }
+    Ok(())
 }
 
 /// Estimates the space that a compaction to `target` frees. A failure causes only a note, because
