@@ -1,9 +1,12 @@
 //! Tests that commands which give a verdict do not pass what they have not seen.
 
 use super::{Keyspace, failed, kvtool, path_in, programs};
+use crate::support::client::Client;
 use crate::support::raft_cluster::RaftCluster;
-use crate::support::server::{Server, free_port};
+use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::block_until;
+use kvtool::pb::authpb::{Permission, permission};
+use kvtool::pb::etcdserverpb::{self as pb, alarm_request::AlarmAction};
 use std::process::Command;
 use tempfile::TempDir;
 
@@ -95,4 +98,109 @@ async fn status_does_not_wait_for_credentials_to_change() {
         let (code, _, error) = keyspace.fail(&["status", "--wait=1m"]);
         assert!(code == 3 && error.contains("use --user"), "{error}");
     }
+}
+
+/// Enables authentication, with the user `writer:secret` who may only write the key range `a` to `b`.
+async fn enable_auth_with_writer(client: &mut Client) {
+    let name = || "writer".to_owned();
+    let user = pb::AuthUserAddRequest {
+        name: name(),
+        password: "secret".to_owned(),
+        ..Default::default()
+    };
+    client.auth.user_add(user).await.unwrap();
+
+    let role = pb::AuthRoleAddRequest { name: name() };
+    client.auth.role_add(role).await.unwrap();
+    let permission = pb::AuthRoleGrantPermissionRequest {
+        name: name(),
+        perm: Some(Permission {
+            perm_type: permission::Type::Write.into(),
+            key: "a".into(),
+            range_end: "b".into(),
+        }),
+    };
+    client.auth.role_grant_permission(permission).await.unwrap();
+
+    let grant = pb::AuthUserGrantRoleRequest {
+        user: name(),
+        role: name(),
+    };
+    client.auth.user_grant_role(grant).await.unwrap();
+    client.enable_auth().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_runs_need_the_permissions_of_the_real_runs() {
+    for program in programs("dry runs") {
+        let mut keyspace = Keyspace::new(&program).await;
+        let first = keyspace.put("a", "1").await.to_string();
+        keyspace.put("a", "2").await;
+        enable_auth_with_writer(&mut keyspace.client).await;
+
+        let url = keyspace.server.endpoint();
+        let code = |args: &[&str]| at(&url, args).output().unwrap().status.code();
+        for [name, flag] in [["compact", "--revision=1"], ["defrag", "--min-gain=0"]] {
+            let dry = code(&[name, flag, "--user=writer:secret", "--dry-run"]);
+            assert_eq!(dry, code(&[name, flag, "--user=writer:secret"]), "{name}");
+        }
+
+        let root = "--user=root:secret";
+        for [name, flag] in [["compact", "--keep-last=0"], ["defrag", "--min-gain=0"]] {
+            assert_eq!(code(&[name, flag, root, "--dry-run"]), Some(0), "{name}");
+        }
+        assert_eq!(code(&["get", "a", "--rev", &first, root]), Some(0));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_runs_meet_the_obstacles_of_the_real_runs() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let url = keyspace.server.endpoint();
+    let with_down = format!("{url},http://127.0.0.1:{}", free_port());
+    let compact = ["compact", "--keep-last=0", "--defrag", "--dry-run"];
+    assert!(passes(&url, &compact));
+    assert_eq!(failed(at(&with_down, &compact)).0, 3);
+
+    let alarm_of_no_member = pb::AlarmRequest {
+        action: AlarmAction::Activate.into(),
+        member_id: 17,
+        alarm: pb::AlarmType::Nospace.into(),
+    };
+    let maintenance = &mut keyspace.client.maintenance;
+    maintenance.alarm(alarm_of_no_member).await.unwrap();
+    let (code, _, error) = keyspace.fail(&["defrag", "--dry-run"]);
+    assert!(code == 4 && error.contains("would stay"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn delete_says_when_it_cannot_check_its_limit() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    enable_auth_with_writer(&mut keyspace.client).await;
+    let (_, warning) = keyspace.warned(&["del", "a", "--prefix", "--user=writer:secret"]);
+    assert!(warning.contains("is not checked"), "{warning}");
+    keyspace.run(&["del", "a", "--user=writer:secret"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn diff_does_not_compare_a_server_with_itself_for_an_empty_operand() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    assert_eq!(keyspace.fail(&["diff", ""]).0, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn snapshot_with_a_wrong_or_lost_hash_does_not_pass() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let path = path_in(&keyspace.data, "backup.db");
+    keyspace.run(&["snapshot", "save", &path]);
+    let mut bytes = std::fs::read(&path).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    std::fs::write(&path, &bytes).unwrap();
+
+    let (code, text, _) = failed(kvtool(&["doctor", "--snapshot", &path]));
+    assert!(code == 1 && text.contains("corrupt: "), "{text}");
+
+    std::fs::write(&path, &bytes[..bytes.len() - 32]).unwrap();
+    let (code, _, error) = failed(kvtool(&["snapshot", "status", &path]));
+    assert!(code == 5 && error.contains("cut off"), "{error}");
 }

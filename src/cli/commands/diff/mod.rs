@@ -143,6 +143,12 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
     let (name_a, location_a, revision_a) = args.parse_operand(&args.a)?;
     let (name_b, location_b, revision_b) =
         args.parse_operand(args.b.as_deref().unwrap_or_default())?;
+    // An unset variable in a script would otherwise compare the source of the flags with itself.
+    if args.a.is_empty() && args.b.as_deref().unwrap_or_default().is_empty() {
+        bail!(UsageError::new(
+            "A is empty, so both sides are the same: give a source or @REVISION"
+        ));
+    }
     if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
         bail!(UsageError::new("only one side can be standard input"));
     }

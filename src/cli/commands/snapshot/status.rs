@@ -5,8 +5,9 @@ use crate::bolt::BoltError;
 use crate::error::Error;
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
-use crate::upstream::snapshot::open;
-use anyhow::Result;
+use crate::store::local::ETCD_DATABASE;
+use crate::upstream::snapshot::{corrupt, open};
+use anyhow::{Result, bail};
 use clap::Args;
 use prost::Message;
 use serde::Serialize;
@@ -18,6 +19,9 @@ use std::path::PathBuf;
 #[command(after_help = "\
 Examples:
   kvtool snapshot status backup.db -o json
+
+The exit code is 5 if the file does not match its hash, or was cut off before it. The database of a
+stopped etcd has no hash. `kvtool check --snapshot` also verifies the records.
 
 JSON and YAML fields:
   hash (of all records, as etcdutl computes it), revision, total_keys (live keys),
@@ -87,11 +91,21 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
     }
     status.total_keys = live.len();
 
-    args.output.print(&status, |status| {
+    // A member's own database looks like a snapshot without a hash just after the leader has sent it.
+    let is_cut_off =
+        !args.file.ends_with(ETCD_DATABASE) && database.is_bare_snapshot().map_err(Error::from)?;
+
+    let printed = args.output.print(&status, |status| {
         note_quota(status.etcd_quota_bytes);
         format!(
             "hash {:08x}, revision {}, {} keys, {} bytes, storage version {}",
             status.hash, status.revision, status.total_keys, status.total_size, status.version,
         )
-    })
+    });
+    if is_cut_off {
+        bail!(corrupt(
+            "the snapshot was cut off before its hash, so a restore refuses it: save it again"
+        ));
+    }
+    printed
 }
