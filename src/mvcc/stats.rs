@@ -1,7 +1,7 @@
 //! Per-instance counters and histograms for requests and batches.
 
 use crate::stats::{Counter, Histogram};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 /// First bucket bound of the commit and poll latency histograms.
@@ -12,6 +12,9 @@ const TIME_BOUNDS: usize = 17;
 const BATCH_BOUNDS: usize = 11;
 /// Bucket count of the histogram of a batch's round trips. The first bound is 1.
 const ROUND_TRIP_BOUNDS: usize = 5;
+/// First bucket bound and bucket count of the compaction histogram, as in etcd.
+const FIRST_COMPACTION_BOUND_MS: u64 = 100;
+const COMPACTION_BOUNDS: usize = 14;
 
 /// Operation counts for a group of requests, counted the way etcd counts them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -123,6 +126,10 @@ pub struct Stats {
     pub refused_rate: Counter,
     /// Writes rejected for lack of space.
     pub refused_space: Counter,
+    /// How long each compaction took to delete its history, in milliseconds.
+    pub(crate) compaction_times_ms: Histogram,
+    /// When the last of them finished, in Unix milliseconds, or 0.
+    pub(crate) compacted_at_ms: AtomicI64,
 }
 
 impl Default for Stats {
@@ -156,6 +163,8 @@ impl Default for Stats {
             write_bytes: Counter::default(),
             refused_rate: Counter::default(),
             refused_space: Counter::default(),
+            compaction_times_ms: Histogram::new(FIRST_COMPACTION_BOUND_MS, COMPACTION_BOUNDS),
+            compacted_at_ms: AtomicI64::new(0),
         }
     }
 }
@@ -177,6 +186,12 @@ impl Stats {
                 counter.add(count);
             }
         }
+    }
+
+    /// Records a compaction that has finished at the Unix time `now_ms`.
+    pub(crate) fn count_compaction(&self, duration: Duration, now_ms: i64) {
+        self.compaction_times_ms.note(duration.as_millis() as u64);
+        self.compacted_at_ms.store(now_ms, Ordering::Relaxed);
     }
 
     /// Sets the number of requests that the sequencer is processing.

@@ -125,6 +125,12 @@ async fn learner_gets_a_snapshot_and_entries_without_a_broken_connection() {
     tokio::time::timeout(TIMEOUT, catching_up).await.unwrap();
     assert_eq!(leader.logged("sent snapshot to member"), 1);
     assert_eq!(leader.logged("failed to send snapshot"), 0);
+    for (server, metric) in [(&leader, "send_success"), (&learner, "receive_success")] {
+        let page = support::client::get(server.port(), "/metrics").await;
+        let name = format!("etcd_network_snapshot_{metric}{{");
+        let sample = page.lines().find(|line| line.starts_with(&name));
+        assert!(sample.unwrap().ends_with(" 1"), "{sample:?}");
+    }
     assert_eq!(
         leader.logged("established TCP streaming connection"),
         connections

@@ -4,11 +4,11 @@
 
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
-use crate::support::keyspace::put_request;
+use crate::support::keyspace::{put, put_request};
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
-use crate::support::wait::TIMEOUT;
+use crate::support::wait::{TIMEOUT, eventually};
 use kvtool::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use kvtool::pb::etcdserverpb::request_op::Request;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
@@ -16,7 +16,7 @@ use kvtool::pb::etcdserverpb::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 use tonic::Code;
 
 /// Pause between polls of a metric.
@@ -491,6 +491,57 @@ fn urls_for_metrics_serve_metrics_and_health_and_nothing_else() {
     }
 }
 
+/// Returns whether only a member with peers has a metric.
+fn is_of_peers(name: &str) -> bool {
+    name.starts_with("etcd_network_") && !name.starts_with("etcd_network_client_")
+}
+
+/// Returns the sum of a server's samples of a metric, whatever their labels.
+fn sum(server: &Server, name: &str) -> f64 {
+    let page = Page::of(([127, 0, 0, 1], server.port()).into());
+    let samples = page.samples.iter();
+    let of_metric = samples.filter(|(sample, _)| sample.split('{').next() == Some(name));
+    of_metric.map(|(_, value)| value).sum()
+}
+
+#[tokio::test]
+async fn a_compaction_is_timed_and_dated() {
+    const LAST: &str = "etcd_debugging_mvcc_db_compaction_last";
+    let directory = tempfile::tempdir().unwrap();
+    let server = Server::start(&Program::Kvtool, directory.path(), &[]);
+    let mut client = Client::connect(&server.endpoint()).await.unwrap();
+    let revision = put(&client, "a", "1").await;
+    assert_eq!(sum(&server, LAST), 0.0);
+
+    let now = || UNIX_EPOCH.elapsed().unwrap().as_secs() as f64;
+    let before = now();
+    let request = CompactionRequest {
+        revision,
+        physical: true,
+    };
+    client.kv.compact(request).await.unwrap();
+    assert!((before..=now()).contains(&sum(&server, LAST)));
+    let count = "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count";
+    assert_eq!(sum(&server, count), 1.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_heartbeats_of_a_paused_leader_are_counted_as_late() {
+    let mut cluster = RaftCluster::new(2, &[]);
+    cluster.start_all();
+
+    // The leader may change in between, so each attempt looks for it again.
+    eventually("a late heartbeat", async || {
+        let leader = cluster.leader(&[0, 1]).await;
+        let server = cluster.server(leader);
+        server.signal("STOP");
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        server.signal("CONT");
+        sum(server, "etcd_server_heartbeat_send_failures_total") > 0.0
+    })
+    .await;
+}
+
 #[test]
 fn every_metric_is_documented_with_its_type() {
     let directory = tempfile::tempdir().unwrap();
@@ -519,7 +570,7 @@ fn every_metric_is_documented_with_its_type() {
         .collect();
     let (of_peers, documented): (BTreeMap<_, _>, BTreeMap<_, _>) = documented
         .into_iter()
-        .partition(|(name, _)| name.starts_with("etcd_") && name.contains("peer"));
+        .partition(|(name, _)| is_of_peers(name));
     assert_eq!(documented, page.types);
     drop(server);
 
@@ -548,9 +599,7 @@ fn every_metric_is_documented_with_its_type() {
                 let received = samples_of(&page, "etcd_network_peer_received_bytes_total");
                 assert!(received.iter().any(|bytes| *bytes > 0.0), "{received:?}");
                 let types = page.types.into_iter();
-                let types: BTreeMap<_, _> = types
-                    .filter(|(name, _)| name.starts_with("etcd_") && name.contains("peer"))
-                    .collect();
+                let types: BTreeMap<_, _> = types.filter(|(name, _)| is_of_peers(name)).collect();
                 assert_eq!(types, of_peers);
                 break;
             }

@@ -6,6 +6,11 @@ use crate::mvcc::stats::Stats;
 use crate::mvcc::{Coverage, Instance, Observation, WatcherCounts};
 use crate::stats::Distribution;
 use crate::store::raft::Raft;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+/// etcd counts an apply as slow if it takes longer than this.
+const SLOW_APPLY: Duration = Duration::from_millis(100);
 
 /// Writes all metrics of an instance.
 pub async fn write(page: &mut Page, instance: &Instance) {
@@ -13,6 +18,7 @@ pub async fn write(page: &mut Page, instance: &Instance) {
     let stats = instance.stats();
     server(page, instance, &observation, stats);
     operations(page, &observation, stats);
+    compactions(page, stats);
     leases(page, stats);
     watchers(page, &observation.audience, stats);
     disk(page, instance, &observation);
@@ -67,6 +73,12 @@ fn server(page: &mut Page, instance: &Instance, observation: &Observation, stats
         "etcd_server_leader_changes_seen_total",
         "Number of leader changes seen.",
         stats.leader_changes.get(),
+    );
+
+    page.counter(
+        "etcd_server_heartbeat_send_failures_total",
+        "Number of heartbeats that the leader has sent late.",
+        instance.store().member().map_or(0, Raft::late_heartbeats),
     );
 
     let progress = instance.progress();
@@ -135,6 +147,19 @@ fn operations(page: &mut Page, observation: &Observation, stats: &Stats) {
         "etcd_debugging_mvcc_compact_revision",
         "Revision of the last compaction, or -1 if there was none.",
         observation.state.compacted,
+    );
+}
+
+fn compactions(page: &mut Page, stats: &Stats) {
+    page.gauge(
+        "etcd_debugging_mvcc_db_compaction_last",
+        "When the last compaction finished, in seconds since 1970, or 0 if none has since the start.",
+        stats.compacted_at_ms.load(Ordering::Relaxed) / 1000,
+    );
+    page.histogram(
+        "etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+        "Time that a compaction took to delete the history.",
+        &stats.compaction_times_ms.get(),
     );
 }
 
@@ -241,7 +266,20 @@ fn disk(page: &mut Page, instance: &Instance, observation: &Observation) {
             "Latency of writes to the state files.",
             times,
         );
+        page.counter(
+            "etcd_server_slow_apply_total",
+            "Number of writes to the state files that took longer than 128 ms.",
+            slow_applies(times),
+        );
     }
+}
+
+/// Counts the applies above the first bucket bound that etcd would call slow. Taking them from the
+/// histogram adds no work to a write.
+fn slow_applies(times: &Distribution) -> u64 {
+    let mut buckets = times.up_to.iter();
+    let first_slow = buckets.find(|(bound, _)| Duration::from_nanos(*bound) >= SLOW_APPLY);
+    first_slow.map_or(0, |(_, faster)| times.count - faster)
 }
 
 fn batches(page: &mut Page, observation: &Observation, stats: &Stats) {
@@ -357,4 +395,19 @@ fn read_index_and_forwarding(page: &mut Page, stats: &Stats) {
         "Number of forwarded writes received from other servers.",
         stats.taken.get(),
     );
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::stats::Histogram;
+
+    #[test]
+    fn only_applies_above_128_ms_are_slow() {
+        let times = Histogram::of_times(Duration::from_millis(1), 14);
+        for millis in [1, 99, 128, 129, 60_000] {
+            times.note_time(Duration::from_millis(millis));
+        }
+        assert_eq!(slow_applies(&times.get()), 2);
+    }
 }

@@ -1,6 +1,6 @@
 //! Peer traffic metrics, under etcd's names.
 
-use super::peer_stats::{PeerStats, Traffic};
+use super::peer_stats::{PeerStats, Traffic, Transfers};
 use super::text::Page;
 use crate::stats::Counter;
 use crate::store::raft::Raft;
@@ -74,6 +74,44 @@ pub fn write(page: &mut Page, own: u64, traffic: &Traffic) {
     page.family(name, "histogram", "Round-trip time to a peer.");
     for (id, stats) in &peers {
         page.times_of(name, &[("To", id)], &stats.round_trips.get());
+    }
+
+    write_snapshots(page, "send", "To", &peers, |stats| &stats.sent_snapshots);
+    write_snapshots(page, "receive", "From", &peers, |stats| {
+        &stats.received_snapshots
+    });
+}
+
+/// Writes the metrics of the Raft snapshots in one `direction`.
+fn write_snapshots(
+    page: &mut Page,
+    direction: &str,
+    label: &str,
+    peers: &[(String, Arc<PeerStats>)],
+    transfers: fn(&PeerStats) -> &Transfers,
+) {
+    let mut write = |suffix: &str, kind: &str, help: &str, value: fn(&Transfers) -> u64| {
+        let name = format!("etcd_network_snapshot_{direction}_{suffix}");
+        page.family(&name, kind, help);
+        for (id, stats) in peers {
+            page.sample(&name, &[(label, id)], value(transfers(stats)));
+        }
+    };
+    let help = "Number of snapshot transfers that have succeeded.";
+    write("success", "counter", help, Transfers::successes);
+    let help = "Number of snapshot transfers that have failed.";
+    write("failures", "counter", help, Transfers::failures);
+    let help = "Number of snapshot transfers in progress.";
+    write("inflights_total", "gauge", help, Transfers::in_progress);
+
+    let name = format!("etcd_network_snapshot_{direction}_total_duration_seconds");
+    page.family(
+        &name,
+        "histogram",
+        "Duration of successful snapshot transfers.",
+    );
+    for (id, stats) in peers {
+        page.times_of(&name, &[(label, id)], &transfers(stats).times.get());
     }
 }
 

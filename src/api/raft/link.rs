@@ -181,7 +181,8 @@ impl Link {
     /// Sends a snapshot to the member on a separate connection.
     pub(super) fn send_state(&self, state: Outgoing) -> impl Future<Output = ()> + use<> {
         let urls = self.urls.subscribe();
-        snapshot::send(self.dialer.clone(), self.route, urls, state)
+        let stats = self.shared.stats.clone();
+        snapshot::send(self.dialer.clone(), self.route, urls, state, stats)
     }
 }
 

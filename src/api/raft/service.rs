@@ -181,6 +181,7 @@ impl raft_server::Raft for Service {
             route,
             request.into_inner(),
             wanted,
+            self.traffic.with(route.from),
         ));
         Ok(Response::new(Box::pin(ReceiverStream::new(responses))))
     }

@@ -8,6 +8,7 @@
 //! long transfer can therefore fill the sender's disk, so it checks its free space throughout.
 
 use super::{FRAME_BYTES_MAX, Route};
+use crate::api::metrics::peer_stats::PeerStats;
 use crate::api::transport::dialer::{Dialer, failure};
 use crate::error::Error;
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
@@ -18,6 +19,7 @@ use crate::store::{Leadership, StoreError};
 use bytes::Bytes;
 use protobuf::Message as _;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
@@ -64,6 +66,7 @@ pub(super) async fn send(
     route: Route,
     mut urls: watch::Receiver<Vec<String>>,
     snapshot: Outgoing,
+    stats: Arc<PeerStats>,
 ) {
     let member = format!("{:x}", route.to);
     let dialer = dialer.waiting(STALL_TIMEOUT);
@@ -77,7 +80,8 @@ pub(super) async fn send(
         attempts.without_progress += 1;
         let current_urls = urls.borrow_and_update().clone();
         for url in current_urls {
-            match send_to(&dialer, route, &url, &snapshot, &mut attempts).await {
+            let attempt = send_to(&dialer, route, &url, &snapshot, &mut attempts);
+            match stats.sent_snapshots.measure(attempt).await {
                 Ok(()) => {
                     tracing::info!(member, "sent snapshot to member");
                     return snapshot.arrived();
@@ -217,8 +221,10 @@ pub(super) async fn receive(
     route: Route,
     mut chunks: Streaming<Chunk>,
     wanted: mpsc::Sender<Result<Wanted, Status>>,
+    stats: Arc<PeerStats>,
 ) {
-    let received = receive_chunks(&raft, route, &mut chunks, &wanted).await;
+    let attempt = receive_chunks(&raft, route, &mut chunks, &wanted);
+    let received = stats.received_snapshots.measure(attempt).await;
     if let Err(status) = &received {
         let from = format!("{:x}", route.from);
         tracing::warn!(from, error = status.message(), "failed to receive snapshot");

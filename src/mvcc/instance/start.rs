@@ -344,6 +344,7 @@ impl Inner {
         self.spawn_reading(compaction::delete_forever(
             job.clone(),
             self.hub.clone(),
+            self.stats.clone(),
             channels.deletion,
         ));
         let auto_compaction = compaction::compact_automatically(

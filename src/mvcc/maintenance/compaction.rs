@@ -18,8 +18,11 @@ use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::retention::{
     self, HoldStatus, Holders, META_PROGRESS, META_TARGET, PAGE, Progress,
 };
-use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, identity, lookup};
+use crate::mvcc::keyspace::{
+    Change, Layout, Replaced, Revision, blob, changes, clock, identity, lookup,
+};
 use crate::mvcc::publish::Publisher;
+use crate::mvcc::stats::Stats;
 use crate::mvcc::watch::Hub;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
@@ -184,9 +187,15 @@ pub async fn wait(mut deletion: watch::Receiver<Deletion>, revision: i64) -> Res
 /// Deletes compacted history while this server is the leader, and otherwise tracks the leader's
 /// progress. `hub` provides the compacted revision, and `done` notifies requests that wait
 /// for a physical compaction.
-pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Deletion>) {
+pub async fn delete_forever(
+    mut job: Job,
+    hub: Arc<Hub>,
+    stats: Arc<Stats>,
+    done: watch::Sender<Deletion>,
+) {
     let mut compactions = hub.compactions();
     let mut target = i64::MIN;
+    let mut deleting_since = Instant::now();
     let mut ahead = None;
     let mut leader_progress = None;
     let mut holders = Holders::new();
@@ -207,6 +216,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
             if job.has_peers() {
                 tokio::time::sleep_until(earliest).await;
             }
+            deleting_since = Instant::now();
         }
 
         let complete = if job.leads() {
@@ -216,6 +226,7 @@ pub async fn delete_forever(mut job: Job, hub: Arc<Hub>, done: watch::Sender<Del
         };
         match complete {
             Ok(complete) if complete >= target => {
+                stats.count_compaction(deleting_since.elapsed(), clock::now_ms());
                 job.store.announce_deletion();
                 done.send_replace(Deletion {
                     complete,

@@ -221,6 +221,11 @@ impl Raft {
             .load(Ordering::Relaxed)
     }
 
+    /// Returns the number of heartbeats that this member has sent late since it started.
+    pub(crate) fn late_heartbeats(&self) -> u64 {
+        self.driver.status.late_heartbeats.load(Ordering::Relaxed)
+    }
+
     /// Returns how often this member has replaced a corrupt state since it started.
     pub(crate) fn repairs(&self) -> u64 {
         self.driver.status.repairs.completed.load(Ordering::Relaxed)

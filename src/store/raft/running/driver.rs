@@ -383,6 +383,7 @@ impl Driver {
 
     /// Advances the node's clock and runs the periodic checks.
     fn handle_tick(&mut self) -> Result<(), Failure> {
+        self.count_late_heartbeats();
         self.last_tick = Instant::now();
         self.node.tick();
         self.disk_checks

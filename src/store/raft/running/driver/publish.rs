@@ -10,7 +10,7 @@ use crate::store::{ChangeNotifier, Leadership, Progress, Usage};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
@@ -29,6 +29,8 @@ pub(in crate::store::raft) struct Status {
     pub(in crate::store::raft) declines_transfers: AtomicBool,
     pub(in crate::store::raft) writer: Arc<WriterStatus>,
     pub(in crate::store::raft) is_disk_slow: AtomicBool,
+    /// The number of heartbeats that this member has sent more than one interval late.
+    pub(in crate::store::raft) late_heartbeats: AtomicU64,
     pub(in crate::store::raft) is_cut_off: watch::Sender<bool>,
     /// The last round trip to each member, unless traffic has distorted it.
     pub(in crate::store::raft) round_trips: Mutex<HashMap<u64, Option<Duration>>>,
@@ -73,6 +75,7 @@ impl Publisher {
                 declines_transfers: AtomicBool::default(),
                 writer: Arc::default(),
                 is_disk_slow: AtomicBool::default(),
+                late_heartbeats: AtomicU64::default(),
                 is_cut_off: watch::Sender::new(false),
                 round_trips: Mutex::default(),
                 remote: Remote::new(),
@@ -206,5 +209,16 @@ impl Driver {
             *published = current;
             !is_same
         });
+    }
+
+    /// Counts the heartbeats of the coming tick if they are late, by the same measure as etcd.
+    pub(super) fn count_late_heartbeats(&self) {
+        let is_late = self.last_tick.elapsed() > 2 * self.tick;
+        if is_late && self.node.status().role == Role::Leader {
+            let members = &self.node.point().members;
+            let peers = (members.voters.len() + members.learners.len()).saturating_sub(1);
+            let counter = &self.publisher.status.late_heartbeats;
+            counter.fetch_add(peers as u64, Ordering::Relaxed);
+        }
     }
 }
