@@ -7,21 +7,30 @@
 use super::endpoint::ClientArgs;
 use super::errors::{error_message, status_message};
 use super::{Client, ConnectError, Dialer};
+use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
-use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest, WatchRequest,
 };
-use crate::shard::{Fault, Keyspace, WatchStream};
+use crate::shard::{Fault, Keyspace, WatchStream, create_watch, create_watch_with_progress};
 use anyhow::Result;
-use futures_util::{StreamExt, stream};
+use futures_util::{Stream, StreamExt};
 use std::sync::Arc;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Response, Status};
+
+/// The first etcd release that never reports progress ahead of a watch's events.
+const RELIABLE_PROGRESS: &str = "3.5.13";
+
+/// Returns whether a server of this version can be trusted with progress requests.
+fn has_reliable_progress(version: &str) -> bool {
+    let parse = |text: &str| text.parse::<EtcdVersion>().ok();
+    parse(version) >= parse(RELIABLE_PROGRESS)
+}
 
 /// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
@@ -90,6 +99,33 @@ impl Remote {
             }
             _ => Fault::Unsettled(error_message(&error).into()),
         })
+    }
+
+    /// Returns a client whose token is valid. A watch with an expired token is only canceled, which
+    /// would not lead to a new login. An empty transaction fails with a proper status instead, which
+    /// makes the client reconnect.
+    async fn connected_for_watch(&self) -> Result<Client, Fault> {
+        self.txn(TxnRequest::default()).await?;
+        self.connected().await
+    }
+
+    async fn open_watch(
+        &self,
+        mut client: Client,
+        requests: impl Stream<Item = WatchRequest> + Send + 'static,
+    ) -> Result<WatchStream, Fault> {
+        let mut request = Request::new(requests);
+        // A member that is cut off from its cluster sees no more changes, and its watches just stay
+        // silent. With this header, it ends the stream once it has no leader.
+        let required = MetadataValue::from_static("true");
+        request.metadata_mut().insert("hasleader", required);
+
+        let response = client.watch.watch(request).await;
+        let responses = self.classify_and_reconnect(client, response).await?;
+        let broken = |status: Status| Fault::Unsettled(status_message(&status).into());
+        Ok(responses
+            .map(move |response| response.map_err(broken))
+            .boxed())
     }
 
     /// Unwraps a response, or classifies its error:
@@ -164,26 +200,29 @@ impl Keyspace for Remote {
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
-        // A watch with an expired token is only canceled, which would not lead to a new login. This
-        // empty transaction fails with a proper status instead, which makes the client reconnect.
-        self.txn(TxnRequest::default()).await?;
+        let client = self.connected_for_watch().await?;
+        self.open_watch(client, create_watch(request)).await
+    }
 
-        let mut client = self.connected().await?;
-        let request = WatchRequest {
-            request_union: Some(RequestUnion::CreateRequest(request)),
+    async fn watch_with_progress(
+        &self,
+        request: WatchCreateRequest,
+    ) -> Result<Option<WatchStream>, Fault> {
+        let client = self.connected_for_watch().await?;
+        let is_reliable = match client.status().await {
+            Ok((status, _)) => has_reliable_progress(&status.version),
+            Err(status) if is_transient(&status) => {
+                return Err(Fault::Unsettled(status_message(&status).into()));
+            }
+            // etcd may tell its version only to root.
+            Err(_) => false,
         };
-        let mut request = Request::new(stream::iter([request]).chain(stream::pending()));
-        // A member that is cut off from its cluster sees no more changes, and its watches just stay
-        // silent. With this header, it ends the stream once it has no leader.
-        let required = MetadataValue::from_static("true");
-        request.metadata_mut().insert("hasleader", required);
+        if !is_reliable {
+            return Ok(None);
+        }
 
-        let response = client.watch.watch(request).await;
-        let responses = self.classify_and_reconnect(client, response).await?;
-        let broken = |status: Status| Fault::Unsettled(status_message(&status).into());
-        Ok(responses
-            .map(move |response| response.map_err(broken))
-            .boxed())
+        let requests = create_watch_with_progress(request);
+        self.open_watch(client, requests).await.map(Some)
     }
 
     async fn revoke(&self, id: i64) -> Result<(), Fault> {
@@ -193,5 +232,20 @@ impl Keyspace for Remote {
         self.classify_and_reconnect(client, response)
             .await
             .map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_of_old_and_unknown_versions_is_not_trusted() {
+        for version in ["3.5.13", "3.6.0", "3.7.1"] {
+            assert!(has_reliable_progress(version), "{version}");
+        }
+        for version in ["3.5.9", "3.4.0", "", "unknown"] {
+            assert!(!has_reliable_progress(version), "{version}");
+        }
     }
 }

@@ -82,7 +82,7 @@ pub use router::Router;
 #[cfg_attr(doc, doc(hidden))]
 pub use session::{ClientId, RequestId};
 
-pub(crate) use backend::batches;
+pub(crate) use backend::{batches, create_watch, create_watch_with_progress};
 pub(crate) use membership::check_group_name;
 pub(crate) use read::Scanner;
 pub(crate) use service::DataPlane;
