@@ -1,6 +1,5 @@
 //! `kvtool snapshot restore`.
 
-use crate::bolt::Database;
 use crate::cli::commands::restore_target::{
     NewDirectory, Target, TargetArgs, warn_if_copied_database,
 };
