@@ -9,6 +9,11 @@ use crate::support::kill::at_each_stage;
 use crate::support::mount::Mount;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::{self, KVTOOL};
+use kvtool::pb::authpb::Permission;
+use kvtool::pb::etcdserverpb::{
+    AuthRoleAddRequest, AuthRoleGrantPermissionRequest, AuthUserAddRequest,
+    AuthUserGrantRoleRequest,
+};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -145,6 +150,34 @@ async fn restore_of_an_archive() {
     source.fail(&format!("{restore} missing/a --dry-run"), "cannot write");
 }
 
+/// Adds the user `reader`, who may read all keys but gets no snapshot.
+async fn add_reader(client: &mut Client) {
+    let name = || "reader".to_owned();
+    let user = AuthUserAddRequest {
+        name: name(),
+        password: "secret".to_owned(),
+        ..AuthUserAddRequest::default()
+    };
+    client.auth.user_add(user).await.unwrap();
+    let role = AuthRoleAddRequest { name: name() };
+    client.auth.role_add(role).await.unwrap();
+
+    let permission = AuthRoleGrantPermissionRequest {
+        name: name(),
+        perm: Some(Permission {
+            key: "\0".into(),
+            range_end: "\0".into(),
+            ..Permission::default()
+        }),
+    };
+    client.auth.role_grant_permission(permission).await.unwrap();
+    let grant = AuthUserGrantRoleRequest {
+        user: name(),
+        role: name(),
+    };
+    client.auth.user_grant_role(grant).await.unwrap();
+}
+
 /// FoundationDB is such a store too.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn instance_in_an_existing_store_is_refused_from_the_download_on() {
@@ -152,8 +185,11 @@ async fn instance_in_an_existing_store_is_refused_from_the_download_on() {
     source.succeed("migrate --data-dir copy --instance other");
 
     let mut client = Client::connect(&source.server.endpoint()).await.unwrap();
+    add_reader(&mut client).await;
     client.enable_auth().await;
-    source.fail("migrate --data-dir copy", "nothing was copied");
+    let as_reader = "migrate --data-dir copy --user reader:secret";
+    source.fail(&format!("{as_reader} --dry-run"), "needs the root role");
+    source.fail(as_reader, "nothing was copied");
 
     // The server would make the original a cluster member, which no migration writes to.
     let (is_copied, output) = run(
