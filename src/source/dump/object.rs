@@ -38,13 +38,8 @@ impl<'a> Object<'a> {
         self.fields.iter().map(|(name, _)| name.as_str())
     }
 
-    /// Returns how many fields precede the one with this name.
-    pub(super) fn position(&self, name: &str) -> Option<usize> {
-        self.names().position(|other| other == name)
-    }
-
     pub(super) fn has(&self, name: &str) -> bool {
-        self.position(name).is_some()
+        self.names().any(|other| other == name)
     }
 
     pub(super) fn fields(&self) -> impl Iterator<Item = Field<'_>> {

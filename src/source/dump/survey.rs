@@ -31,11 +31,9 @@ enum Sign {
 
 impl Sign {
     fn of(object: &Object<'_>) -> Self {
-        // The value precedes the revisions in a dump, and follows them in etcdctl's output.
-        let key_position = object.position("key");
-        let value_position = object.position("value");
-        let revision_position = object.position("create_revision");
-        let is_in_dump_order = value_position.is_some() && value_position < revision_position;
+        // A dump begins each record with these fields. etcdctl puts the value after the revisions.
+        let first_names = object.names().take(3);
+        let is_in_dump_order = first_names.eq(["key", "value", "create_revision"]);
         if is_in_dump_order || DUMP_FIELDS.iter().any(|name| object.has(name)) {
             return Self::Text;
         }
@@ -46,12 +44,13 @@ impl Sign {
         // Text that is valid base64 by chance rarely decodes to other text.
         let decoded_key = str::from_utf8(&decoded.kv.key);
         let decodes_to_text = decoded_key.is_ok_and(|key| !key.contains(char::is_control));
-        if decodes_to_text && key_position < revision_position {
+        let first_names = object.names().take(2);
+        if decodes_to_text && first_names.eq(["key", "create_revision"]) {
             return Self::Base64;
         }
 
         let is_padded = decoded.kv.key.len() % 3 > 0;
-        if decodes_to_text || is_padded || revision_position.is_some() {
+        if decodes_to_text || is_padded || object.has("create_revision") {
             return Self::Doubtful;
         }
         Self::Text

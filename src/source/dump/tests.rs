@@ -76,6 +76,7 @@ fn records_without_a_document_are_decoded_only_if_they_show_their_origin() {
     for ambiguous in [
         bare,
         r#"{"create_revision":2,"key":"L2E=","value":"Yg=="}"#,
+        r#"{"value":"Yg==","create_revision":2,"key":"L2E="}"#,
         r#"{"key":"////","create_revision":2,"value":"Yg=="}"#,
         &format!("{from_etcdctl}{typed}{typed}"),
     ] {
