@@ -238,10 +238,6 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
         leases: restored.leases,
     };
     output.print(&report, |report| {
-        progress::note(
-            "only kvtool can serve the result; to restore for etcd, use `etcdutl snapshot restore`",
-        );
-
         let saved_revision = report.revision - bump.by;
         let mut text = format!(
             "restored {} keys with {} changes and {} leases, up to revision {saved_revision}",
@@ -254,7 +250,7 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
                 revision_at_least(saved_revision, bump.by, now_ms())
             );
         }
-        text
+        text + "\nonly kvtool can serve the result; to restore for etcd, use `etcdutl snapshot restore`"
     })
 }
 
