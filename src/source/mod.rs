@@ -3,7 +3,7 @@
 //!
 //! - `args`: the flags and operands that name a source.
 //! - `records`: the stream of records.
-//! - `server`, `snapshot`, `store`, `backup`, `dump`: the ways of reading.
+//! - `server`, `service`, `snapshot`, `store`, `backup`, `dump`: the ways of reading.
 
 mod args;
 #[cfg(feature = "backup")]
@@ -11,6 +11,7 @@ mod backup;
 pub(crate) mod dump;
 mod records;
 pub(crate) mod server;
+pub(crate) mod service;
 pub(crate) mod snapshot;
 pub(crate) mod store;
 
@@ -21,11 +22,13 @@ use crate::client::ServerKind;
 use crate::error::UsageError;
 use crate::files::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
+use crate::upstream::shards::warn_of_groups;
 use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use dump::{Dump, Format};
 use records::Sink;
 use server::Server;
+use service::Groups;
 use snapshot::Snapshot;
 use std::path::Path;
 use std::sync::Arc;
@@ -54,6 +57,8 @@ enum Versions {
 /// An open source.
 pub(crate) enum Source {
     Server(Arc<Server>),
+    /// All groups of a sharded service.
+    Groups(Arc<Groups>),
     Snapshot(Arc<Snapshot>),
     Dump(Arc<Dump>),
     Store {
@@ -105,6 +110,16 @@ impl Source {
         })
     }
 
+    /// Opens all groups of the sharded service whose master is at `location`.
+    pub(crate) async fn open_groups(location: &Location) -> Result<Self> {
+        let Location::Server(master) = location else {
+            bail!(UsageError::new(
+                "--all-groups reads a running service: give its master in --endpoints"
+            ));
+        };
+        Ok(Self::Groups(Arc::new(Groups::open(master).await?)))
+    }
+
     /// This blocks.
     fn open_dump_or_snapshot(path: &Path, format: Option<Format>, hash: HashCheck) -> Result<Self> {
         let input = open_input(path)?;
@@ -139,6 +154,16 @@ impl Source {
         }
     }
 
+    /// Warns if the source is only one cluster of a sharded service. Call this after a read has
+    /// succeeded, so that a server that is unavailable does not delay the command twice.
+    pub(crate) async fn warn_of_groups(&self) {
+        if let Self::Server(server) = self
+            && let Ok(client) = server.dialer.connect().await
+        {
+            warn_of_groups(&client).await;
+        }
+    }
+
     /// Recognizes a kine server. Returns `None` for every other source.
     pub(crate) async fn known_kind(&self) -> Result<Option<ServerKind>> {
         match self {
@@ -151,6 +176,7 @@ impl Source {
     pub(crate) fn name(&self) -> String {
         match self {
             Self::Server(server) => server.url.lock().clone(),
+            Self::Groups(groups) => groups.name(),
             Self::Snapshot(snapshot) => snapshot.name.clone(),
             Self::Dump(dump) => dump.name.clone(),
             Self::Store { stored, .. } => stored.name.clone(),
@@ -201,6 +227,13 @@ impl Source {
                     }
                 })
             }
+            Self::Groups(_) if versions == Versions::History || query.revision != 0 => {
+                bail!(UsageError::new("each group has its own revisions"))
+            }
+            Self::Groups(groups) => {
+                let groups = groups.clone();
+                crate::runtime::task::spawn(async move { groups.keys(&query, &mut sink).await })
+            }
             Self::Snapshot(snapshot) => {
                 let snapshot = snapshot.clone();
                 tokio::task::spawn_blocking(move || {
@@ -241,7 +274,7 @@ impl Source {
         match self {
             Self::Server(server) => server.lease_ttls(ids).await,
             Self::Snapshot(snapshot) => snapshot.lease_ttls(ids).map(Some),
-            Self::Dump(_) => Ok(None),
+            Self::Dump(_) | Self::Groups(_) => Ok(None),
             Self::Store { stored, .. } => Ok(Some(stored.reader.lease_ttls(ids).await?)),
         }
     }

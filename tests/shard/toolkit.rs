@@ -4,11 +4,13 @@ use super::Plane;
 use super::nodes::{registered, scan};
 use crate::support;
 use crate::support::server::{Program, Server, free_port};
+use crate::support::wait::eventually;
 use kvtool::client::sharded::{ShardClient, default_args};
 use kvtool::pb::kvtool::data::v1::ScanRequest;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 use std::process::Output;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -167,4 +169,142 @@ async fn compact_covers_the_master_and_goes_on_after_a_group_that_is_down() {
         &group,
     ]);
     assert_fails(&output, 2, "is not the master of a sharded service");
+}
+
+#[tokio::test]
+async fn commands_without_the_flag_say_what_they_leave_out() {
+    let service = Service::start(&["a"]).await;
+    let unsharded = Service::start(&[]).await;
+    let files = tempfile::tempdir().unwrap();
+    let file = path_in(&files, "one.db");
+    let commands: [&[&str]; 5] = [
+        &["status"],
+        &["compact", "--keep-last=1000"],
+        &["dump"],
+        &["inspect-keyspace"],
+        &["snapshot", "save", &file],
+    ];
+
+    for command in commands {
+        let warnings = |server: &Server| {
+            let output = kvtool(&[command, &["--endpoints", &server.endpoint()]].concat());
+            assert!(output.status.success(), "{}", stderr(&output));
+            stderr(&output)
+        };
+        let of_master = warnings(&service.master);
+        assert!(of_master.contains("leaves out its groups"), "{command:?}");
+        let of_group = warnings(&service.nodes["a"]);
+        assert!(of_group.contains("only the group a"), "{command:?}");
+        assert!(!warnings(&unsharded.master).contains("sharded"));
+    }
+}
+
+#[tokio::test]
+async fn dump_and_inspect_show_each_key_once_under_its_own_name() {
+    // Without nodes, nothing deletes the copy that a move leaves behind.
+    let service = Service::start(&[]).await;
+    let mut other = Service::start(&[]).await;
+    let plane = &service.plane;
+    plane.done(&["join", "a", &plane.0]);
+    plane.done(&["join", "b", &other.plane.0]);
+    for key in ["fruit/apple", "fruit/melon", "fruit/plum", "zebra"] {
+        plane.done(&["put", key, "old"]);
+    }
+    plane.done(&["add-partition", "fruit/m", "--id", "50"]);
+    plane.done(&["move", "50", "b"]);
+    plane.done(&["put", "fruit/melon", "new"]);
+    plane.done(&["remove", "fruit/plum"]);
+
+    let dump = |flags: &[&str]| {
+        let output = service.run(&[&["dump", "--all-groups", "-o", "json"], flags].concat());
+        let dumped = report(&output);
+        let records = dumped["records"].as_array().unwrap().iter();
+        Value::from_iter(records.map(|record| json!([record["key"], record["value"]])))
+    };
+    let apple = json!(["fruit/apple", "old"]);
+    let melon = json!(["fruit/melon", "new"]);
+    assert_eq!(dump(&[]), json!([apple, melon, ["zebra", "old"]]));
+    assert_eq!(dump(&["--prefix=fruit/"]), json!([apple, melon]));
+    assert_eq!(dump(&["--limit=2"]), json!([apple, melon]));
+    assert_eq!(dump(&["fruit/melon"]), json!([melon]));
+
+    let inspected = report(&service.run(&["inspect-keyspace", "--all-groups", "-o", "json"]));
+    assert_eq!(inspected["total"]["keys"], 3);
+    assert_eq!(inspected["groups"][0]["prefix"], "fruit/");
+    assert_eq!(inspected["groups"][0]["keys"], 2);
+
+    // Only a range that a stopped group owns is affected, and nothing of it is printed.
+    other.master.kill();
+    assert_eq!(dump(&["--prefix=fruit/a"]), json!([apple]));
+    let output = service.run(&["dump", "--all-groups"]);
+    assert_fails(&output, 3, "b is unavailable");
+    assert!(output.stdout.is_empty());
+}
+
+#[tokio::test]
+async fn status_check_fails_for_a_group_that_is_down_or_has_lost_its_data() {
+    let mut service = Service::with_fruit().await;
+    let check = ["status", "--all-groups", "--check", "-o", "json"];
+    eventually("a healthy service", async || {
+        service.run(&check).status.success()
+    })
+    .await;
+    let status = report(&service.run(&check));
+    assert_eq!(
+        status["master"]["endpoints"][0]["endpoint"],
+        service.plane.0
+    );
+    assert_eq!(status["groups"][1]["name"], "b");
+    assert_eq!(status["groups"][1]["endpoints"][0]["leader"], true);
+
+    service.kill("b");
+    assert_fails(&service.run(&check), 3, "the command failed for b");
+
+    // The emptied server is a healthy cluster, but not the group.
+    service.erase("b");
+    eventually("the report of the loss", async || {
+        let output = service.run(&check);
+        assert_eq!(output.status.code(), Some(3));
+        stderr(&output).contains("lost its data")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn snapshot_restores_keys_and_partitions_and_spares_another_service() {
+    let service = Service::with_fruit().await;
+    let files = tempfile::tempdir().unwrap();
+    let saved = path_in(&files, "saved");
+    let save = ["snapshot", "save", &saved, "--all-groups", "-o", "json"];
+    assert_eq!(report(&service.run(&save))["keys"], 3);
+    assert_fails(&service.run(&save), 2, "not a new or empty directory");
+
+    // A rehearsal beside the running service gets its keys and partitions, and changes nothing there.
+    let restore = ["shard", "restore", &saved, "--all-groups", "-o", "json"];
+    let copy = Service::start(&["b", "a"]).await;
+    let groups_before = service.plane.changed(&["list"])["groups"].clone();
+    assert_eq!(report(&copy.run(&restore))["keys"], 3);
+    assert_eq!(copy.contents().await, fruit());
+    assert_eq!(copy.layout(), service.layout());
+    copy.plane.done(&["put", "melon", "rehearsed"]);
+    assert_eq!(service.contents().await, fruit());
+    assert_eq!(service.plane.changed(&["list"])["groups"], groups_before);
+
+    assert_fails(&copy.run(&restore), 4, "another sharded service");
+    assert_eq!(copy.contents().await["melon"], "rehearsed");
+    report(&copy.run(&[&restore[..], &["--force"]].concat()));
+    assert_eq!(copy.contents().await, fruit());
+
+    // The saved service itself goes back to the snapshot, unless any file is missing.
+    service.plane.done(&["remove", "apple"]);
+    service.plane.done(&["put", "plum", "later"]);
+    let last_file = Path::new(&saved).join("partitions/77.snapshot");
+    let hidden = files.path().join("hidden");
+    fs::rename(&last_file, &hidden).unwrap();
+    assert_fails(&service.run(&restore), 4, "77.snapshot");
+    assert!(!service.contents().await.contains_key("apple"));
+    fs::rename(&hidden, &last_file).unwrap();
+    report(&service.run(&restore));
+    assert_eq!(service.contents().await, fruit());
+    assert!(service.plane.changed(&["list"])["restores"].is_null());
 }

@@ -98,6 +98,12 @@ pub struct DumpArgs {
     /// Read a snapshot even if it does not match its hash
     #[arg(long)]
     skip_hash_check: bool,
+    /// Read the whole sharded service whose master is at --endpoints
+    ///
+    /// The keys are those that its clients use. Each group is read at one revision of its own, so the
+    /// revision of the dump is 0.
+    #[arg(long, conflicts_with_all = ["rev", "history"])]
+    all_groups: bool,
     #[command(flatten)]
     source: SourceArgs,
 }
@@ -152,7 +158,11 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
 
     let mut decryption = args.decryption.open()?;
     let mut namespace = NamespaceFilter::new(&args.namespace);
-    let source = Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?;
+    let source = if args.all_groups {
+        Source::open_groups(&location).await?
+    } else {
+        Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?
+    };
     source.warn_of_others().await;
 
     let bar = progress::keys();
@@ -213,6 +223,7 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     printer.finish().context("cannot write")?;
     namespace.finish();
     decryption.finish();
+    source.warn_of_groups().await;
     Ok(())
 }
 

@@ -198,6 +198,7 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             report.not_verified.push(files);
             return Ok(());
         }
+        Source::Groups(_) => bail!(UsageError::new("check each group by itself")),
         Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),
     }
 

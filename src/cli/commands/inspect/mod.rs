@@ -113,6 +113,12 @@ pub struct InspectArgs {
     /// The page is self-contained. It shows the names and sizes of keys, but no values.
     #[arg(long, value_name = "FILE", conflicts_with = "raw")]
     html: Option<PathBuf>,
+    /// Read the whole sharded service whose master is at --endpoints
+    ///
+    /// The keys are those that its clients use. Each group is read at one revision of its own, so the
+    /// revision of the report is 0.
+    #[arg(long, conflicts_with_all = ["rev", "versions", "growth", "kubernetes", "raw"])]
+    all_groups: bool,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -196,11 +202,12 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         return raw::run(&args.raw, &args.source, &args.output).await;
     }
 
-    let source = Source::open(
-        &args.source.location()?.at_revision(args.rev),
-        HashCheck::Skip,
-    )
-    .await?;
+    let location = args.source.location()?.at_revision(args.rev);
+    let source = if args.all_groups {
+        Source::open_groups(&location).await?
+    } else {
+        Source::open(&location, HashCheck::Skip).await?
+    };
     source.warn_of_others().await;
 
     let page = match &args.html {
@@ -233,6 +240,7 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         largest.add(kv);
     });
     let head = head.await?;
+    source.warn_of_groups().await;
 
     let history_from = if args.versions {
         let history = reader.history(head.revision, |kv| groups.add_version(kv));

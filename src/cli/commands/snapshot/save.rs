@@ -2,6 +2,7 @@
 
 use super::directory::PartialDirectory;
 use super::{create_output, etcd_quota, note_quota, stopped};
+use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, Dialer, ServerKind, survey, tenant};
@@ -9,6 +10,8 @@ use crate::error::UsageError;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::source::EndpointsFlag;
+use crate::source::service::Groups;
+use crate::upstream::shards::warn_of_groups;
 use crate::upstream::snapshot::download;
 use crate::upstream::tenants::{Manifest, list_available, path_of, warn_of_others};
 use anyhow::{Context, Result, bail};
@@ -31,7 +34,8 @@ Examples:
 JSON and YAML fields:
   file, total_size (bytes), etcd_quota_bytes (the least --quota-backend-bytes to give an etcd
   that is restored from it), warning (only if the snapshot may lack the latest writes)
-  With --all-tenants: tenants (each with name, error and the fields above)")]
+  With --all-tenants: tenants (each with name, error and the fields above)
+  With --all-groups: directory, keys, partitions (each with partition, group, revision, keys)")]
 pub(super) struct SaveArgs {
     /// Output file, created only when the snapshot is complete
     ///
@@ -49,6 +53,12 @@ pub(super) struct SaveArgs {
     instance: Option<String>,
     #[command(flatten)]
     endpoints_flag: EndpointsFlag,
+    /// Save all keys of the sharded service whose master is at --endpoints
+    ///
+    /// The output is then a new directory with a file for each partition, which `kvtool shard restore
+    /// --all-groups` loads into a running service. Partitions may move meanwhile.
+    #[arg(long, conflicts_with_all = ["all_tenants", "data_dir"])]
+    all_groups: bool,
     #[command(flatten)]
     all: AllTenantsArgs,
     #[command(flatten)]
@@ -73,6 +83,12 @@ fn draw_saved(saved: &Saved) -> String {
 pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     if let Some(directory) = &args.data_dir {
         return save_data_dir(args, directory).await;
+    }
+    if args.all_groups {
+        let saved = Groups::open(&args.client).await?.save(&args.file).await?;
+        return args.output.print(&saved, |saved| {
+            format!("saved {} with {}", saved.directory, describe(saved))
+        });
     }
     if args.all.is_set()? {
         return save_all_tenants(args).await;
@@ -131,6 +147,7 @@ async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
         let server_warning = saved.with_context(|| format!("{shown} was not saved"))?;
 
         // The snapshot is complete, so it is kept even if the server no longer responds.
+        warn_of_groups(&client).await;
         let Ok(server) = survey::Reached::over(client).await else {
             return Ok(server_warning);
         };

@@ -1,0 +1,23 @@
+# shellcheck shell=bash disable=SC2154
+start master kvtool serve --data-dir master
+for node in a:2401 b:2402; do
+    start "${node%:*}" kvtool serve --data-dir "${node%:*}" --shard-group "${node%:*}" \
+        --listen-client-urls "http://127.0.0.1:${node#*:}" --shard-master 127.0.0.1:2379
+done
+eventually sh -c 'kvtool shard list | grep -c http:// | grep -qx 2'
+eventually kvtool status --all-groups --check
+kvtool shard put greeting hello
+kvtool shard put zebra stripes
+kvtool shard split m
+kvtool shard balance
+
+block "Operating a sharded service" '"key":"greeting"' zebra
+block "Save a snapshot" "2 keys in 2 partitions"
+terminal "Back up continuously"
+eventually kvtool backup list archive --all-groups
+block "Back up continuously" "last complete point"
+
+block "Restore the whole service" "2 keys in 2 partitions"
+block "Restore the whole service"
+block "Restore the whole service" hello
+[ "$(kvtool shard get zebra)" = stripes ]
