@@ -30,7 +30,6 @@ impl Groups {
     pub(crate) async fn open(args: &ClientArgs) -> Result<Self> {
         let service = Service::connect(args).await?;
         let pinned = service.router.pin(CHANGE_PATIENCE).await;
-        let pinned = pinned.map_err(Error::from)?;
         Ok(Self { service, pinned })
     }
 

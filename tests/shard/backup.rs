@@ -322,6 +322,31 @@ async fn stopped_backup_has_the_last_write_and_verify_finds_what_it_loses() {
 }
 
 #[tokio::test]
+async fn backup_goes_on_without_the_master_and_follows_later_moves() {
+    let service = Service::with_fruit().await;
+    let backup = Backup::start(&service);
+    backup.catch_up(&service).await;
+    let client = service.client();
+    client.get("apple").await.unwrap();
+
+    service.master.signal("STOP");
+    let stopped_at = SystemTime::now();
+    eventually("a complete point", async || {
+        client.put("apple", "old").await.unwrap();
+        backup.complete_to().is_some_and(|time| time > stopped_at)
+    })
+    .await;
+    service.master.signal("CONT");
+
+    service.plane.done(&["move", "77", "a"]);
+    backup.catch_up(&service).await;
+    let restored = backup.restore(&[]);
+    let partitions = restored["partitions"].as_array().unwrap();
+    let moved = partitions.iter().find(|saved| saved["partition"] == 77);
+    assert_eq!(moved.unwrap()["group"], "a");
+}
+
+#[tokio::test]
 async fn backup_of_the_master_alone_says_that_it_lacks_the_groups() {
     let service = Service::start(&["a"]).await;
     let files = tempfile::tempdir().unwrap();

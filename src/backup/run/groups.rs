@@ -15,7 +15,7 @@ use crate::backup::Time;
 use crate::backup::epoch::{Epoch, Position, Tenures, advance, complete_to};
 use crate::backup::error::{Kind, Result};
 use crate::client::Dialer;
-use crate::error::{Error, UsageError};
+use crate::error::Error;
 use crate::output::progress;
 use crate::shard::Configuration;
 use crate::shard::snapshot::Pinned;
@@ -114,17 +114,15 @@ impl<'a> Recorder<'a> {
             let next_round = Instant::now() + backup.interval.min(ROUND_INTERVAL);
             let result = self.run_round().await;
             backup.status.set_active(result.is_ok());
-            match result {
-                Err(error) if matches!(error.kind, Kind::Usage) => return Err(error),
-                Err(error) => backup.status.report(error),
-                Ok(()) => {}
+            if let Err(error) = result {
+                backup.status.report(error);
             }
             self.summarize();
             let _ = timeout_at(next_round, backup.stop.wait()).await;
         }
 
         // A part that stops stores its group's current revision, which includes the observed one.
-        let observation = self.observe().await?;
+        let observation = self.observe().await;
         let _ = self.stop_parts.set(());
         let reached = self.wait_for_archives(&observation).await;
         self.store(&observation, &reached).await?;
@@ -139,7 +137,7 @@ impl<'a> Recorder<'a> {
     }
 
     async fn run_round(&mut self) -> Result<()> {
-        let observation = self.observe().await?;
+        let observation = self.observe().await;
         let reached = tokio::select! {
             reached = self.wait_for_archives(&observation) => reached,
             _ = self.backup.stop.wait() => return Ok(()),
@@ -167,7 +165,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Finds the position that each group's archive must reach, and starts the parts of new groups.
-    async fn observe(&mut self) -> Result<Observation> {
+    async fn observe(&mut self) -> Observation {
         // A revision belongs to the timeline that its archive had before the revision was read,
         // unless a new timeline begins before the archive has reached it.
         let parts = self.parts.iter();
@@ -175,18 +173,11 @@ impl<'a> Recorder<'a> {
             .map(|(name, part)| (name.clone(), part.status.newest()))
             .collect();
         let time = Time::now();
-        let pinned = self.service.router.pin(CHANGE_PATIENCE).await;
         let Pinned {
             configuration,
             revisions,
-        } = pinned.map_err(Error::from)?;
+        } = self.service.router.pin(CHANGE_PATIENCE).await;
         let finished_at = Time::now();
-
-        if configuration.plane != self.service.configuration.plane {
-            let text = "the master now belongs to another sharded service: start a backup of that \
-                        service with another URL";
-            return Err(UsageError::new(text).into());
-        }
         self.update_parts(&configuration);
 
         let mut wanted = BTreeMap::new();
@@ -206,11 +197,11 @@ impl<'a> Recorder<'a> {
                 }
             }
         }
-        Ok(Observation {
+        Observation {
             configuration,
             finished_at,
             wanted,
-        })
+        }
     }
 
     /// Returns those of the wanted positions that the archives reach.

@@ -15,10 +15,12 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 /// The pause before the fences are read again, if a change was replacing one.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
+/// How long the master is asked for its configuration before the cached one is used.
+const MASTER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The partitions of one group: the `since` of each, by its ID. A partition gets a new `since`
 /// whenever its owner or its bounds change.
@@ -118,11 +120,12 @@ impl<K: Keyspace> Router<K> {
     /// during a change, this starts over until `patience` has run out.
     ///
     /// The fences prove that the configuration is current, so a cached one will do if the master is
-    /// down.
-    pub(crate) async fn pin(&self, patience: Duration) -> Result<Pinned> {
+    /// down. The router must have loaded one before.
+    pub(crate) async fn pin(&self, patience: Duration) -> Pinned {
         let deadline = Instant::now() + patience;
         loop {
-            let configuration = self.newest_known().await?;
+            let _ = timeout(MASTER_TIMEOUT, self.load()).await;
+            let configuration = self.cached().configuration.clone();
             let names = Vec::from_iter(configuration.assignments().into_keys());
             let reads = names
                 .iter()
@@ -146,10 +149,10 @@ impl<K: Keyspace> Router<K> {
                 };
                 revisions.insert(name, revision);
             }
-            return Ok(Pinned {
+            return Pinned {
                 configuration,
                 revisions,
-            });
+            };
         }
     }
 
@@ -160,15 +163,18 @@ impl<K: Keyspace> Router<K> {
         let (start, end) = fence_range();
         let response = group.read(with_values(&start, &end, 0)).await?;
         let revision = response.header.unwrap_or_default().revision;
-        Ok(match known.first_unfenced(name, response.kvs) {
-            Some(partition) => Fences::Lacking(partition),
-            None => Fences::Complete(revision),
-        })
+        let Some(partition) = known.first_unfenced(name, response.kvs) else {
+            return Ok(Fences::Complete(revision));
+        };
+
+        // The group knows how its change has ended, even if the master is down.
+        self.ask_group(&group).await;
+        Ok(Fences::Lacking(partition))
     }
 
     /// Fails unless the cluster at the URLs of the group `name` is that group, with its data.
     pub(crate) async fn confirm_group(&self, name: &str) -> Result<()> {
-        let known = self.newest_known().await?;
+        let known = self.cached().configuration.clone();
         self.group(&known, name)?.probe().await?;
         self.require_data(&known, name).await
     }
