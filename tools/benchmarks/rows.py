@@ -147,16 +147,7 @@ TABLES = {
     ],
 }
 HEADLINES = {
-    "Three members, five minutes of Kubernetes traffic": [
-        UPDATE_P50,
-        UPDATE_P99,
-        CPU,
-        DISK,
-    ],
-    "A real API server": [
-        FREQUENT_LIST.named("P50 of a consistent list, 20 ms after the last"),
-        RARE_LIST.named("The same, 250 ms after the last"),
-    ],
+    "Three members, five minutes of Kubernetes traffic": [UPDATE_P50, CPU],
     "One member": [POD_WRITES.named("Updates of pods, 64 clients"), IDLE, ANONYMOUS],
 }
 # The advantage over etcd that ADR 18 aims for.

@@ -3,8 +3,8 @@
 # Usage, as the first process of new namespaces and in an empty directory: run.sh KVTOOL PAGE
 #
 # The file in `pages/` with the page's name supplies what the text takes for granted, such as a
-# running server, and calls `block` or `terminal` once for each block. A block is left out only if
-# the line `<!-- not run: REASON -->` precedes it.
+# running server, and calls `block`, `job` or `terminal` once for each block. A block is left out
+# only if the line `<!-- not run: REASON -->` precedes it.
 set -euo pipefail
 [ $$ -eq 1 ] || { echo "run.sh changes /etc, /usr and /var: start it with cargo test" && exit 2; }
 binary=$1 page=$2 work=$PWD
@@ -72,6 +72,26 @@ block() {
     # shellcheck source=/dev/null
     source "$script" >"$output" 2>&1
     shows "$@"
+}
+
+# job HEADING [TEXT...]: like `block`, but in a strict shell of its own, as a CI job runs a script.
+job() {
+    next "$1"
+    shift
+    bash -euo pipefail "$script" >"$output" 2>&1
+    shows "$@"
+}
+
+# job_fails TEXT...: runs the last block again, which must now fail with each TEXT.
+job_fails() {
+    ! bash -euo pipefail "$script" >"$output" 2>&1 || fail "block $number did not fail"
+    shows "$@"
+}
+
+# any_speed: lifts the benchmark's thresholds in the next block, because this machine may be busy.
+any_speed() {
+    sed -i -E 's/(--fail-below-rate) [0-9]+/\1 0.001/; s/(--fail-above-p99) \w+/\1 1h/' \
+        "/run/blocks/$((number + 1))"
 }
 
 # shows TEXT...: checks the output of the last block.

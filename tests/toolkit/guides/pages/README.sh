@@ -1,21 +1,23 @@
 # shellcheck shell=bash disable=SC2154
+export KVTOOL_COMMAND_TIMEOUT=30s
 start server kvtool serve
 ready 127.0.0.1:2379
-block "Get started" OK hello
-etcdctl put /pods/web running
-block "Tools for the etcd that you run today" /pods/ '"value":"hello"'
-kvtool check --snapshot backup.db
 
-block "A cluster that looks after itself" :2471 :2472 :2473
-members() { etcdctl --endpoints 127.0.0.1:2471 member list; }
-lost=$(members | grep m3)
-block "A cluster that looks after itself" :2473 apple
-[ "$(members | grep -c ', false$')" = 3 ]
-[ "$(members | grep m3)" != "$lost" ]
-etcdctl --endpoints 127.0.0.1:2473 get fruit --consistency s | grep -q apple
+# printed PATTERN: checks that the last block has printed each match in the page.
+printed() {
+    local lines
+    mapfile -t lines < <(grep -Eo "$1" "$page")
+    [ ${#lines[@]} -gt 0 ] || fail "the page has no output like '$1'"
+    shows "${lines[@]}"
+}
 
-block "Many control planes on one backend" OK
-# Only the first of the two gets prints the key.
-[ "$(grep -cx owner "$output")" = 1 ]
-grep -qx a "$output"
-wait $!
+block "The toolkit"
+printed '^\{"key".*'
+block "The toolkit"
+printed '^(PREFIX|/app/|/jobs/|\(all\)) .*|^compacted to revision . of .'
+block "The toolkit" LATENCY
+printed '^copied .*|^put on \S+'
+
+any_speed
+job "In CI" "0 changed, 1 unchanged" LATENCY
+[ "$(kvtool get bench/ --prefix --count-only)" = 0 ]

@@ -1,4 +1,12 @@
 # shellcheck shell=bash disable=SC2154
+mkdir trial && cd trial || exit
+block "Try it" OK
+# Only the first of the two gets prints the key.
+[ "$(grep -cx owner "$output")" = 1 ]
+grep -qx a "$output"
+wait $!
+cd ..
+
 certificate ca
 certificate s ca
 certificate operator ca
