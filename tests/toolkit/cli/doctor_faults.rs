@@ -222,6 +222,8 @@ impl<'a> Site<'a> {
             CrashLoop => {
                 for _ in 0..6 {
                     self.cluster.kill(2);
+                    // The peers dial ten times a second, and would not count a shorter absence.
+                    sleep(Duration::from_millis(700)).await;
                     self.cluster.start_as(2, self.member(2, "http"));
                     retry(async || {
                         self.cluster
