@@ -130,7 +130,8 @@ fn check_ctrl_c(leaf: &Leaf) -> Option<bool> {
     let silent_server = TcpListener::bind("127.0.0.1:0").unwrap();
     silent_server.set_nonblocking(true).unwrap();
     let endpoint = silent_server.local_addr().unwrap().to_string();
-    let line = command_line(leaf, None).join(" ");
+    // A command such as `put` would otherwise wait for its value to be typed.
+    let line = format!("{} </dev/null", command_line(leaf, None).join(" "));
     let mut terminal = Terminal::run(&line, &endpoint)?;
 
     let mut connection = None;
