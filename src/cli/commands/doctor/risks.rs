@@ -41,8 +41,9 @@ pub fn lost_connections(members: &[Member]) -> Vec<Finding> {
     for member in members.iter().filter(serves) {
         let peers = members.iter().filter(serves);
         let lost = peers.filter(|peer| lacks_connection(member, peer));
-        let names = Vec::from_iter(lost.map(|peer| peer.name.as_str())).join(" and ");
+        let names = Vec::from_iter(lost.map(|peer| peer.name.as_str()));
         if !names.is_empty() {
+            let names = names.join(" and ");
             let evidence = format!("{} has no connection to {names}.", member.name);
             findings.push(finding(Kind::PeerUnreachable, evidence, OPEN_PEER_PORT));
         }
