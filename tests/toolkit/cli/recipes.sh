@@ -58,6 +58,7 @@ kvtool del /registry/deployments/shop/web >/dev/null
 kvtool del /registry/configmaps/shop/settings >/dev/null
 recipe "Bring back a deleted object" 'restored "/registry/deployments/shop/web"' "shop/settings"
 recipe "Copy keys to another prefix or cluster" "/staging/configmaps/shop/settings"
+recipe "Load keys from a file" "CREATED" "2 unchanged"
 recipe "Check a cluster or a stopped server" "1 members" "other records"
 kvtool put /registry/events/shop/a b >/dev/null
 recipe "Delete millions of keys"
