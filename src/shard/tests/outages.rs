@@ -2,7 +2,8 @@
 
 use super::network::empty_keyspace;
 use super::{Network, assert_no_leftovers, with_groups};
-use crate::shard::{DataError, Error, Result, Router, Write};
+use crate::pb::kvtool::data::v1::Position;
+use crate::shard::{DataError, Error, Operator, Result, Router, Write};
 use bytes::Bytes;
 use std::pin::pin;
 use std::time::Duration;
@@ -194,4 +195,42 @@ async fn nodes_follow_a_move_without_the_master() {
     assert_eq!(redirect.owner.unwrap().name, "b");
     let value = destination.get(b"k").await.unwrap();
     assert_eq!(value, Some(Bytes::from(service.value)));
+
+    // The process of the move has given up. A node records the outcome long before a takeover.
+    network.silent.lock().clear();
+    let _ = timeout(Duration::from_secs(5), Operator::new(source).attend()).await;
+    let known = network.operator().configuration(None).await.unwrap();
+    assert_eq!((known.load("b"), known.change), (1, None));
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_log_continues_across_a_rebuild() {
+    let mut service = Service::new().await;
+    let network = service.network.clone();
+    let operator = network.operator();
+    let present = Position {
+        partition: 1,
+        ..Position::default()
+    };
+    let mut reader = service.gateway.changes(present).await.unwrap();
+    let position = reader.next().await.unwrap().unwrap().position.unwrap();
+
+    // After another change, no group has the configuration that assigned the partition.
+    operator.split(b"t").await.unwrap();
+    service.append_and_check().await;
+    network.open("master", empty_keyspace().await);
+    let given = [vec!["a".to_owned()]];
+    let plan = operator.plan_rebuild(&given, false).await.unwrap();
+    operator.rebuild(&plan).await.unwrap();
+    operator.relocate(1, "b").await.unwrap();
+
+    let mut reader = service.gateway.changes(position).await.unwrap();
+    let mut keys = Vec::new();
+    let mut successors = Vec::new();
+    while let Some(response) = reader.next().await.unwrap() {
+        keys.extend(response.changes.into_iter().map(|change| change.key));
+        successors.extend(response.next);
+    }
+    assert_eq!(keys, ["c", "k"]);
+    assert_eq!(successors[0].group.as_ref().unwrap().name, "b");
 }
