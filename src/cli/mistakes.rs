@@ -107,7 +107,7 @@ fn alternatives(notation: &str) -> Vec<&str> {
         .split('|')
         .filter_map(|part| part.split(' ').next());
     words
-        .map(|word| word.trim_matches(['<', '>', '.']))
+        .map(|word| word.trim_matches(['<', '>', ',', '.']))
         .collect()
 }
 
