@@ -97,6 +97,16 @@ pub(super) fn advance(
     Some(tenures)
 }
 
+/// Returns whether a group is further in `tenures` than the position that it has `reached`. This
+/// compares revisions, because the clocks of two backups may differ.
+pub(super) fn is_ahead(tenures: &Tenures, reached: &BTreeMap<String, Position>) -> bool {
+    reached.iter().any(|(name, position)| {
+        tenures.get(name).is_some_and(|Tenure { last, .. }| {
+            last.timeline == position.timeline && last.revision > position.revision
+        })
+    })
+}
+
 /// Returns the time before which the last complete point has every acknowledged write.
 pub(super) fn complete_to(tenures: &Tenures) -> Time {
     let times = tenures.values().map(|tenure| tenure.last.time);
@@ -269,6 +279,8 @@ mod tests {
         let empty = Tenures::new();
         assert!(advance(&empty, before_move.clone(), &reached(&["a"], 10)).is_none());
         let start = advance(&empty, before_move, &reached(&["a", "b"], 10)).unwrap();
+        assert!(is_ahead(&start, &reached(&["b"], 9)));
+        assert!(!is_ahead(&start, &reached(&["a", "b"], 10)));
 
         // The source of the move is down. Its old state still has the partition that it keeps.
         let tenures = advance(&start, after_move.clone(), &reached(&["b"], 20)).unwrap();

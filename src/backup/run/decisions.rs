@@ -21,6 +21,18 @@ pub(super) fn is_fatal(error: &BackupError, has_started: bool, is_stopping: bool
     is_permanent || !has_started || is_stopping
 }
 
+/// Returns whether an error in the backup of one group ends the backup of the whole service.
+///
+/// Wrong usage does so only at the start. Later it means that another cluster is at the group's
+/// URLs, which the master may be about to accept.
+pub(super) fn ends_all_groups(error: &BackupError, has_started: bool) -> bool {
+    match &error.kind {
+        Kind::Usage => !has_started,
+        Kind::Archive(error) => error.needs_restart(),
+        Kind::Break(_) | Kind::Other => false,
+    }
+}
+
 /// Returns how long after the previous segment the next one is due. `had_news` says whether the
 /// previous one had records. Then one more follows even if nothing is pending, because the time of
 /// the last change may not have been known yet.

@@ -10,10 +10,10 @@
 //! Partitions may move during the wait, because the revisions were found before it.
 
 use super::status::Newest;
-use super::{Backup, IDLE_INTERVAL, Status, identify};
+use super::{Backup, IDLE_INTERVAL, Status, decisions, identify};
 use crate::backup::Time;
-use crate::backup::epoch::{Epoch, Position, Tenures, advance, complete_to};
-use crate::backup::error::{Kind, Result};
+use crate::backup::epoch::{Epoch, Position, Tenures, advance, complete_to, is_ahead};
+use crate::backup::error::Result;
 use crate::client::Dialer;
 use crate::error::Error;
 use crate::output::progress;
@@ -262,6 +262,14 @@ impl<'a> Recorder<'a> {
             read => Some(read?),
         };
 
+        // The second backup may also have stored a later point while this one waited.
+        if let Some(epoch) = &latest
+            && is_ahead(&epoch.groups, reached)
+        {
+            self.tenures = epoch.groups.clone();
+            return Ok(());
+        }
+
         let configuration = &observation.configuration;
         let earlier = latest.as_ref().map_or(&self.tenures, |epoch| &epoch.groups);
         let Some(tenures) = advance(earlier, configuration.assignments(), reached) else {
@@ -366,13 +374,13 @@ struct PartTask<'a> {
 
 impl PartTask<'_> {
     /// Backs up the group until it is stopped. A group that is down must not end the backup of the
-    /// others, so this fails only if the flags do not fit the group's archive.
+    /// others, so this tries again after most errors.
     async fn run(&self) -> Result<()> {
         loop {
             let Err(error) = self.attempt().await else {
                 return Ok(());
             };
-            if matches!(error.kind, Kind::Usage) && !self.status.has_started() {
+            if decisions::ends_all_groups(&error, self.status.has_started()) {
                 let group = some_of(&[&self.name]);
                 return Err(error.context(format!("cannot back up the group {group}")));
             }

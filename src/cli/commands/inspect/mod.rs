@@ -424,7 +424,10 @@ fn draw(report: &Report) -> String {
         text += &format!("\n{}\n", largest.draw().trim_end());
     }
 
-    text += &format!("\nread at revision {}", report.revision);
+    // The groups of a sharded service have no common revision.
+    if report.revision > 0 {
+        text += &format!("\nread at revision {}", report.revision);
+    }
     if let Some(from) = report.history_from {
         text += &format!(", history kept from revision {from}");
     }
