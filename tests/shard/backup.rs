@@ -2,9 +2,12 @@
 
 use super::Plane;
 use super::toolkit::{Service, assert_fails, fruit, kvtool, path_in, report, stderr};
+use crate::recovery::backup::{PUBLIC_KEY, SECRET_KEY};
 use crate::support;
 use crate::support::server::{Server, free_port};
 use crate::support::wait::{eventually, until_some};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures_util::future::join_all;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
@@ -344,6 +347,66 @@ async fn backup_goes_on_without_the_master_and_follows_later_moves() {
     let partitions = restored["partitions"].as_array().unwrap();
     let moved = partitions.iter().find(|saved| saved["partition"] == 77);
     assert_eq!(moved.unwrap()["group"], "a");
+}
+
+#[tokio::test]
+async fn encrypted_archive_hides_the_bounds_of_partitions_and_stays_encrypted() {
+    let service = Service::start(&["a"]).await;
+    service.plane.done(&["put", "k", "v"]);
+    let files = tempfile::tempdir().unwrap();
+    let archive = path_in(&files, "archive");
+    let mut process = spawn(
+        &service,
+        &[&archive, "--all-groups", "--recipient", PUBLIC_KEY],
+    );
+    assert!(process.wait_for_log("can be restored"), "{}", process.log());
+    assert!(process.terminate().success(), "{}", process.log());
+
+    let output = service.run(&["backup", "run", &archive, "--all-groups"]);
+    assert_fails(&output, 2, "the archive is encrypted");
+    let epoch = fs::read(Path::new(&archive).join("epochs/000000000001")).unwrap();
+    let epoch: Value = serde_json::from_slice(&epoch).unwrap();
+    let configuration = STANDARD.decode(epoch["configuration"].as_str().unwrap());
+    assert!(configuration.unwrap().starts_with(b"age-encryption.org"));
+
+    let directory = path_in(&files, "restored");
+    let restore = [
+        "backup",
+        "restore",
+        &archive,
+        &directory,
+        "--all-groups",
+        "-o",
+        "json",
+    ];
+    assert_fails(&kvtool(&restore), 2, "--identity");
+    let key = path_in(&files, "backup.key");
+    fs::write(&key, SECRET_KEY).unwrap();
+    let restored = report(&kvtool(&[&restore[..], &["--identity", &key]].concat()));
+    assert_eq!(restored["keys"], 1);
+}
+
+/// In the samples, `melon` was moved from a kvtool to an etcd, and was then overwritten.
+#[tokio::test]
+async fn samples_of_format_1_are_restored() {
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/shard");
+    let archive = samples.join("format-1-archive");
+    let files = tempfile::tempdir().unwrap();
+    let restored = path_in(&files, "restored");
+    let args = ["backup", "restore", archive.to_str().unwrap(), &restored];
+    report(&kvtool(
+        &[&args[..], &["--all-groups", "-o", "json"]].concat(),
+    ));
+
+    let service = Service::start(&["a"]).await;
+    let snapshot = samples.join("format-1-service");
+    for directory in [restored.as_str(), snapshot.to_str().unwrap()] {
+        service.plane.done(&["put", "melon", "other"]);
+        service
+            .plane
+            .done(&["restore", directory, "--all-groups", "--force"]);
+        assert_eq!(service.contents().await, fruit());
+    }
 }
 
 #[tokio::test]
