@@ -16,7 +16,7 @@ use std::sync::OnceLock;
 const SUPERVISOR: &str = r#"
     directory=$1; shift
     {
-        trap 'kill -9 $!; wait $!; exit' TERM
+        trap 'kill -9 $!; wait $! 2>/dev/null; exit' TERM
         while :; do
             "$@" >/dev/null 2>&1 </dev/null &
             echo $! >"$directory/process"

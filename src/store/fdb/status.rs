@@ -145,11 +145,18 @@ fn parse(document: &Value) -> FoundationDbStatus {
     }
 }
 
-/// Returns the least space that a log or storage process has outside its reserve.
+/// Returns the least space that a log or storage process can still use outside its reserve.
 fn free_bytes(cluster: &Value) -> Option<u64> {
-    let space = ["log", "storage"]
-        .map(|role| cluster["data"][format!("least_operating_space_bytes_{role}_server")].as_u64());
-    space.into_iter().flatten().min()
+    let storage_bytes = cluster["data"]["least_operating_space_bytes_storage_server"].as_u64();
+    let log_bytes = cluster["data"]["least_operating_space_bytes_log_server"].as_u64();
+
+    // The ratekeeper also stops transactions once a log's queue takes four fifths of its free space.
+    // That queue does not pass with the load: a log can keep 1.5 GB in it while the cluster is idle.
+    let queue_bytes = cluster["qos"]["worst_queue_bytes_log_server"].as_u64();
+    let needed_bytes = queue_bytes.unwrap_or(0) / 4 * 5;
+    let log_bytes = log_bytes.map(|bytes| bytes.saturating_sub(needed_bytes));
+
+    storage_bytes.into_iter().chain(log_bytes).min()
 }
 
 fn parse_space(document: &Value) -> Option<Figures> {
@@ -184,6 +191,20 @@ fn parse_space(document: &Value) -> Option<Figures> {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn the_queue_of_a_log_counts_against_its_space() {
+        for (queue_bytes, expected) in [(0, 500), (400, 100), (900, 0)] {
+            let cluster = json!({
+                "data": {
+                    "least_operating_space_bytes_log_server": 600,
+                    "least_operating_space_bytes_storage_server": 500,
+                },
+                "qos": {"worst_queue_bytes_log_server": queue_bytes},
+            });
+            assert_eq!(free_bytes(&cluster), Some(expected));
+        }
+    }
 
     #[test]
     fn the_figures_are_those_of_the_worst_processes() {
