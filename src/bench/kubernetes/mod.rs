@@ -94,7 +94,8 @@ pub struct KubernetesArgs {
     /// A step holds if every request and watch event arrives without an error and the 99th
     /// percentile of each kind is within this limit. Lists may take five times as long, and whole
     /// lists have no limit. The cluster grows by half until a step misses, and then the search
-    /// bisects. Objects are written once and stay on the server during smaller steps.
+    /// bisects. Objects are written once and stay on the server during smaller steps. The exit code
+    /// is 1 if the first server holds no size.
     #[arg(long, value_name = "DURATION", value_parser = duration::parse)]
     #[arg(conflicts_with_all = ["fail_below_rate", "fail_above_p99"])]
     max_p99: Option<Duration>,
@@ -268,7 +269,9 @@ async fn measure_all(
     if !report.servers.is_empty() {
         args.output.print(&report, KubernetesReport::text)?;
     }
-    outcome.and(check_interrupted(stop))
+    outcome?;
+    check_interrupted(stop)?;
+    report.check_search()
 }
 
 /// Runs one step or a search on one server.

@@ -96,6 +96,21 @@ impl KubernetesReport {
         }
     }
 
+    /// Fails if a search found no size that holds. Like the thresholds, this applies only to the
+    /// first server.
+    pub(super) fn check_search(&self) -> Result<()> {
+        let (Some(limit_us), Some(first)) = (self.max_p99_us, self.servers.first()) else {
+            return Ok(());
+        };
+        ensure!(
+            first.search.largest_held.is_some(),
+            "{} missed --max-p99 {} at every size, even with one node",
+            first.server,
+            time(limit_us)
+        );
+        Ok(())
+    }
+
     /// Formats the report as human-readable text.
     pub fn text(&self) -> String {
         let texts = self.servers.iter().map(|server| match self.max_p99_us {

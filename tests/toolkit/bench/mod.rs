@@ -673,18 +673,21 @@ async fn kubernetes_search_grows_or_shrinks_and_cleans_up() {
         "put {SMALL} --prefill --endpoints={}",
         server.endpoint()
     ));
-    let search = |limit: &str| {
-        let report = json(&format!(
+    let search = |limit: &str, exit_code: i32| {
+        let output = bench(&format!(
             "kubernetes --nodes 4 --max-nodes 8 --pods-per-node 1 --duration 100ms --cleanup \
-             --compact-interval 0 --max-p99 {limit} {flags}"
+             --compact-interval 0 --max-p99 {limit} {flags} -o json"
         ));
+        let error = text(&output.stderr);
+        assert_eq!(output.status.code(), Some(exit_code), "{error}");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let server = &report["servers"][0];
         let steps = server["steps"].as_array().unwrap().iter();
         let sizes: Vec<_> = steps.map(|step| number(&step["nodes"]) as u64).collect();
         (sizes, server["largest_held"].as_u64())
     };
-    assert_eq!(search("1m"), (vec![4, 6, 8], Some(8)));
-    assert_eq!(search("1ns"), (vec![4, 2, 1], None));
+    assert_eq!(search("1m", 0), (vec![4, 6, 8], Some(8)));
+    assert_eq!(search("1ns", 1), (vec![4, 2, 1], None));
     assert_eq!(count(&server, "", 0).await, Some(50));
     assert_eq!(count(&server, "", 2).await, Some(50));
 }
