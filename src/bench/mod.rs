@@ -121,12 +121,6 @@ enum BenchCommand {
     /// The large rows run only if --only names them. Use disposable servers for them: they write
     /// gigabytes, and large-steady COMPACTS the history of all keys, including those outside
     /// --prefix. Start etcd with --quota-backend-bytes=17179869184.
-    ///
-    /// The large rows put incompressible 4 KiB values, and skip the built-in baselines. They share
-    /// one key space, which is filled in random order: large-fill-start measures the first keys of
-    /// that fill, and large-fill all of them. The fills and large-steady run once per server, and
-    /// large-list sends one request per round. Without a fill row, the keys of an earlier run are
-    /// used.
     #[command(after_help = "\
 Examples:
   kvtool bench all --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
@@ -153,7 +147,7 @@ Fields of storage, for each server of a large row:
     /// Use disposable servers: unless --compact-interval is 0, the benchmark COMPACTS the history of
     /// all keys, including those outside --prefix. Start etcd with
     /// --quota-backend-bytes=17179869184.
-    #[command(after_help = kubernetes::after_help())]
+    #[command(after_help = kubernetes::AFTER_HELP, after_long_help = kubernetes::after_long_help())]
     Kubernetes(Box<kubernetes::KubernetesArgs>),
     /// Measure memory per key, watcher, connection and lease
     ///

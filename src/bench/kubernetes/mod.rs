@@ -164,18 +164,14 @@ struct KubernetesServerArgs {
     watch_pid: Vec<String>,
 }
 
-/// Returns the end of the help text.
-pub fn after_help() -> String {
-    let examples = "\
+/// The end of `--help`.
+pub(super) const AFTER_HELP: &str = "\
 Examples:
-  kvtool bench kubernetes --nodes 5000 --name kvtool --pid kvtool=4242 --data-dir kvtool=data
-  kvtool bench kubernetes --nodes 5000 --max-p99 100ms --duration 10s --compact-interval 6s \\
-      --name kvtool --compare 127.0.0.1:12379,etcd
   kvtool bench kubernetes --nodes 100 --compact-interval 0 --cleanup
-  kvtool bench kubernetes --tenants 100 --nodes 6 --pods-per-node 210 --watches 60 --cleanup
-  kvtool bench kubernetes --nodes 100 --only pod-update --rate 200 --api-servers 3 \\
-      --endpoints a:2379,b:2379,c:2379
-  kvtool bench kubernetes --nodes 100 --only pod-update --clients 64 --kubernetes-version 1.37
+  kvtool bench kubernetes --nodes 5000 --name a --pid a=4242 --data-dir a=data
+  kvtool bench kubernetes --nodes 5000 --max-p99 100ms --compare b:2379,etcd
+  kvtool bench kubernetes --nodes 6 --tenants 100 --cleanup
+  kvtool bench kubernetes --nodes 100 --only pod-update --clients 64
   kvtool bench kubernetes --nodes 5000 --only pod-update --whole-lists 3 --reuse
 
 Fields of -o json and yaml:
@@ -186,7 +182,10 @@ Fields of a step:
   clusters, nodes, stored_nodes, live_bytes, seconds, requests_per_second, held, unfinished,
   compactions, progress_requests, kinds, members (endpoint, role, watch; empty with --tenants),
   errors, process, cpu_ms_per_request, others, storage (as in bench all)";
-    format!("{}\n\n{examples}", mix::help())
+
+/// Returns the end of the full help, which also describes the load.
+pub(super) fn after_long_help() -> String {
+    format!("{}\n\n{AFTER_HELP}", mix::help())
 }
 
 /// Measures each server in turn.

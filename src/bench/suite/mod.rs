@@ -44,6 +44,12 @@ const WARM_UP: Duration = Duration::from_secs(1);
 #[derive(Debug, Args)]
 pub struct AllArgs {
     /// Run only these rows ("large" selects all large rows, which are skipped otherwise)
+    ///
+    /// The large rows put incompressible 4 KiB values, and skip the built-in baselines. They share
+    /// one key space, which is filled in random order: large-fill-start measures the first keys of
+    /// that fill, and large-fill all of them. The fills and large-steady run once per server, and
+    /// large-list sends one request per round. Without a fill row, the keys of an earlier run are
+    /// used.
     #[arg(long, value_name = "ROW,...", value_delimiter = ',')]
     only: Vec<String>,
     /// Duration of each run

@@ -61,7 +61,10 @@ pub(super) fn write(page: &mut Page, command: &Command, detail: Detail) {
         }
     }
 
-    let notes = text(command.get_after_long_help().or(command.get_after_help()));
+    let notes = text(match detail {
+        Detail::Summary => command.get_after_help(),
+        Detail::Full => command.get_after_long_help().or(command.get_after_help()),
+    });
     let mut omitted = "Each flag in detail";
     for paragraph in notes.split("\n\n") {
         if detail == Detail::Summary && lists_fields(paragraph) {

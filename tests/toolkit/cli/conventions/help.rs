@@ -23,6 +23,16 @@ fn the_help_of_an_everyday_command_fits_and_points_to_the_rest() {
 }
 
 #[test]
+fn only_the_full_help_of_a_benchmark_describes_its_load() {
+    for (name, description) in [("kubernetes", "REQUESTS/S"), ("all", "incompressible")] {
+        let summary = output_of(&format!("bench {name} --help"));
+        assert!(!summary.contains(description), "{summary}");
+        assert!(summary.contains("COMPACTS"), "{summary}");
+        assert!(output_of(&format!("help bench {name}")).contains(description));
+    }
+}
+
+#[test]
 fn every_flag_is_in_the_full_help_or_in_a_topic_to_which_that_points() {
     let topics = ["connection", "sources", "foundationdb"].map(|name| {
         let line = format!("help {name}");
