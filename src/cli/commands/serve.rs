@@ -77,7 +77,7 @@ pub struct ServeArgs {
         requires = "print_config"
     )]
     output: Option<Format>,
-    /// Run this command against a temporary server, and exit with its code
+    /// Run this command against a temporary server at $ETCDCTL_ENDPOINTS, and exit with its code
     ///
     /// The server listens on a free port, which the command finds in KVTOOL_ENDPOINTS and
     /// ETCDCTL_ENDPOINTS. Without --data-dir, its data directory is deleted afterwards. It writes a

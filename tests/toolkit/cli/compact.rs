@@ -54,6 +54,8 @@ async fn compact_is_idempotent_and_reports_its_outcome() {
                 .run(&["compact", "--revision", "1"])
                 .starts_with("already compacted")
         );
+        let table = keyspace.run(&["compact", "--revision", "1"]);
+        assert!(table.contains("\ncompact "), "{table}");
         let down = format!("http://127.0.0.1:{}", free_port());
         let list = format!("{down},{}", keyspace.server.endpoint());
         let args = ["compact", "--revision=1", "--defrag", "--output=json"];

@@ -49,7 +49,8 @@ const MARK_TTL_SECONDS: i64 = 40 * 24 * 60 * 60;
 ///
 /// Each key keeps its version at the compaction revision and all later versions. The command waits
 /// until the old versions are deleted, and fails if they cannot be. Compacting to an already
-/// compacted revision succeeds, so the command is safe to repeat.
+/// compacted revision succeeds, so the command is safe to repeat. etcd reuses the freed space, but
+/// its file shrinks only with --defrag.
 #[derive(Debug, Args)]
 #[command(
     group = clap::ArgGroup::new("target").required(true),
@@ -694,7 +695,12 @@ fn draw(report: &Report) -> String {
     for done in &report.defragmented {
         row("defragment", &done.endpoint, done.before, done.after);
     }
-    row("all", &report.endpoint, report.before, report.after);
+    let step = if report.defragmented.is_empty() {
+        "compact"
+    } else {
+        "total"
+    };
+    row(step, &report.endpoint, report.before, report.after);
     format!("{headline}\n{}", sizes.draw())
 }
 

@@ -67,6 +67,10 @@ const WARNINGS_MAX: usize = 20;
 /// Keys and values are written exactly, under new revisions. Leases keep their IDs and start with
 /// their full TTL.
 ///
+/// A key that already has the same value and lease is left alone, so the same command finishes an
+/// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
+/// before that stay: use --dry-run to find such keys first.
+///
 /// Kubernetes objects wait in TMPDIR until the whole dump is read. Owners are then written before
 /// their dependents, and namespaces last, so that running controllers leave the objects alone. The
 /// command warns about objects that will not stay, and exits with 4 if others are gone three seconds
@@ -74,10 +78,6 @@ const WARNINGS_MAX: usize = 20;
 ///
 /// An object that kube-apiserver could not read is converted, which may need --encryption-config,
 /// or stops the load with exit code 4. In doubt, the command prints how to undo the write.
-///
-/// A key that already has the same value and lease is left alone, so the same command finishes an
-/// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
-/// before that stay: use --dry-run to find such keys first.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -89,7 +89,9 @@ Examples:
   kvtool load dump.jsonl.gz --rewrite-prefix /prod/=/staging/ --overwrite
   kvtool load dump.jsonl --dry-run -o json
 
-Only a dump in the json format shows whether it was cut off between two lines.
+You can edit a dump. A record that you add needs a key and a value, and at the end of a YAML dump
+also `version: 1`. Only a dump in the json format shows whether it was cut off between two
+lines.
 
 JSON and YAML fields:
   dry_run, created, overwritten, unchanged, skipped (with --skip-existing), conflicts (keys that

@@ -46,8 +46,8 @@ Examples:
 JSON and YAML fields:
   dry_run, key, revision (the last one that had this version)")]
 pub(crate) struct UndeleteArgs {
-    /// The object as kubectl names it, or a key
-    #[arg(value_name = "KIND/NAME")]
+    /// A key, or an object as kubectl names it
+    #[arg(value_name = "KEY|KIND/NAME")]
     object: String,
     /// Namespace of the object, if its kind has namespaces
     #[arg(short, long, value_name = "NAME")]
@@ -175,7 +175,8 @@ async fn find_version(
         let shown = quoted(key);
         bail!(refusal(&format!(
             "the history of {location} has no version of {shown} from before its deletion: check \
-             the key, or KIND/NAME and -n, or give an older --snapshot, or --backup with --at"
+             the key, or KIND/NAME and -n; if the history was compacted, give an older \
+             --snapshot, or --backup with --at"
         )));
     };
     Ok(version)
