@@ -1,9 +1,30 @@
-//! The parts of messages that propose to discard data or history.
+//! Advice for an operator on a bad day: the situation, numbered steps, and what they discard.
 //!
-//! Operators paste such commands in a hurry. Each therefore begins with a snapshot or a copy, goes on
-//! only if that has succeeded, and uses a new file name every time. A message that does not know how
-//! to reach the server ends its command with `<connection flags>`. A shell rejects that line, so it
-//! cannot change whichever server has the default endpoint.
+//! Logs, RPCs and JSON carry an [`Advice`] as one string, which reads as prose. The command line
+//! parses that string again, and shows it as steps in a terminal.
+//!
+//! Operators paste commands in a hurry. A procedure that discards data therefore begins with a
+//! snapshot or a copy, goes on only if that has succeeded, and uses a new file name every time. A
+//! command that does not know how to reach its server ends with a placeholder. A shell rejects that
+//! line, so it cannot change whichever server has the default endpoint.
+//!
+//! - `parse`: reads the string.
+//! - `procedures`: the steps that many messages share.
+
+mod parse;
+pub(crate) mod procedures;
+
+pub(crate) use parse::split_prose;
+
+use std::fmt::{self, Display};
+
+/// Stands for the flags that reach the server that gives the advice. A client that has asked that
+/// server fills them in.
+pub(crate) const OWN_FLAGS: &str = "<connection flags>";
+/// Stands for the flags that reach other servers, which only the operator can fill in.
+pub(crate) const CLUSTER_FLAGS: &str = "<flags of the cluster>";
+/// The note for a command that has `--endpoints`. A client that adds its own credentials drops it.
+pub(crate) const MAY_NEED_CREDENTIALS: &str = "The snapshot may need TLS flags or --user";
 
 /// Expands to the command that saves a snapshot, without connection flags. The name has no extension,
 /// because it is that of a directory with `--all-tenants`.
@@ -26,7 +47,7 @@ macro_rules! after_snapshot {
     };
 }
 
-/// Expands to the advice to raise the revision.
+/// Expands to the advice to raise the revision, for a message that has no other steps.
 macro_rules! raise_revision {
     () => {
         concat!(
@@ -38,17 +59,154 @@ macro_rules! raise_revision {
 
 pub(crate) use {after_snapshot, raise_revision, save_snapshot};
 
-/// Returns the command that copies the data of a member that serves no snapshot.
-/// `directory` must be quoted for a shell, and may be a symbolic link.
-pub(crate) fn copy_directory(directory: &str) -> String {
-    format!(r#"cp -a {directory}/. "$(mktemp -d copy.XXXXXX)""#)
+/// What has happened, and what the operator can do. No text in it ends with a period.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Advice {
+    /// Begins in lowercase, like any error.
+    pub(crate) situation: String,
+    pub(crate) parts: Vec<Part>,
 }
 
-/// Returns the advice to make a stopped member the only member of a new cluster.
-pub(crate) fn force_stopped() -> String {
-    format!(
-        "run `{} && kvtool force-new-cluster --data-dir <directory>` on its data directory, which \
-         discards the old revisions and any writes that only other members have",
-        copy_directory("<directory>")
-    )
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Part {
+    /// One sentence.
+    Note(String),
+    Procedure(Procedure),
+}
+
+/// One way out of a situation.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Procedure {
+    /// When and where to take the steps, such as "Otherwise, on m3".
+    pub(crate) condition: String,
+    pub(crate) steps: Vec<Step>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Step {
+    /// An imperative in lowercase.
+    pub(crate) action: String,
+    pub(crate) command: Option<String>,
+    /// Whether the command may run only if that of the previous step has succeeded. The string
+    /// joins such commands with `&&`.
+    pub(crate) is_chained: bool,
+    pub(crate) discards: Option<String>,
+}
+
+impl Advice {
+    pub(crate) fn new(situation: impl Into<String>) -> Self {
+        Self {
+            situation: situation.into(),
+            parts: Vec::new(),
+        }
+    }
+
+    pub(crate) fn note(mut self, sentence: impl Into<String>) -> Self {
+        self.parts.push(Part::Note(sentence.into()));
+        self
+    }
+
+    pub(crate) fn offer(mut self, procedure: Procedure) -> Self {
+        self.parts.push(Part::Procedure(procedure));
+        self
+    }
+}
+
+impl Procedure {
+    pub(crate) fn new(condition: impl Into<String>) -> Self {
+        Self {
+            condition: condition.into(),
+            steps: Vec::new(),
+        }
+    }
+
+    /// Adds a step that has no command.
+    pub(crate) fn step(mut self, action: impl Into<String>) -> Self {
+        self.steps.push(Step {
+            action: action.into(),
+            command: None,
+            is_chained: false,
+            discards: None,
+        });
+        self
+    }
+
+    /// Adds a step with one command.
+    pub(crate) fn run(mut self, action: impl Into<String>, command: impl Into<String>) -> Self {
+        self.steps.push(Step {
+            action: action.into(),
+            command: Some(command.into()),
+            is_chained: false,
+            discards: None,
+        });
+        self
+    }
+
+    /// Adds a command that runs in the same shell as the previous one, and only if that succeeds.
+    pub(crate) fn and_run(mut self, action: impl Into<String>, command: impl Into<String>) -> Self {
+        self.steps.push(Step {
+            action: action.into(),
+            command: Some(command.into()),
+            is_chained: true,
+            discards: None,
+        });
+        self
+    }
+
+    /// Says what the last step discards.
+    pub(crate) fn discarding(mut self, loss: impl Into<String>) -> Self {
+        if let Some(step) = self.steps.last_mut() {
+            step.discards = Some(loss.into());
+        }
+        self
+    }
+
+    /// Returns a sentence for each step that discards something.
+    pub(crate) fn losses(&self) -> Vec<String> {
+        let mut sentences = Vec::new();
+        for (number, step) in (1..).zip(&self.steps) {
+            if let Some(loss) = &step.discards {
+                sentences.push(format!("Step {number} discards {loss}"));
+            }
+        }
+        sentences
+    }
+}
+
+impl Display for Advice {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.situation)?;
+        for part in &self.parts {
+            match part {
+                Part::Note(sentence) => write!(formatter, ". {sentence}")?,
+                Part::Procedure(procedure) => write!(formatter, ". {procedure}")?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Display for Procedure {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.condition)?;
+
+        let mut number = 0;
+        for chain in self.steps.chunk_by(|_, next| next.is_chained) {
+            for step in chain {
+                number += 1;
+                let separator = if number == 1 { ':' } else { ';' };
+                write!(formatter, "{separator} ({number}) {}", step.action)?;
+            }
+
+            let commands = Vec::from_iter(chain.iter().filter_map(|step| step.command.as_deref()));
+            if !commands.is_empty() {
+                write!(formatter, ": `{}`", commands.join(" && "))?;
+            }
+        }
+
+        for loss in self.losses() {
+            write!(formatter, ". {loss}")?;
+        }
+        Ok(())
+    }
 }

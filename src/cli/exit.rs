@@ -1,5 +1,6 @@
 //! Error reporting for commands: the message on stderr and the exit code.
 
+use super::advice;
 use crate::client::errors::error_message;
 use crate::client::{ConnectError, is_too_many};
 use crate::error::retry::{broken_connection, timed_out};
@@ -28,18 +29,21 @@ Exit codes:
 
 /// Prints the error, if any, and returns the exit code.
 pub(crate) fn report(result: anyhow::Result<()>) -> ExitCode {
-    ExitCode::from(print_error(result))
+    ExitCode::from(print_error(result, None))
 }
 
-/// Like [`report`], but returns the exit code as a number.
-pub(super) fn print_error(result: anyhow::Result<()>) -> u8 {
+/// Like [`report`], but returns the exit code as a number. `flags` complete the commands of any
+/// advice in the error.
+pub(super) fn print_error(result: anyhow::Result<()>, flags: Option<&[String]>) -> u8 {
     let Err(error) = result else {
         return 0;
     };
     let code = exit_code(&error);
     if code != 0 {
+        let message = format!("kvtool: {}", error_message(&error));
+        let shown = advice::show(&message, flags, terminal::stderr_width());
         // The write fails if the terminal is gone, and there is nowhere to report that.
-        let _ = writeln!(io::stderr(), "kvtool: {}", error_message(&error));
+        let _ = writeln!(io::stderr(), "{shown}");
     }
     code
 }

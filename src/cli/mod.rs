@@ -1,5 +1,6 @@
 //! The `kvtool` command line. A program that calls [`main`] has all of its subcommands.
 
+// - `advice`: shows advice as steps, with the flags of the connection.
 // - `causes`: names the cause when a command hangs or fails because the cluster is unhealthy.
 // - `commands`: one module per subcommand.
 // - `etcd_compat`: etcd's flags, log format and exit codes, used when the program is named `etcd`.
@@ -12,6 +13,7 @@
 // - `pipes`: refuses `-` where it would be taken for the name of a file.
 // - `typed`: finds the subcommand in a command line that clap has not parsed.
 
+mod advice;
 mod causes;
 #[cfg_attr(doc, doc(hidden))]
 pub mod commands;
@@ -191,7 +193,7 @@ fn matches_or_help(command: &Command, args: &[OsString]) -> Result<ArgMatches, U
     }
 
     let printed = page.print(&mut io::stdout()).context("cannot write");
-    std::process::exit(exit::print_error(printed).into())
+    std::process::exit(exit::print_error(printed, None).into())
 }
 
 /// Parses and runs a command line, and reports its error.
@@ -204,7 +206,11 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
     crate::client::tenant::select(habits::tenant(&matches));
     let outcome = run(&matches);
     let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
-    let code = exit::report(outcome);
+
+    // These commands connect to the standby, and the advice in their errors is about that server.
+    let is_about_server = matches!(matches.subcommand_name(), Some("promote" | "resync"));
+    let flags = is_about_server.then(|| habits::connection_flags(&matches));
+    let code = ExitCode::from(exit::print_error(outcome, flags.as_deref()));
 
     if is_unavailable && let Some(hint) = habits::connection_hint(&matches) {
         // The write fails if the terminal is gone, and there is nowhere to report that.
@@ -286,7 +292,9 @@ fn run(matches: &ArgMatches) -> Result<()> {
                 let flags = habits::connection_flags(matches);
                 interruptible(commands::doctor::run(*args, flags)).await
             }
-            CliCommand::Status(args) => interruptible(status::run(args)).await,
+            CliCommand::Status(args) => {
+                interruptible(status::run(args, habits::connection_flags(matches))).await
+            }
             CliCommand::Top(args) => interruptible(top::run(*args)).await,
             CliCommand::Dump(args) => interruptible(dump::run(*args)).await,
             CliCommand::Load(args) => {

@@ -8,6 +8,12 @@ pub(crate) fn width() -> Option<usize> {
     Some(columns.into())
 }
 
+/// Like [`width`], for stderr.
+pub(crate) fn stderr_width() -> Option<usize> {
+    let (_, columns) = console::Term::stderr().size_checked()?;
+    Some(columns.into())
+}
+
 /// Returns whether the user accepts colors and other styles in a terminal. See
 /// <https://no-color.org>.
 pub(crate) fn allows_color() -> bool {

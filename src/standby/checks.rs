@@ -10,10 +10,11 @@ use super::describe;
 use super::fence::{self, Sides};
 use super::former_source::is_standby;
 use super::members::{Survey, members_of, survey};
+use super::problem::resync;
 use super::revisions::Keyspace;
 use super::switch::Connected;
 use super::unversioned::{catch_up, copy_compaction, copy_leases};
-use crate::advice::after_snapshot;
+use crate::advice::{Advice, Procedure};
 use crate::api::limits::REQUEST_OVERHEAD_BYTES;
 use crate::client::endpoint::Endpoint;
 use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
@@ -293,12 +294,13 @@ async fn compare_once(
     match first_difference(source, &Keyspace { instance, revision }, revision).await? {
         None => Ok("keys"),
         Some(difference) => {
-            let message = format!(
-                "the standby differs from {} ({difference}): check the source's members, and if \
-                 their data is right, discard the copy by running {} on the standby",
-                source.client.url(),
-                after_snapshot!("kvtool resync")
-            );
+            let url = source.client.url();
+            let message = Advice::new(format!("the standby differs from {url} ({difference})"))
+                .note("Check the source's members")
+                .offer(resync(Procedure::new(
+                    "If their data is right, on the standby",
+                )))
+                .to_string();
             Err(Error::relayed(tonic::Code::DataLoss, &message).into())
         }
     }

@@ -6,7 +6,7 @@
 //! notifies that task, and waits for the next connection if it is safe to send the request again.
 
 use super::lag::Lag;
-use super::problem::{KEPT_FENCE, Problem, Reason};
+use super::problem::{Problem, Reason, kept_fence};
 use super::requests;
 use super::task::Task;
 use crate::client::Client;
@@ -168,7 +168,8 @@ impl Link {
             has_fence && unfenced_at.is_none_or(|time| time.elapsed() > FENCE_GRACE);
         let was_left_fenced = self.is_left_fenced.swap(is_left_fenced, Ordering::Relaxed);
         if is_left_fenced && !was_left_fenced {
-            tracing::warn!("the source is fenced, so neither side accepts writes: {KEPT_FENCE}");
+            let advice = kept_fence("the source is fenced, so neither side accepts writes");
+            tracing::warn!("{advice}");
         }
     }
 
@@ -309,8 +310,8 @@ impl Link {
             status.errors.push(text.to_owned());
         }
         if self.is_left_fenced() && !record.is_switching() {
-            let text = format!("has a fenced source, so neither accepts writes: {KEPT_FENCE}");
-            status.errors.push(text);
+            let advice = kept_fence("has a fenced source, so neither accepts writes");
+            status.errors.push(advice.to_string());
         }
     }
 }

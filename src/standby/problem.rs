@@ -1,6 +1,6 @@
 //! Describes the errors of a standby with its flags and remedies.
 
-use crate::advice::after_snapshot;
+use crate::advice::{Advice, Procedure};
 use crate::error::Error;
 use crate::upstream::SourceError;
 use crate::upstream::continuity::Mismatch;
@@ -9,13 +9,28 @@ use tonic::Status;
 /// The flags of a client that a standby has with the prefix `follow-`.
 const FLAGS: [&str; 4] = ["--cacert", "--cert", "--key", "--user"];
 
-/// Why a standby does not remove its fence, and the way out.
-pub(super) const KEPT_FENCE: &str = concat!(
-    "a standby that was recovered or restored keeps the fence, because it may have missed its own \
-     promotion. If no promoted member is left, promote it at a raised revision, which discards its \
-     history, with ",
-    after_snapshot!("kvtool promote --allow-unhealthy")
-);
+/// Adds to `situation` why a standby does not remove its fence, and the way out.
+pub(super) fn kept_fence(situation: &str) -> Advice {
+    let promote = Procedure::new("If no promoted member is left, on the standby")
+        .run_after_snapshot(
+            "promote it at a raised revision",
+            "kvtool promote --allow-unhealthy",
+        )
+        .discarding("its old revisions");
+    Advice::new(situation)
+        .note(
+            "A standby that was recovered or restored keeps the fence, because it may have missed \
+             its own promotion",
+        )
+        .offer(promote)
+}
+
+/// Adds the steps that replace the standby's copy with a new one.
+pub(super) fn resync(procedure: Procedure) -> Procedure {
+    procedure
+        .run_after_snapshot("copy the source again", "kvtool resync")
+        .discarding("the standby's present copy")
+}
 
 /// The last error of a task.
 pub(super) struct Problem {
@@ -76,44 +91,42 @@ pub(crate) fn describe(error: &SourceError) -> String {
             word.to_owned()
         }
     });
-    Vec::from_iter(words).join(" ") + remedy(error)
+    with_remedy(Vec::from_iter(words).join(" "), error)
 }
 
-fn remedy(error: &SourceError) -> &'static str {
+fn with_remedy(message: String, error: &SourceError) -> String {
     let is_denied = |status: &Status| {
         Error::relayed(status.code(), status.message()) == Error::PermissionDenied
     };
     match Reason::of(error) {
-        Some(Reason::Mismatch(Mismatch::Cluster)) => {
-            concat!(
-                ": check --follow, or discard the copy for one of that cluster by running ",
-                after_snapshot!("kvtool resync"),
-                " on the standby"
-            )
-        }
+        Some(Reason::Mismatch(Mismatch::Cluster)) => Advice::new(message)
+            .note("Check --follow")
+            .offer(resync(Procedure::new(
+                "If it names the right cluster, on the standby",
+            )))
+            .to_string(),
         Some(Reason::Mismatch(_)) => {
-            concat!(
-                ": to keep the source's data, discard the copy by running ",
-                after_snapshot!("kvtool resync"),
-                " on the standby; to keep the copy's without its history and without the source's \
-                 other writes, stop the source and run ",
-                after_snapshot!("kvtool promote --force"),
-                " on the standby"
-            )
+            let promote = Procedure::new("To keep the standby's data instead")
+                .step("stop the source, and take the next steps on the standby")
+                .run_after_snapshot("promote it", "kvtool promote --force")
+                .discarding("the old revisions, and any writes that only the source has");
+            Advice::new(message)
+                .offer(resync(Procedure::new(
+                    "To keep the source's data, on the standby",
+                )))
+                .offer(promote)
+                .to_string()
         }
-        Some(Reason::Compacted) => ": the standby's leader makes a new copy",
+        Some(Reason::Compacted) => format!("{message}: the standby's leader makes a new copy"),
         Some(Reason::Fenced) => {
-            concat!(
-                ": to follow a promoted standby, name it in --follow, and discard this copy by \
-                 running ",
-                after_snapshot!("kvtool resync"),
-                " on this standby"
-            )
+            let follow = Procedure::new("To follow a promoted standby, on this standby")
+                .step("name the promoted one in --follow, and restart");
+            Advice::new(message).offer(resync(follow)).to_string()
         }
         None if error.status().is_some_and(is_denied) => {
-            ": the user of --follow-user or --follow-cert needs the root role"
+            format!("{message}: the user of --follow-user or --follow-cert needs the root role")
         }
-        None => "",
+        None => message,
     }
 }
 

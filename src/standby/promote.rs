@@ -6,7 +6,7 @@
 use super::context::{NO_PASSWORD, Standby};
 use super::fence::{Cleanup, Facts};
 use super::link::{Command, Reply};
-use super::problem::KEPT_FENCE;
+use super::problem::kept_fence;
 use super::resync::Replacer;
 use super::switch::{Connected, commit, next_floor};
 use super::{checks, describe, fence, former_source};
@@ -208,7 +208,10 @@ async fn abort(standby: &Standby<'_>) -> Result<()> {
     }
 
     match cleanup {
-        Cleanup::Keep => bail!("the switch is aborted, but the source stays fenced: {KEPT_FENCE}"),
+        Cleanup::Keep => bail!(
+            "{}",
+            kept_fence("the switch is aborted, but the source stays fenced")
+        ),
         Cleanup::Nothing if !before.is_switching() => {
             bail!("no switch is in progress, so there is nothing to abort")
         }

@@ -9,7 +9,7 @@
 
 use super::confirm::confirm;
 use super::standby_members::{Members, record_of};
-use crate::advice::raise_revision;
+use crate::advice::{Advice, OWN_FLAGS, Procedure};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
@@ -216,10 +216,10 @@ async fn ask_leader(args: &PromoteArgs, members: &Members) -> Result<PromoteResp
         let text = "the standby has been promoted and may have new writes, so the switch cannot be \
                     aborted: to go back, restore a snapshot of it";
         ensure!(!args.abort, Status::failed_precondition(text));
-        let text = concat!(
-            "the standby was already promoted without this bump: restart its clients, or ",
-            raise_revision!()
-        );
+        let text = Advice::new("the standby was already promoted without this bump")
+            .note("Restart its clients")
+            .offer(Procedure::new("If you cannot").raise_revision(OWN_FLAGS))
+            .to_string();
         let has_bump = args.bump_revision.is_none_or(|bump| bump == record.bump);
         ensure!(has_bump, Status::failed_precondition(text));
         return Ok(PromoteResponse::default());

@@ -21,7 +21,7 @@ use crate::output::encoding::shell_word;
 use clap::Command;
 use clap::builder::{Resettable, StyledStr};
 use command_page::Detail;
-pub(super) use page::Page;
+pub(super) use page::{Page, break_command};
 use std::ffi::OsString;
 use topics::TOPICS;
 

@@ -140,7 +140,7 @@ fn fill(text: &str, width: usize) -> Vec<String> {
 
 /// Breaks a long shell command before its flags, so that it can still be pasted. A comment moves
 /// above it.
-fn break_command(command: &str, width: usize) -> Vec<String> {
+pub(in crate::cli) fn break_command(command: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = command.to_owned();
     if command.len() > width

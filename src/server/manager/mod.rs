@@ -32,6 +32,8 @@ use super::listeners::texts;
 use super::member;
 use super::settings::membership::{Membership, Server, read_size};
 use super::settings::{ClusterConfig, Settings};
+use crate::advice::Advice;
+use crate::advice::procedures::replace_member;
 use crate::api::limits::Limits;
 use crate::api::probes::refusing_router;
 use crate::api::raft::{Described, PeerPort};
@@ -45,7 +47,7 @@ use crate::store::local::BlockCache;
 use crate::store::raft::directory::{marker, replaced};
 use crate::store::raft::running::liveness::{Liveness, load_served};
 use crate::store::raft::{Contents, Management, Members, Policy, Raft, Stopped, member_id};
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use decide::phase::{Event, Phase};
 use decide::review::{Verdict, review};
 use decide::survey::{Reply, Survey};
@@ -537,17 +539,20 @@ pub(super) async fn check_sole_voter(
 
     let replies = join_all(requests).await;
     let is_current = review(&Survey::new(own, &described, &replies), false) == Verdict::Run;
-    ensure!(
-        is_current || described.report.is_forked || described.report.is_outdated,
-        UsageError::new(format!(
-            "{} is an outdated copy, because the other servers in --initial-cluster have gone on \
-             without it: remove this member, move its data directory aside and add it again. If \
-             you have run force-new-cluster to keep only this member, stop the other servers \
-             first",
-            path.display()
-        ))
-    );
-    Ok(())
+    if is_current || described.report.is_forked || described.report.is_outdated {
+        return Ok(());
+    }
+
+    let advice = Advice::new(format!(
+        "{} is an outdated copy, because the other servers in --initial-cluster have gone on \
+         without it",
+        path.display()
+    ))
+    .note(
+        "If you have run force-new-cluster to keep only this member, stop the other servers first",
+    )
+    .offer(replace_member("Otherwise", None));
+    Err(UsageError::new(advice.to_string()).into())
 }
 
 /// Returns whether the reply `other` may show that the sole voter `own` is outdated. A reply from

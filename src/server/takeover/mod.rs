@@ -36,6 +36,7 @@ pub(crate) use verify::verify_member;
 
 use super::settings::Backend;
 use super::systemd;
+use crate::advice::{Advice, Procedure};
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
 use crate::mvcc::keyspace::bump::recovery_term;
@@ -49,7 +50,7 @@ use crate::store::raft::{Members, bootstrap_in_term, removed};
 use anyhow::{Context, Result, bail, ensure};
 use neighbor::{Neighbor, Progress, conflict, neighbor, was_taken_over};
 use replace::Replaced;
-use replay::{APPLY_WITH_ETCD, Unapplied};
+use replay::{Unapplied, apply_with_etcd};
 use rustix::fs::{FlockOperation, flock};
 use rustix::io::Errno;
 use space::check_quota;
@@ -512,14 +513,18 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
         );
     }
     if members.len() > 1 {
-        bail!(
-            "it is one of {} members: stop all of them with SIGTERM, because after a crash the \
-             latest writes are only in a WAL; find the database with the highest revision \
-             (`kvtool snapshot status`), and restore every member from it with \
-             `kvtool snapshot restore --initial-cluster`; or, if the others are lost, start \
-             this one with --force-new-cluster, which discards any writes that only they have",
-            members.len()
-        );
+        let restore = Procedure::new("To move the whole cluster")
+            .step(
+                "stop all members with SIGTERM, because after a crash the latest writes are only \
+                 in a WAL",
+            )
+            .step("find the database with the highest revision, with `kvtool snapshot status`")
+            .step("restore every member from it, with `kvtool snapshot restore --initial-cluster`");
+        let force = Procedure::new("If the others are lost")
+            .step("start this one with --force-new-cluster")
+            .discarding("any writes that only they have");
+        let advice = Advice::new(format!("it is one of {} members", members.len()));
+        bail!("{}", advice.offer(restore).offer(force));
     }
     Ok(())
 }
@@ -646,12 +651,10 @@ fn meta_number(database: &Database, name: &[u8]) -> Result<u64, Error> {
 /// Fails if the WAL of a stopped etcd is ahead of its database.
 fn check_applied(log: &Log) -> Result<()> {
     if log.last > log.applied {
-        bail!(
-            "its database may lack writes: it has applied entry {}, but its WAL reaches entry {}. \
-             {APPLY_WITH_ETCD}",
-            log.applied,
-            log.last
-        );
+        bail!(apply_with_etcd(format!(
+            "its database may lack writes: it has applied entry {}, but its WAL reaches entry {}",
+            log.applied, log.last
+        )));
     }
     Ok(())
 }

@@ -4,6 +4,7 @@
 //! stop too, because etcd saved its applied index only when a key changed.
 
 use super::wal::{CONF_CHANGE, ConfChange, Entry, Log};
+use crate::advice::{Advice, Procedure};
 use crate::error::Error;
 use crate::mvcc::auth::Caller;
 use crate::mvcc::{Instance, Options};
@@ -23,12 +24,6 @@ const REMOVE_MEMBER: i32 = 1;
 const ADD_LEARNER: i32 = 3;
 /// How long one entry may take. It may delete millions of keys.
 const ENTRY_TIMEOUT: Duration = Duration::from_secs(3600);
-
-/// What to do about entries that only etcd can apply.
-pub(super) const APPLY_WITH_ETCD: &str = "Start that etcd again with the other members, if any, \
-    and stop it with SIGTERM while no client is writing. If they are lost, copy its data directory \
-    and use --force-new-cluster, which discards any writes that only they have. With etcd 3.4, \
-    delete a key that does not exist before you stop it; that also works under a NOSPACE alarm";
 
 /// The field that only a request of the v2 API has. Before 3.6, etcd uses such requests to store
 /// its member's attributes. They do not affect the keyspace, so they are skipped.
@@ -101,11 +96,10 @@ impl Unapplied {
     /// committed every entry in its WAL, or would do so at its next start.
     pub(super) fn of(log: &Log) -> Result<Self> {
         let Some(entries) = log.unapplied() else {
-            bail!(
-                "its database has applied entry {}, and its WAL lacks some of the later ones. \
-                 {APPLY_WITH_ETCD}",
+            bail!(apply_with_etcd(format!(
+                "its database has applied entry {}, and its WAL lacks some of the later ones",
                 log.applied
-            );
+            )));
         };
 
         let mut writes = Vec::new();
@@ -122,10 +116,9 @@ impl Unapplied {
                 continue;
             }
             if changes_auth(data.clone()).with_context(invalid)? {
-                bail!(
-                    "entry {index} of its WAL changes users or roles, and is not in its database. \
-                     {APPLY_WITH_ETCD}"
-                );
+                bail!(apply_with_etcd(format!(
+                    "entry {index} of its WAL changes users or roles, and is not in its database"
+                )));
             }
 
             let request = RaftRequest::decode(data.clone()).with_context(invalid)?;
@@ -267,4 +260,19 @@ async fn fails_in_etcd_too(instance: &Instance, error: &Error) -> Result<bool, E
         | Error::AuthOldRevision => Ok(true),
         _ => Ok(false),
     }
+}
+
+/// Says what to do about entries that only etcd can apply.
+pub(super) fn apply_with_etcd(situation: String) -> String {
+    let procedure = Procedure::new("Let etcd apply its WAL")
+        .step("start that etcd again, with the other members if it has any")
+        .step("with etcd 3.4, delete a key that does not exist, which also works under NOSPACE")
+        .step("stop it with SIGTERM while no client is writing");
+    Advice::new(situation)
+        .offer(procedure)
+        .note(
+            "If the other members are lost, copy its data directory and use --force-new-cluster, \
+             which discards any writes that only they have",
+        )
+        .to_string()
 }

@@ -31,6 +31,8 @@
 
 use super::acknowledged::{ACKNOWLEDGED, Acknowledged};
 use super::{aside, errors};
+use crate::advice::procedures::{copy_directory, quoted, replace_member};
+use crate::advice::{Advice, Procedure};
 use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::store::StoreError;
 use std::ffi::OsString;
@@ -356,13 +358,13 @@ impl DataDir {
             return Ok(());
         }
 
-        let message = format!(
-            "the data in {} is corrupt ({missing} acknowledged commits are missing): copy the \
-             directory, and then restore it from a backup, or delete its {ACKNOWLEDGED} file to \
-             continue without them",
+        let advice = Advice::new(format!(
+            "the data in {} is corrupt ({missing} acknowledged commits are missing)",
             self.path.display()
-        );
-        Err(StoreError::Unreadable(message.into()))
+        ))
+        .note("If you have a backup, restore it to a new directory")
+        .offer(self.accept_loss("To continue without those commits"));
+        Err(StoreError::Unreadable(advice.to_string().into()))
     }
 
     /// Fails if the Raft log and the state both end before the last acknowledged entry.
@@ -372,14 +374,30 @@ impl DataDir {
             return Ok(());
         }
 
-        let message = format!(
-            "the log in {} is corrupt ({missing} acknowledged entries are missing): if the other \
-             cluster members are available, remove this member, move its data directory aside and \
-             add it again; otherwise copy the directory, and then restore it from a backup, or \
-             delete its {ACKNOWLEDGED} file to continue without them",
+        let advice = Advice::new(format!(
+            "the log in {} is corrupt ({missing} acknowledged entries are missing)",
             self.path.display()
-        );
-        Err(StoreError::Unreadable(message.into()))
+        ))
+        .offer(replace_member(
+            "If other members of the cluster are available",
+            None,
+        ))
+        .note("Otherwise restore a backup to a new directory")
+        .offer(self.accept_loss("With neither, to continue without those entries"));
+        Err(StoreError::Unreadable(advice.to_string().into()))
+    }
+
+    /// Returns the steps after which the directory opens although it lacks acknowledged writes.
+    fn accept_loss(&self, condition: &str) -> Procedure {
+        let directory = quoted(&self.path.to_string_lossy());
+        Procedure::new(condition)
+            .run("copy the directory", copy_directory(&directory))
+            .and_run(
+                format!("delete its {ACKNOWLEDGED} file"),
+                format!("rm {directory}/{ACKNOWLEDGED}"),
+            )
+            .discarding("the only record that writes are missing")
+            .step("start the server")
     }
 
     /// Creates the engine atomically.

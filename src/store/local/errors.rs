@@ -1,5 +1,7 @@
 //! Turns disk and engine errors into messages that say what to do.
 
+use crate::advice::Advice;
+use crate::advice::procedures::replace_member;
 use crate::store::StoreError;
 use fjall::LsmError;
 use std::fs::{self, File};
@@ -134,14 +136,17 @@ pub(super) fn create_failed(directory: &Path, error: &io::Error) -> StoreError {
 
 /// Returns the error for corrupt data, with the ways to recover.
 pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> StoreError {
-    let message = format!(
-        "the data in {} is corrupt ({cause}): if other members of the cluster are available, wait \
-         for this member to repair itself, or else remove it, move its data directory aside and \
-         add it again; otherwise restore a backup to a new directory, or see \"Recover from \
-         corrupt data\" in docs/OPERATIONS.md",
+    let advice = Advice::new(format!(
+        "the data in {} is corrupt ({cause})",
         directory.display()
+    ))
+    .note("If other members of the cluster are available, wait for this member to repair itself")
+    .offer(replace_member("If they are, but it does not", None))
+    .note(
+        "Without other members, restore a backup to a new directory, or see \"Recover from \
+             corrupt data\" in docs/OPERATIONS.md",
     );
-    StoreError::Unreadable(message.into())
+    StoreError::Unreadable(advice.to_string().into())
 }
 
 /// Diagnoses a failure of the engine's background thread, which does not report its cause, by

@@ -9,6 +9,8 @@
 //! damaged batch, or [the batches behind it](LogFile::was_synced_after) show an fsync. ADR 42 gives
 //! the reasons.
 
+use crate::advice::Advice;
+use crate::advice::procedures::replace_member;
 use crate::store::StoreError;
 use std::fmt::Display;
 use std::fs::{File, OpenOptions};
@@ -121,10 +123,14 @@ pub(in crate::store) fn corrupt(path: &Path, at: usize, cause: impl Display) -> 
 
 /// Returns the error for a log that has lost data, with the ways to recover.
 pub(in crate::store) fn refusal(problem: impl Display) -> StoreError {
-    let message = format!(
-        "{problem}, and the log was left unchanged: if other members of the cluster are available, \
-         remove this member, move its data directory aside and add it again; otherwise restore a \
-         backup to a new directory, or see \"Recover from a corrupt log\" in docs/OPERATIONS.md"
-    );
-    StoreError::Unreadable(message.into())
+    let advice = Advice::new(format!("{problem}, and the log was left unchanged"))
+        .offer(replace_member(
+            "If other members of the cluster are available",
+            None,
+        ))
+        .note(
+            "Otherwise restore a backup to a new directory, or see \"Recover from a corrupt log\" \
+             in docs/OPERATIONS.md",
+        );
+    StoreError::Unreadable(advice.to_string().into())
 }

@@ -62,7 +62,10 @@ async fn a_member_with_an_expired_certificate_neither_recovers_nor_stops_the_maj
         .output();
     assert!(!parsed.unwrap().status.success(), "a shell accepts: {bump}");
     let flags = format!("--endpoints={}", site.group.endpoint(1));
-    let saved = advice::paste(&bump.replace("<connection flags>", &flags), &site.file(""));
+    let saved = advice::paste(
+        &bump.replace("<flags of the cluster>", &flags),
+        &site.file(""),
+    );
     assert!(advice::history(&saved).contains("majority"));
     assert_done(site.force(0, &["--keep=cluster"]));
     site.settle().await;

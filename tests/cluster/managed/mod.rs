@@ -11,6 +11,7 @@ mod drill;
 mod liveness;
 mod recovery;
 mod site;
+mod steps;
 
 use crate::support;
 use crate::support::advice;
@@ -192,7 +193,7 @@ async fn a_lost_quorum_waits_for_the_command_that_status_names() {
 
     site.group.start(2);
     let directory = site.group.directory(2).display().to_string();
-    let advice = format!("&& kvtool force-new-cluster --online --data-dir '{directory}'` on m2");
+    let advice = format!("&& kvtool force-new-cluster --online --data-dir '{directory}'`");
     for number in 0..3 {
         eventually("status has the advice", async || {
             site.status(number).contains(&advice)
@@ -305,12 +306,12 @@ async fn a_dead_member_blocks_no_growth_and_a_stale_survivor_is_refused() {
     })
     .await;
     site.group.start(1);
-    assert!(site.group.server(1).wait_for_log("` on m0"));
+    assert!(site.group.server(1).wait_for_log("on m0: (1)"));
     let mut force = support::kvtool();
     force.args(["force-new-cluster", "--online", "--data-dir"]);
     let refused = force.arg(site.group.directory(1)).output().unwrap();
     assert!(
-        String::from_utf8_lossy(&refused.stderr).contains("` on m0"),
+        String::from_utf8_lossy(&refused.stderr).contains("on m0: (1)"),
         "{refused:?}"
     );
 }

@@ -49,7 +49,7 @@ async fn one_survivor_agrees_to_the_command_and_the_revision_rises() {
     site.group.kill(2);
     (0..2).for_each(|number| site.group.wipe(number));
     site.group.start_all();
-    site.wait_for_status(3, "` on m2").await;
+    site.wait_for_status(3, "on m2: (1)").await;
 
     let (is_done, text) = site.force(2, &["--dry-run"]);
     assert!(

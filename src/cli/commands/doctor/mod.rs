@@ -18,6 +18,7 @@ mod text;
 mod usage;
 
 use super::top;
+use crate::advice::{Advice, OWN_FLAGS};
 use crate::client::ConnectError;
 use crate::client::errors::error_message;
 use crate::client::split::Split;
@@ -170,7 +171,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     let flags = if is_running {
         connection_flags
     } else {
-        vec!["<connection flags>".to_owned()]
+        vec![OWN_FLAGS.to_owned()]
     };
     for finding in &mut report.findings {
         finding.add_flags(&flags);
@@ -181,7 +182,8 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     let printed = if is_running && report.members.iter().all(is_unreached) {
         Ok(())
     } else {
-        args.output.print(&report, text::draw)
+        args.output
+            .print(&report, |report| text::draw(report, &flags))
     };
 
     if is_running {
@@ -210,8 +212,14 @@ fn ensure_any_responds(members: &[members::Member]) -> Result<(), ConnectError> 
         return Ok(());
     }
 
-    let errors = members
-        .iter()
-        .map(|member| format!("{}: {}", member.name, member.errors.join("; ")));
+    // The report has already shown the steps of any advice.
+    let without_steps = |error: &String| match Advice::parse(error) {
+        Some(advice) => advice.situation,
+        None => error.clone(),
+    };
+    let errors = members.iter().map(|member| {
+        let errors = Vec::from_iter(member.errors.iter().map(without_steps));
+        format!("{}: {}", member.name, errors.join("; "))
+    });
     Err(ConnectError::new(Vec::from_iter(errors).join("; ")))
 }

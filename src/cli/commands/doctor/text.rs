@@ -1,16 +1,18 @@
 //! Draws the report. The findings come last, where they stay on the screen.
 
-use super::Report;
-use super::findings::Finding;
+use super::findings::{Finding, Kind};
 use super::space::Row;
-use crate::output::{bytes, or_dash, table, time};
+use super::{Report, usage};
+use crate::cli::advice::{Received, draw_steps, fill};
+use crate::output::{bytes, or_dash, table, terminal, time};
 
 /// Removes control characters from a server's text.
 fn shown(text: &str) -> String {
     text.replace(char::is_control, "?")
 }
 
-pub fn draw(report: &Report) -> String {
+/// `flags` complete the commands that the members propose.
+pub fn draw(report: &Report, flags: &[String]) -> String {
     let mut parts = Vec::new();
     if !report.members.is_empty() {
         parts.push(draw_members(report));
@@ -25,11 +27,27 @@ pub fn draw(report: &Report) -> String {
         }
     }
 
-    for what in &report.not_checked {
-        parts.push(format!("not checked: {}", shown(what)));
+    let mut received = Received::default();
+    for member in &report.members {
+        for error in &member.errors {
+            received.add(&member.name, &member.endpoint, error);
+        }
     }
-    let is_alike = |a: &Finding, b: &Finding| a.kind == b.kind && a.advice == b.advice;
-    parts.extend(report.findings.chunk_by(is_alike).map(draw_findings));
+
+    for what in &report.not_checked {
+        parts.push(draw_line("not checked: ", &without_advice(what, &received)));
+    }
+
+    // A finding that only passes on a member's advice is shown as that advice, after the others.
+    let is_advice = |finding: &&Finding| {
+        let quotes = |text: &str| finding.evidence.iter().any(|line| line.contains(text));
+        finding.kind == Kind::MemberError && received.texts().any(quotes)
+    };
+    let findings = Vec::from_iter(report.findings.iter().filter(|finding| !is_advice(finding)));
+    for alike in findings.chunk_by(|a, b| a.kind == b.kind && a.advice == b.advice) {
+        parts.push(draw_findings(alike, &received));
+    }
+    parts.extend(received.draw(Some(flags)));
 
     match report.not_checked.len() {
         0 if report.findings.is_empty() => parts.push("no findings".to_owned()),
@@ -102,12 +120,46 @@ fn draw_ranking(title: &str, rows: &[Row]) -> String {
 }
 
 /// Draws findings that have the same kind and advice as one.
-fn draw_findings(alike: &[Finding]) -> String {
-    let lines = alike.iter().flat_map(|finding| &finding.evidence);
-    let evidence = Vec::from_iter(lines.map(|line| shown(line))).join("\n  ");
-    let first = &alike[0];
-    format!(
-        "{}: {evidence}\n  {}\n  next: {}",
-        first.kind, first.advice, first.command
-    )
+fn draw_findings(alike: &[&Finding], received: &Received) -> String {
+    let first = alike[0];
+    let mut lines = Vec::new();
+    let mut label = format!("{}: ", first.kind);
+    for evidence in alike.iter().flat_map(|finding| &finding.evidence) {
+        lines.push(draw_line(&label, &without_advice(evidence, received)));
+        label = "  ".to_owned();
+    }
+
+    // The members know better how to regain their quorum than a general remedy does.
+    if first.kind == Kind::NoQuorum && received.texts().next().is_some() {
+        return lines.join("\n");
+    }
+
+    if let Some(width) = terminal::width()
+        && let Some(procedure) = usage::steps(first)
+    {
+        let steps = draw_steps(&procedure, width);
+        let losses = procedure.losses().join(". ");
+        return format!("{}\n\n{steps}\n\n{losses}.", lines.join("\n"));
+    }
+
+    lines.push(draw_line("  ", first.advice));
+    lines.push(format!("  next: {}", first.command));
+    lines.join("\n")
+}
+
+/// Draws prose, which a terminal would otherwise break in the middle of a word.
+fn draw_line(label: &str, text: &str) -> String {
+    match terminal::width() {
+        Some(width) => fill(text, label, "  ", width),
+        None => format!("{label}{}", shown(text)),
+    }
+}
+
+/// Replaces the members' advice in `text` with a reference, so that it is shown only once.
+fn without_advice(text: &str, received: &Received) -> String {
+    let mut text = text.to_owned();
+    for advice in received.texts() {
+        text = text.replace(advice, "see below");
+    }
+    text
 }

@@ -4,7 +4,7 @@ use super::Report;
 use super::findings::{Finding, Kind, Remedy};
 use super::members::Member;
 use super::space::{Leases, Row, Space};
-use crate::advice::save_snapshot;
+use crate::advice::{Procedure, save_snapshot};
 use crate::output::bytes;
 
 const QUOTA_PERCENT_MAX: u64 = 80;
@@ -21,6 +21,8 @@ const FIND_WRITER: Remedy<'_> = (
     "Find out what writes or deletes so much. A compaction cannot be undone, so save a snapshot first.",
     INSPECT,
 );
+const DISCARD_HISTORY: &str =
+    "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.";
 const DEFRAGMENT: Remedy<'_> = (
     "Return that space to the file system, which also clears NOSPACE.",
     "kvtool defrag",
@@ -209,7 +211,7 @@ impl<'a> Usage<'a> {
             evidence.extend(self.describe_failed_defragmentation());
             let save = save_snapshot!();
             return (
-                "Save a snapshot, and discard the history, which cannot be undone. Then slow its writer down.",
+                DISCARD_HISTORY,
                 format!("{save} && kvtool compact --revision {revision} && kvtool defrag"),
             );
         }
@@ -265,4 +267,23 @@ impl<'a> Usage<'a> {
             evidence.push(format!("Most of it is old versions of {}.", key.name));
         }
     }
+}
+
+/// Returns the steps of a finding whose remedy is to discard the history.
+pub fn steps(finding: &Finding) -> Option<Procedure> {
+    if finding.advice != DISCARD_HISTORY {
+        return None;
+    }
+
+    let commands = Vec::from_iter(finding.command.split(" && "));
+    let [save, compact, defragment] = commands[..] else {
+        return None;
+    };
+    let procedure = Procedure::new("To free that space")
+        .run("save a snapshot", save)
+        .and_run("compact the history", compact)
+        .discarding("all old revisions, which cannot be undone")
+        .and_run("release the free pages, which clears NOSPACE", defragment)
+        .step("slow down the client that writes so much");
+    Some(procedure)
 }

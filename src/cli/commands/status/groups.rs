@@ -86,7 +86,8 @@ fn judge(status: ClusterStatus, requirement: Requirement) -> Reported<ClusterSta
 }
 
 fn draw(status: &ClusterStatus) -> String {
-    let table = text::draw(&status.endpoints);
+    // The flags of the command are those of the master, and may not be valid for a group.
+    let table = text::draw(&status.endpoints, None);
     match &status.problem {
         Some(problem) => format!("{}\nproblem: {problem}", table.trim_end()),
         None => table,

@@ -103,7 +103,7 @@ impl StatusArgs {
     }
 }
 
-pub(crate) async fn run(args: StatusArgs) -> Result<()> {
+pub(crate) async fn run(args: StatusArgs, connection_flags: Vec<String>) -> Result<()> {
     if args.all_groups {
         return Box::pin(groups::run(&args)).await;
     }
@@ -128,7 +128,9 @@ pub(crate) async fn run(args: StatusArgs) -> Result<()> {
     };
     drop(spinner);
 
-    let printed = args.output.print(&rows, |rows| draw(rows));
+    let printed = args
+        .output
+        .print(&rows, |rows| draw(rows, Some(&connection_flags)));
     let statuses = rows.iter().flat_map(|row| &row.status);
     let count = HashSet::<_>::from_iter(statuses.map(|status| &status.cluster_id)).len();
     // A script may check several clusters at once, so this does not fail --check.

@@ -1,9 +1,11 @@
-//! Draws the rows as a table, which is followed by notes and errors.
+//! Draws the rows as a table, which is followed by notes, errors and advice.
 
 use super::row::{Compression, EndpointStatus, Row};
-use crate::output::{bytes, or_dash, table};
+use crate::cli::advice::{self, Received};
+use crate::output::{bytes, or_dash, table, terminal};
 
-pub(super) fn draw(rows: &[Row]) -> String {
+/// `flags` complete the commands that the servers propose.
+pub(super) fn draw(rows: &[Row], flags: Option<&[String]>) -> String {
     let mut table = table(
         &[
             "ENDPOINT", "ID", "VERSION", "DB SIZE", "IN USE", "LEADER", "TERM", "REVISION",
@@ -12,7 +14,8 @@ pub(super) fn draw(rows: &[Row]) -> String {
         &["DB SIZE", "IN USE", "TERM", "REVISION", "INDEX", "LATENCY"],
     );
 
-    let mut notes = String::new();
+    let mut notes: Vec<String> = Vec::new();
+    let mut received = Received::default();
     for row in rows {
         let column = |cell: fn(&EndpointStatus) -> String| or_dash(row.status.as_ref().map(cell));
         table.add_row([
@@ -29,18 +32,25 @@ pub(super) fn draw(rows: &[Row]) -> String {
             column(|status| format!("{:.1} ms", status.latency_ms)),
         ]);
         // An error about two endpoints is in the rows of both, but is shown once.
-        for note in notes_of(row).lines() {
-            if !note.is_empty() && !notes.lines().any(|shown| shown == note) {
-                notes += &format!("\n{note}");
+        for note in notes_of(row, &mut received).lines() {
+            if !note.is_empty() && !notes.iter().any(|shown| shown == note) {
+                notes.push(note.to_owned());
             }
         }
     }
-    format!("{}\n{notes}", table.draw().trim_end())
+
+    let mut blocks = vec![table.draw().trim_end().to_owned()];
+    if !notes.is_empty() {
+        let show = |note: &String| advice::show(note, None, terminal::width());
+        blocks.push(Vec::from_iter(notes.iter().map(show)).join("\n"));
+    }
+    blocks.extend(received.draw(flags));
+    blocks.join("\n\n")
 }
 
 /// Returns the lines about an endpoint that are too long for a column, and so follow the table.
-/// Each begins with a line break.
-fn notes_of(row: &Row) -> String {
+/// Each begins with a line break. Advice goes to `received` instead.
+fn notes_of(row: &Row, received: &mut Received) -> String {
     let endpoint = &row.endpoint;
     let status = row.status.as_ref();
     let mut notes = String::new();
@@ -76,6 +86,9 @@ fn notes_of(row: &Row) -> String {
 
     let reported = row.status.iter().flat_map(|status| &status.errors);
     for error in row.error.iter().chain(reported) {
+        if received.add(endpoint, endpoint, error) {
+            continue;
+        }
         if error.contains(endpoint) {
             notes += &format!("\n{error}");
         } else {

@@ -5,7 +5,10 @@ use super::recovery::{
     sign_of_life,
 };
 use super::survey::{Peer, Survey, names};
-use crate::advice::{copy_directory, raise_revision, save_snapshot};
+use crate::advice::procedures::{copy_directory, quoted};
+use crate::advice::{
+    Advice, CLUSTER_FLAGS, MAY_NEED_CREDENTIALS, Procedure, raise_revision, save_snapshot,
+};
 use crate::output::encoding::shell_word;
 use crate::server::settings::membership::Server;
 use crate::store::raft::quorum;
@@ -30,46 +33,55 @@ pub(crate) struct Choice {
     pub(crate) loses: String,
 }
 
-/// Returns the data directory of `peer`, quoted for a shell.
-fn directory(peer: Peer<'_>) -> String {
-    format!("'{}'", peer.report.data_dir.replace('\'', r"'\''"))
-}
+const BUMP_TENANTS: &str = "If the cluster has tenants, add --all-tenants to steps 1 and 2";
 
 fn force(peer: Peer<'_>, flags: &str) -> String {
-    let directory = directory(peer);
+    let directory = quoted(&peer.report.data_dir);
     format!("kvtool force-new-cluster --online --data-dir {directory}{flags}")
 }
 
-/// Proposes a recovery that moves the data of `peer` to `replaced`, and so needs no snapshot.
-fn command(peer: Peer<'_>, flags: &str) -> String {
-    format!("`{}` on {}", force(peer, flags), peer.server.name)
+/// Returns the URL at which `peer` serves a snapshot, if it does.
+fn snapshot_url(peer: Peer<'_>) -> Option<String> {
+    if peer.is_out() {
+        return None;
+    }
+    let member = peer.server.member_in(&peer.cluster)?;
+    member.client_urls.first().cloned()
 }
 
-/// Proposes a recovery that can compact the data of `peer`. `loss` ends the list of what it discards.
-fn discarding(peer: Peer<'_>, flags: &str, loss: &str) -> String {
-    let member = peer.server.member_in(&peer.cluster);
-    let (save, note) = match member.and_then(|member| member.client_urls.first()) {
-        Some(url) if !peer.is_out() => (
-            format!("{} --endpoints={}", save_snapshot!(), shell_word(url)),
-            ". The snapshot may need TLS flags, --user or --all-tenants; if none can be saved, copy \
-             the data directory instead",
+/// Returns the steps of a recovery that can compact the data of `peer`, and so saves it first.
+fn continue_from(peer: Peer<'_>, condition: &str, flags: &str) -> Procedure {
+    let procedure = Procedure::new(format!("{condition}, on {}", peer.server.name));
+    let procedure = match snapshot_url(peer) {
+        Some(url) => procedure.run(
+            "save what it has",
+            format!("{} --endpoints={}", save_snapshot!(), shell_word(&url)),
         ),
-        _ => (
-            copy_directory(&directory(peer)),
-            ". The working directory must be outside the data directory",
+        None => procedure.run(
+            "from outside its data directory, copy what it has",
+            copy_directory(&quoted(&peer.report.data_dir)),
         ),
     };
-    format!(
-        "`{save} && {}` on {}. This discards the old revisions, and any writes that are only \
-         {loss}{note}",
-        force(peer, flags),
-        peer.server.name
-    )
+    procedure.and_run("continue with its data", force(peer, flags))
 }
 
-/// Proposes `--keep own`, which goes on without regard to the other servers and the archive.
-fn keep_own(peer: Peer<'_>) -> String {
-    discarding(peer, " --keep own", "on other servers or in the archive")
+/// Adds what to know about the first step of [`continue_from`].
+fn with_snapshot_notes(advice: Advice, peer: Peer<'_>) -> Advice {
+    if snapshot_url(peer).is_none() {
+        return advice;
+    }
+    advice
+        .note("If the cluster has tenants, add --all-tenants to step 1")
+        .note(MAY_NEED_CREDENTIALS)
+        .note("If no snapshot can be saved, copy the data directory instead")
+}
+
+/// Offers `--keep own`, which goes on without regard to the other servers and the archive.
+fn offer_keep_own(advice: Advice, peer: Peer<'_>, condition: &str) -> Advice {
+    let procedure = continue_from(peer, condition, " --keep own").discarding(
+        "the old revisions, and any writes that are only on other servers or in the archive",
+    );
+    with_snapshot_notes(advice.offer(procedure), peer)
 }
 
 /// Says why the server has no leader, and what the operator can do. Returns `None` if the server
@@ -77,24 +89,30 @@ fn keep_own(peer: Peer<'_>) -> String {
 pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
     let own = survey.own;
     let Some(others) = names(survey.working()) else {
-        return Some(lost_quorum(survey, newest(survey)?));
+        return Some(lost_quorum(survey, newest(survey)?).to_string());
     };
     if !own.has_state() || is_in_quorum(survey) {
         return None;
     }
 
-    Some(format!(
-        "the data in {} is not from the cluster that runs on {others}, and may have writes \
-         that this cluster lacks. To join it and keep the data in `replaced`, {BUMP_ADVICE}, \
-         and then run {}. To continue with this data instead, run {}",
+    let name = &own.server.name;
+    let join = Procedure::new(format!("To keep the data of the cluster on {others}"))
+        .raise_revision(CLUSTER_FLAGS)
+        .run(
+            format!("on {name}, join it, which moves this server's data to `replaced`"),
+            force(own, " --keep cluster"),
+        );
+    let advice = Advice::new(format!(
+        "the data in {} is not from the cluster that runs on {others}, and may have writes that \
+         this cluster lacks",
         own.report.data_dir,
-        command(own, " --keep cluster"),
-        keep_own(own),
-    ))
+    ));
+    let advice = advice.offer(join).note(BUMP_TENANTS);
+    Some(offer_keep_own(advice, own, "To keep this server's data instead").to_string())
 }
 
 /// Says why the cluster has no quorum, and what to do. `best` is the survivor with the newest log.
-fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
+fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> Advice {
     let hosts_voter = |server: &Server| best.cluster.voters().any(|voter| server.hosts(voter));
     let voters = best.cluster.voters().count();
     let running = survey
@@ -102,7 +120,10 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         .filter(|peer| hosts_voter(peer.server))
         .count();
     let mut text = if running < quorum(voters) {
-        format!("the cluster has no quorum, because only {running} of {voters} members are running")
+        let are = if running == 1 { "is" } else { "are" };
+        format!(
+            "the cluster has no quorum, because only {running} of {voters} members {are} running"
+        )
     } else {
         "the cluster has no quorum of members that have all committed entries".to_owned()
     };
@@ -131,32 +152,52 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> String {
         text += &format!(" ({}: {cause})", server.name);
     }
 
+    let advice = Advice::new(text);
     if let Some(sign) = sign_of_life(survey).map(explain_sign) {
-        return format!("{text}. The other members may still be serving, because {sign}");
+        return advice.note(format!(
+            "The other members may still be serving, because {sign}"
+        ));
     }
 
     let can_regain_quorum = voters >= quorum(voters) + empty_voters().count();
-    let advice = if silent.is_empty() {
-        "Unless the data can be brought back, run"
+    let (first_choice, condition) = if silent.is_empty() {
+        (
+            "If the data can be brought back, do that, and the cluster recovers by itself",
+            "Otherwise",
+        )
     } else if can_regain_quorum {
-        "Bring those members back. Only if they are lost for good, run"
+        (
+            "Bring those members back, and the cluster recovers by itself",
+            "Only if they are lost for good",
+        )
     } else {
-        "A member that does not respond may have newer data. If it cannot be started, run"
+        (
+            "Start the members that do not respond, because they may have newer data",
+            "If they cannot be started",
+        )
     };
+    let mut advice = advice.note(first_choice);
 
-    match names(forks(survey, best)) {
-        None => format!(
-            "{text}. {advice} {}. That server has the newest log of those that respond. The \
-             command restores the archive of --restore-from if that is newer, and bumps the \
-             revision",
-            discarding(best, "", "on the missing members")
-        ),
-        Some(forks) => format!(
-            "{text}. {advice} {}. The command may give up writes that {forks} has, so first \
-             compare the servers and the archive with --dry-run",
-            keep_own(best)
-        ),
+    let name = &best.server.name;
+    if let Some(forks) = names(forks(survey, best)) {
+        advice = advice.note(format!(
+            "A recovery on {name} may give up writes that {forks} has, so first compare the \
+             servers and the archive by adding --dry-run to step 2"
+        ));
+        return offer_keep_own(advice, best, condition);
     }
+
+    if survey.survivors().count() > 1 {
+        advice = advice.note(format!(
+            "Of the servers that respond, {name} has the newest log"
+        ));
+    }
+    let recovery = continue_from(best, condition, "")
+        .discarding("the old revisions, and any writes that are only on the missing members");
+    let advice = advice.offer(recovery).note(
+        "It raises the revision, and restores the archive of --restore-from if that is newer",
+    );
+    with_snapshot_notes(advice, best)
 }
 
 /// Says why the command has changed nothing.
@@ -167,26 +208,44 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
     match refusal {
         HasQuorum | NothingToJoin | NotNewest | SurvivorsForked => state,
         Alive(_) => format!("{state}. Add --even-if-alive only if no other member can be serving"),
-        RevisionBehind => format!(
-            "this server's clients may have seen higher revisions than the cluster has: \
-             {BUMP_ADVICE}, and repeat this command"
-        ),
-        ArchiveForked => format!(
-            "the archive and this server may each have writes that the other lacks. To continue \
-             with the archive and keep this server's data in `replaced`, run {}. To continue with \
-             this server's data, run {}",
-            command(survey.own, " --keep archive"),
-            keep_own(survey.own)
-        ),
+        RevisionBehind => {
+            let procedure = Procedure::new("Before this server joins")
+                .raise_revision(CLUSTER_FLAGS)
+                .step("repeat this command");
+            Advice::new("this server's clients may have seen higher revisions than the cluster has")
+                .offer(procedure)
+                .note(BUMP_TENANTS)
+                .to_string()
+        }
+        ArchiveForked => {
+            let own = survey.own;
+            let condition = format!("To keep the archive's data, on {}", own.server.name);
+            let restore = Procedure::new(condition).run(
+                "restore it, which moves this server's data to `replaced`",
+                force(own, " --keep archive"),
+            );
+            let situation = "the archive and this server may each have writes that the other lacks";
+            let advice = Advice::new(situation).offer(restore);
+            offer_keep_own(advice, own, "To keep this server's data instead").to_string()
+        }
         // The cause may be transient. This text therefore has no complete command that an operator
         // could paste, and so discard the archive's writes in haste.
-        ArchiveUnreadable(cause) => format!(
-            "the archive may be newer than this server, but one of them cannot be read ({cause}): \
-             remove the cause, and repeat this command. `kvtool backup list URL` shows what the \
-             archive has. Only if the archive is lost for good, save a snapshot of this server and \
-             add --keep own, which discards the old revisions and every write that this server \
-             lacks"
-        ),
+        ArchiveUnreadable(cause) => {
+            let retry = Procedure::new("To lose no writes")
+                .step("remove the cause, until `kvtool backup list URL` shows what the archive has")
+                .step("repeat this command");
+            let give_up = Procedure::new("Only if the archive is lost for good")
+                .step("save a snapshot of this server")
+                .step("add --keep own to this command")
+                .discarding("the old revisions, and every write that this server lacks");
+            let situation = format!(
+                "the archive may be newer than this server, but one of them cannot be read ({cause})"
+            );
+            Advice::new(situation)
+                .offer(retry)
+                .offer(give_up)
+                .to_string()
+        }
         NoBackup => "--restore-from has no backup of this cluster".into(),
     }
 }

@@ -3,7 +3,8 @@
 //! The evidence comes from peers. Without a file, each restart would let the member serve and vote
 //! until it finds the evidence again, and after a change of leader it might never find it.
 
-use crate::advice::force_stopped;
+use crate::advice::procedures::{force_stopped, quoted, replace_member};
+use crate::advice::{Advice, CLUSTER_FLAGS};
 use crate::store::StoreError;
 use crate::store::local::sync_directory;
 use crate::store::raft::protocol::fork::Fork;
@@ -21,16 +22,22 @@ pub(in crate::store::raft) const ALREADY_STARTED: &str = "ALREADY_STARTED";
 /// The start of the error message of a member whose history has forked.
 pub(crate) const HAS_FORKED: &str = "this member's history has forked from the cluster's";
 
-fn fork_advice() -> String {
-    format!(
-        "This happens when another member was started from an older copy of its data directory. \
-         This member may hold acknowledged writes that the others lack, so keep a copy of its \
-         directory. To continue with the cluster's history, run `kvtool member remove` and `kvtool \
-         member add` for this member, start it with an empty data directory, and run `etcdctl \
-         alarm disarm <connection flags>`. To continue with this member's history, stop all \
-         members and {}",
-        force_stopped()
-    )
+fn fork_advice(situation: String, directory: &Path) -> Advice {
+    let replace = replace_member("To continue with the cluster's history", None).run(
+        "clear the CORRUPT alarm",
+        format!("kvtool alarm disarm {CLUSTER_FLAGS}"),
+    );
+    Advice::new(situation)
+        .note(
+            "This happens when another member was started from an older copy of its data directory",
+        )
+        .note("This member may hold acknowledged writes that the others lack")
+        .offer(replace)
+        .offer(force_stopped(
+            "To continue with this member's history",
+            &quoted(&directory.to_string_lossy()),
+        ))
+        .note(AFTER_RESTORE)
 }
 
 /// Ends the advice to replace a member, which needs a quorum.
@@ -39,8 +46,8 @@ pub(in crate::store::raft) const AFTER_RESTORE: &str = "If you have just restore
     data directories aside, and restore the snapshot on every one";
 
 /// Returns the error message for a member that has found a fork.
-pub(in crate::store::raft) fn forked(fork: Fork) -> String {
-    format!("{HAS_FORKED}: {fork}. {}. {AFTER_RESTORE}", fork_advice())
+pub(in crate::store::raft) fn forked(fork: Fork, directory: &Path) -> String {
+    fork_advice(format!("{HAS_FORKED}: {fork}"), directory).to_string()
 }
 
 /// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
@@ -65,25 +72,26 @@ pub(in crate::store::raft) fn try_write(
 
 /// Fails if the member has forked or was rolled back.
 pub(in crate::store::raft) fn check(directory: &Path) -> Result<(), StoreError> {
-    let message = if directory.join(FORKED).exists() {
-        format!(
-            "{HAS_FORKED}, as the file {FORKED} records. {}",
-            fork_advice()
+    let advice = if directory.join(FORKED).exists() {
+        fork_advice(
+            format!("{HAS_FORKED}, as the file {FORKED} records"),
+            directory,
         )
     } else if directory.join(ROLLED_BACK).exists() {
-        format!(
+        Advice::new(format!(
             "this member's log has lost entries that it had acknowledged, as the file \
-             {ROLLED_BACK} records: run `kvtool member remove` and `kvtool member add` for this \
-             member, move its data directory aside and start it with an empty one; or, if the \
-             other members are lost, {}",
-            force_stopped()
-        )
+             {ROLLED_BACK} records"
+        ))
+        .offer(replace_member("If the other members have a quorum", None))
+        .offer(force_stopped(
+            "If they are lost, continue with this member",
+            &quoted(&directory.to_string_lossy()),
+        ))
+        .note(AFTER_RESTORE)
     } else {
         return Ok(());
     };
-    Err(StoreError::Unreadable(
-        format!("{message}. {AFTER_RESTORE}").into(),
-    ))
+    Err(StoreError::Unreadable(advice.to_string().into()))
 }
 
 /// Returns whether the member may have committed entries that the cluster lacks.

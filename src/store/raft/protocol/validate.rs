@@ -4,7 +4,8 @@
 //! that this member has lost. This module detects and distinguishes both cases first.
 
 use super::proposals::PROPOSAL_ID_BYTES;
-use crate::advice::force_stopped;
+use crate::advice::Advice;
+use crate::advice::procedures::{force_stopped, replace_member};
 use crate::store::raft::directory::marker::AFTER_RESTORE;
 use raft::eraftpb::{Entry, Message, MessageType};
 
@@ -18,22 +19,26 @@ pub enum Refusal {
     #[error("a peer sent a malformed Raft message")]
     Senseless,
     /// A follower has committed entries that this leader does not have.
-    #[error(
-        "a member has committed entries that its leader does not have: other members that stored \
-         them lost their disks, and the cluster continued without the entries. To continue with \
-         that member, stop all members and {}; otherwise remove it from the cluster, move its data \
-         directory aside and add it again. {}",
-        force_stopped(),
-        AFTER_RESTORE
-    )]
+    #[error("{}", ahead_advice())]
     Ahead,
     /// This member has lost entries that it acknowledged to the leader.
-    #[error(
-        "this member's log has lost entries that it had acknowledged: remove the member from the \
-         cluster, move its data directory aside and add it again. {}",
-        AFTER_RESTORE
-    )]
+    #[error("{}", log_lost_advice())]
     LogLost,
+}
+
+fn ahead_advice() -> Advice {
+    let situation = "a member has committed entries that its leader does not have: other members \
+                     that stored them lost their disks, and the cluster continued without the entries";
+    Advice::new(situation)
+        .offer(force_stopped("To continue with that member", "<directory>"))
+        .offer(replace_member("Otherwise, on that member", None))
+        .note(AFTER_RESTORE)
+}
+
+fn log_lost_advice() -> Advice {
+    Advice::new("this member's log has lost entries that it had acknowledged")
+        .offer(replace_member("If the other members have a quorum", None))
+        .note(AFTER_RESTORE)
 }
 
 /// The local state that messages are validated against.

@@ -1,5 +1,7 @@
 //! The reasons for which a member stops or does not start, and their messages.
 
+use crate::advice::Advice;
+use crate::advice::procedures::replace_member;
 use crate::store::StoreError;
 use crate::store::raft::directory::marker::AFTER_RESTORE;
 use crate::store::raft::directory::marker::ALREADY_STARTED;
@@ -52,11 +54,15 @@ pub(in crate::store::raft) const HALF_FORCED: &str = "`kvtool force-new-cluster`
 
 /// Returns the error message for a member that has started before but lost its data.
 pub fn already_started(id: u64) -> String {
-    format!(
-        "member {id:x} has already been bootstrapped, and its data directory has lost what it held: remove \
-         it from the cluster with `kvtool member remove`, add it again, and start it with an empty \
-         data directory and --initial-cluster-state existing. {AFTER_RESTORE}"
-    )
+    Advice::new(format!(
+        "member {id:x} has already been bootstrapped, and its data directory has lost what it held"
+    ))
+    .offer(replace_member(
+        "If the other members have a quorum",
+        Some(id),
+    ))
+    .note(AFTER_RESTORE)
+    .to_string()
 }
 
 /// Like [`already_started`], for a member that has bootstrapped a single-member cluster a second
@@ -64,7 +70,7 @@ pub fn already_started(id: u64) -> String {
 pub(in crate::store::raft) fn bootstrapped_again(id: u64) -> String {
     let reason = already_started(id);
     format!(
-        "{reason}; or, if the members connecting to it belong to another cluster, stop \
+        "{reason}. If the members connecting to it belong to another cluster, stop \
          them and delete the file {ALREADY_STARTED} in its data directory"
     )
 }

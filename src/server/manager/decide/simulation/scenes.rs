@@ -49,7 +49,7 @@ fn advice_does_not_return_to_a_forced_member_that_has_lost() {
     world.pass(20, [0; 3]);
     let advice = diagnose(&world.survey(&world.ask(1))).unwrap();
     assert!(
-        advice.contains("no response from m2") && !advice.contains("` on m0"),
+        advice.contains("no response from m2") && !advice.contains("on m0: (1)"),
         "{advice}"
     );
 }

@@ -101,7 +101,8 @@ impl Driver {
     }
 
     fn stop_forked(&self, from: u64, fork: Fork) -> Failure {
-        Failure::Forked(self.block_restart(from, marker::FORKED, marker::forked(fork)))
+        let reason = marker::forked(fork, &self.path);
+        Failure::Forked(self.block_restart(from, marker::FORKED, reason))
     }
 
     /// Logs `reason`, and writes it to the file that keeps the member from starting.
