@@ -7,12 +7,12 @@
 use super::backend::Keyspace;
 use super::config::Configuration;
 use super::identity::{ABSENCE, Identity, Listed};
-use super::lock::IS_COPY;
+use super::lock::{IS_COPY, Record};
 use super::master::{Stored, forget_loss};
 use super::operator::Operator;
 use super::{Error, Result};
 use futures_util::future::join_all;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tokio::time::timeout;
 use tonic::Code;
 
@@ -26,6 +26,8 @@ pub(crate) struct RebuildPlan {
     pub(crate) configuration: Configuration,
     /// What is wrong with each group that has not contributed, by group name.
     pub(crate) problems: BTreeMap<String, String>,
+    /// The groups whose listed URLs lead nowhere, and which get the given ones instead.
+    replaced: BTreeSet<String>,
     /// What the master holds now.
     master: Stored,
 }
@@ -113,9 +115,10 @@ impl<K: Keyspace> Operator<K> {
 
         let given = self.identify_given_groups(given, &mut newest).await?;
         let mut responses = Responses::new();
+        let mut replaced = BTreeSet::new();
         // A later copy may list further groups or other URLs, which are then asked as well.
         loop {
-            self.replace_dead_urls(&mut newest, &given).await?;
+            replaced.extend(self.replace_dead_urls(&mut newest, &given).await?);
             let mut unasked = newest.groups.clone();
             unasked.retain(|_, urls| !responses.contains_key(urls));
 
@@ -151,6 +154,7 @@ impl<K: Keyspace> Operator<K> {
         Ok(RebuildPlan {
             configuration: newest,
             problems,
+            replaced,
             master,
         })
     }
@@ -177,10 +181,30 @@ impl<K: Keyspace> Operator<K> {
             Ok(next)
         };
         self.run_change(skip_numbers).await?;
+        for name in &plan.replaced {
+            self.renew_fences(name).await?;
+        }
 
         // A later copy in its groups stops a process that still runs a change of the lost master.
         self.0.tell_all_groups().await;
         Ok(())
+    }
+
+    /// Gives a group new fences, as a join does. If its previous keyspace comes back, the old fences
+    /// there no longer match, so its partitions do not get two owners.
+    async fn renew_fences(&self, name: &str) -> Result<()> {
+        let known = self.configuration(None).await?;
+        if known.load(name) == 0 {
+            return Ok(());
+        }
+
+        // An outdated keyspace needs `join --force`, which renews the fences too.
+        let group = self.0.group(&known, name)?;
+        if Record::find(&known, &group).await?.is_none() {
+            return Ok(());
+        }
+        self.run_change(|known| known.joined(name, known.endpoints(name)?.to_vec()))
+            .await
     }
 
     /// Reads the records of the keyspace at `urls`. `name` stands for it in errors.
@@ -236,11 +260,13 @@ impl<K: Keyspace> Operator<K> {
     }
 
     /// Gives each of the `given` groups its given URLs in `newest`, if the listed ones lead nowhere.
+    /// Returns the names of those groups.
     async fn replace_dead_urls(
         &self,
         newest: &mut Configuration,
         given: &BTreeMap<String, Vec<String>>,
-    ) -> Result<()> {
+    ) -> Result<Vec<String>> {
+        let mut replaced = Vec::new();
         for (name, urls) in given {
             let Some(listed) = newest.groups.get(name).cloned() else {
                 continue;
@@ -256,6 +282,7 @@ impl<K: Keyspace> Operator<K> {
                 Listed::Same => {}
                 Listed::Gone => {
                     newest.groups.insert(name.clone(), urls.clone());
+                    replaced.push(name.clone());
                 }
                 Listed::Other => {
                     let problem = format!(
@@ -268,6 +295,6 @@ impl<K: Keyspace> Operator<K> {
                 }
             }
         }
-        Ok(())
+        Ok(replaced)
     }
 }
