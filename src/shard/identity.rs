@@ -2,8 +2,9 @@
 //!
 //! A keyspace that was restored from a backup has the name and the fences of its group, and may
 //! even have the same cluster ID. So only one fact can identify the group: its URLs in the
-//! configuration lead there. Another keyspace may take over those URLs only once the group no
-//! longer responds at them.
+//! configuration lead there. If the group does not respond at them, it may have moved, or be
+//! restarting, or be behind a firewall. Only an operator knows which, so only a command gives the
+//! group another keyspace.
 
 use super::backend::{Keyspace, delete, get, get_results, put, when};
 use super::config::Configuration;
@@ -21,7 +22,7 @@ use futures_util::future::join_all;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// How long the URLs of a group must stay silent before another keyspace may replace it.
+/// How long the URLs of a group must stay silent before an operator may replace them.
 pub(super) const ABSENCE: Duration = Duration::from_secs(5);
 /// How long a check waits for a group that it can do without.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -111,6 +112,20 @@ pub(super) async fn mark_as_copy<K: Keyspace>(keyspace: &Group<K>, urls: &[Strin
     let (start, end) = fence_range();
     let operations = vec![put(&copy_key(), urls.join(","), 0), delete(&start, &end)];
     keyspace.txn(when(Vec::new(), operations)).await.map(drop)
+}
+
+/// Returns the error for a node at `own_urls` that cannot find its group at the `listed` ones.
+pub(super) fn not_listed(group: &str, listed: &[String], own_urls: &[String]) -> Error {
+    let reason = format!(
+        "it does not respond at {}, and this server may be only a copy of it. If the group has \
+         moved here for good, run `kvtool shard join {group} {} <connection flags>`",
+        listed.join(","),
+        own_urls.join(",")
+    );
+    Error::Unavailable {
+        group: format!("group {group}"),
+        reason: reason.into(),
+    }
 }
 
 /// Fails if a keyspace has been marked as a copy. It passes if the keyspace does not respond.

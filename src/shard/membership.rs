@@ -7,7 +7,9 @@
 use super::backend::{Keyspace, delete, mod_revision_equals, put, when};
 use super::config::Configuration;
 use super::group::Group;
-use super::identity::{ABSENCE, Identity, Listed, PROBE_TIMEOUT, are_same_keyspace, mark_as_copy};
+use super::identity::{
+    ABSENCE, Identity, Listed, PROBE_TIMEOUT, are_same_keyspace, mark_as_copy, not_listed,
+};
 use super::layout::{
     change_key, copy_key, data_range, name_key, name_text, number_text, parse_name,
     saved_configuration_key,
@@ -134,7 +136,8 @@ impl<K: Keyspace> Operator<K> {
     /// A node does this whenever it starts, and must not undo what an operator has done since. So
     /// URLs that were replaced stay out, and for a group that has left, this fails with
     /// [`Error::NoSuchGroup`]. If the keyspace is a copy of a group that still serves, this stops it
-    /// from serving, and fails with an error that [`is_copy`](Error::is_copy).
+    /// from serving, and fails with an error that [`is_copy`](Error::is_copy). New URLs are stored
+    /// only if the listed ones lead to this keyspace too.
     pub(crate) async fn register(
         &self,
         own_urls: &[String],
@@ -146,13 +149,17 @@ impl<K: Keyspace> Operator<K> {
         let known = &stored.configuration;
         if let Some(listed) = known.groups.get(name) {
             // Another cluster that was given the same group name must not take the group over.
-            self.0.require_data(known, name).await?;
+            // A suspended node has passed this check before.
+            if !self.0.is_home_suspended() {
+                self.0.require_data(known, name).await?;
+            }
             let includes_this_node =
                 |urls: &[String]| own_urls.iter().any(|url| urls.contains(url));
 
             let has_registered = includes_this_node(&master.registered(name).await?);
             let is_newcomer = !has_registered && !includes_this_node(listed);
-            self.stop_if_copy(known, is_newcomer).await?;
+            self.stop_if_copy(known, own_urls, is_newcomer).await?;
+            self.0.resume_home();
 
             // If the configuration lacks the URLs that this node has registered, an operator has
             // replaced them.
@@ -186,22 +193,36 @@ impl<K: Keyspace> Operator<K> {
     /// another keyspace that is the group.
     ///
     /// `is_newcomer` says that the node is about to replace those URLs. It then fails unless it is
-    /// sure. Any other node passes if it cannot tell, since it changes nothing.
-    async fn stop_if_copy(&self, known: &Configuration, is_newcomer: bool) -> Result<()> {
-        let home = self.0.group(known, self.0.home().unwrap_or_default())?;
+    /// sure, and does not serve while the group is absent from them. Any other node passes if it
+    /// cannot tell, since it changes nothing.
+    async fn stop_if_copy(
+        &self,
+        known: &Configuration,
+        own_urls: &[String],
+        is_newcomer: bool,
+    ) -> Result<()> {
+        let Some(home) = self.0.home_group() else {
+            return Ok(());
+        };
+        let urls = known.endpoints(&home.name)?;
         let patience = if is_newcomer { ABSENCE } else { PROBE_TIMEOUT };
         match self.0.compare_with_listed(known, &home, patience).await {
             Ok(Listed::Other) => {}
+            Ok(Listed::Gone) if is_newcomer => {
+                self.0.suspend_home(own_urls);
+                return Err(not_listed(&home.name, urls, own_urls));
+            }
             Err(error) if is_newcomer => return Err(error),
             Ok(Listed::Same | Listed::Gone) | Err(_) => return Ok(()),
         }
 
         // An operator may have just given the group this keyspace.
-        let urls = known.endpoints(&home.name)?;
         if self.configuration(None).await?.endpoints(&home.name)? != urls {
             return Err(CHANGED_CONCURRENTLY);
         }
         mark_as_copy(&home, urls).await?;
+        // The mark now stops the requests, and gives the better reason.
+        self.0.resume_home();
         Err(IS_COPY)
     }
 

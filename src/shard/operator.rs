@@ -14,7 +14,6 @@
 use super::backend::{Keyspace, delete, keys_only, raise};
 use super::cleanup::Cleaned;
 use super::config::{Change, Configuration, FIRST_PARTITION, Task};
-use super::identity::fail_if_copy;
 use super::layout::{change_key, clock_key, fence_key, fence_range};
 use super::lock::ChangeLock;
 use super::master::Stored;
@@ -279,13 +278,10 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Resumes the current change, unless this is a node of a copy. That would carry out the change
-    /// in its own keyspace instead of the group's.
+    /// Resumes the current change in the keyspaces at the listed URLs. A node's own keyspace may be
+    /// a copy that nobody has recognized, because the group is down.
     async fn take_over(&self) -> Result<Option<Task>> {
-        if let Some(home) = self.0.home_group() {
-            fail_if_copy(&home).await?;
-        }
-        self.resume().await
+        Self(self.0.without_home()).resume().await
     }
 
     /// Reloads the router's configuration, and returns the progress of the current change, or

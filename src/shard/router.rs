@@ -15,7 +15,7 @@ mod reload;
 use super::backend::{Keyspace, value_equals};
 use super::config::{Configuration, Partition};
 use super::group::Group;
-use super::identity::fail_if_copy;
+use super::identity::{fail_if_copy, not_listed};
 use super::layout::fence_key;
 use super::master::{MASTER_NAME, Master, Stored};
 use super::request::DataError;
@@ -51,6 +51,8 @@ struct Inner<K> {
     master: Master<K>,
     /// The name and keyspace of the group that this process serves, on a shard node.
     home: Option<(String, Instance)>,
+    /// This node's URLs, while it cannot tell whether its keyspace is the group or a copy.
+    unconfirmed_urls: Mutex<Option<Vec<String>>>,
     known: RwLock<Cache<K>>,
     /// Held during a reload, so that concurrent requests share one.
     loading: tokio::sync::Mutex<()>,
@@ -154,6 +156,7 @@ impl<K: Keyspace> Router<K> {
         Self(Arc::new(Inner {
             master: Master(master),
             home,
+            unconfirmed_urls: Mutex::default(),
             known: RwLock::new(Cache {
                 table: Table::new(Arc::default()),
                 confirmed_at: None,
@@ -165,6 +168,32 @@ impl<K: Keyspace> Router<K> {
             session: Mutex::default(),
             clock: AtomicU64::default(),
         }))
+    }
+
+    /// Returns a router of the same service that reaches every group at its listed URLs.
+    pub(super) fn without_home(&self) -> Self {
+        let router = Self::new(self.0.master.0.keyspace.clone());
+        router.0.known.write().table = Table::new(self.cached());
+        router
+    }
+
+    /// Stops this node from using its keyspace as the group, unless the configuration lists one of
+    /// `own_urls`.
+    pub(super) fn suspend_home(&self, own_urls: &[String]) {
+        *self.0.unconfirmed_urls.lock() = Some(own_urls.to_vec());
+
+        // The routes that have been built lead to the keyspace.
+        let mut known = self.0.known.write();
+        known.table = Table::new(known.table.stored.clone());
+    }
+
+    /// Undoes [`suspend_home`](Self::suspend_home).
+    pub(super) fn resume_home(&self) {
+        *self.0.unconfirmed_urls.lock() = None;
+    }
+
+    pub(super) fn is_home_suspended(&self) -> bool {
+        self.0.unconfirmed_urls.lock().is_some()
     }
 
     pub(super) fn master(&self) -> &Master<K> {
@@ -189,9 +218,17 @@ impl<K: Keyspace> Router<K> {
     /// Returns a handle to a group of `configuration`.
     pub(super) fn group(&self, configuration: &Configuration, name: &str) -> Result<Group<K>> {
         let home = self.0.home.as_ref().filter(|(home, _)| home == name);
+        let listed = configuration.endpoints(name)?;
+        if home.is_some()
+            && let Some(own_urls) = self.0.unconfirmed_urls.lock().as_ref()
+            && !own_urls.iter().any(|url| listed.contains(url))
+        {
+            return Err(not_listed(name, listed, own_urls));
+        }
+
         Ok(Group {
             local: home.map(|(_, instance)| instance.clone()),
-            ..self.group_at(name, configuration.endpoints(name)?)?
+            ..self.group_at(name, listed)?
         })
     }
 

@@ -163,10 +163,23 @@ async fn restarted_nodes_keep_the_decisions_of_an_operator() {
     assert!(b.wait_for_log("group b has left"), "{}", b.log());
     assert_eq!(setup.plane.changed(&["list"])["groups"], decided["groups"]);
 
-    // A node with a new address still registers it, and an operator can bring a group back.
+    // A node with a new address might be a copy, so it names the command that confirms it.
     a.kill();
     let a = setup.start_node("a", free_port());
-    assert!(a.wait_for_log("is registered"), "{}", a.log());
+    let fix = format!("`kvtool shard join a {} <connection flags>`", a.endpoint());
+    eventually("the node's decision", async || {
+        let (status, text) = call(&a, "GET", KEY, "").await;
+        status == 503 && text.contains(&fix)
+    })
+    .await;
+    assert_eq!(setup.plane.changed(&["list"])["groups"], decided["groups"]);
+    setup.plane.done(&["join", "a", &a.endpoint()]);
+    eventually("a write", async || {
+        call(&a, "PUT", KEY, "v").await.0 == 204
+    })
+    .await;
+
+    // An operator can bring a group back.
     let joined = setup.plane.changed(&["join", "b", &b.endpoint()]);
     let expected = json!({"a": [a.endpoint()], "b": [b.endpoint()]});
     assert_eq!(joined["groups"], expected);

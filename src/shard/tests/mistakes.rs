@@ -8,6 +8,8 @@ use crate::shard::{Configuration, Error, Operator, Result, Router, Write};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
+use std::time::Duration;
+use tokio::time::timeout;
 
 const KEYS: [&str; 3] = ["c", "k", "z"];
 
@@ -18,19 +20,21 @@ enum Day {
     NodeGetsSecondUrl,
     GroupIsRestoredElsewhere,
     Rehearsal,
+    RehearsalWhileGroupIsDown,
     CopyIsJoined,
     MasterIsEmptied,
     MasterIsRestored,
     MasterOfAnotherService,
 }
 
-const DAYS: [Day; 10] = [
+const DAYS: [Day; 11] = [
     Day::Change,
     Day::Change,
     Day::NodeRestarts,
     Day::NodeGetsSecondUrl,
     Day::GroupIsRestoredElsewhere,
     Day::Rehearsal,
+    Day::RehearsalWhileGroupIsDown,
     Day::CopyIsJoined,
     Day::MasterIsEmptied,
     Day::MasterIsRestored,
@@ -138,10 +142,21 @@ impl Simulation {
                 assert_eq!(self.configuration().await.groups[&group], [second]);
             }
             Day::GroupIsRestoredElsewhere => {
-                self.gateway.check().await.unwrap();
-                let restored = self.start(self.network.back_up(&url).await);
-                self.network.silent.lock().insert(url);
-                assert_eq!(self.register(&group, &restored).await, Ok(false));
+                let (node, urls) = self.start_copy_while_down(&group, &url, key).await;
+                let operator = self.network.operator();
+                operator.join(&group, urls.clone(), false).await.unwrap();
+
+                let registering = Operator::new(node.clone());
+                assert_eq!(registering.register(&urls, Vec::new()).await, Ok(true));
+                let value = node.get(key.as_bytes()).await.unwrap();
+                assert_eq!(value.unwrap(), self.value);
+            }
+            Day::RehearsalWhileGroupIsDown => {
+                let (node, urls) = self.start_copy_while_down(&group, &url, key).await;
+                self.network.silent.lock().remove(&url);
+                let result = Operator::new(node).register(&urls, Vec::new()).await;
+                assert!(result.unwrap_err().is_copy());
+                assert_eq!(self.configuration().await, before);
             }
             Day::Rehearsal => {
                 let copy = self.start(self.network.back_up(&url).await);
@@ -166,6 +181,32 @@ impl Simulation {
             Day::MasterIsRestored => self.restore_master().await,
             Day::MasterOfAnotherService => self.use_other_master(&group, &url).await,
         }
+    }
+
+    /// Silences the group at `url`, and starts a node on a copy of it, which must wait for an
+    /// operator. Returns that node and its URLs.
+    async fn start_copy_while_down(
+        &self,
+        group: &str,
+        url: &str,
+        key: &str,
+    ) -> (Router<Network>, Vec<String>) {
+        let copy = self.start(self.network.back_up(url).await);
+        self.network.silent.lock().insert(url.to_owned());
+        let node = self.network.node(group, &copy);
+        let command = format!("kvtool shard join {group} {copy} ");
+        let urls = vec![copy];
+
+        // This builds a route, which must not outlast the node's check.
+        node.get(key.as_bytes()).await.unwrap();
+        let registering = Operator::new(node.clone());
+        for error in [
+            registering.register(&urls, Vec::new()).await.unwrap_err(),
+            node.get(key.as_bytes()).await.unwrap_err(),
+        ] {
+            assert!(error.to_string().contains(&command), "{error}");
+        }
+        (node, urls)
     }
 
     async fn empty_master(&self, group: &str, url: &str) {
@@ -271,6 +312,49 @@ async fn node_that_is_its_own_master_waits_for_the_survivors_of_its_service() {
     // Without survivors, the same node is the first of a new service.
     network.open("master", empty_keyspace().await);
     assert_eq!(simulation.register("a", "master").await, Ok(false));
+}
+
+#[tokio::test(start_paused = true)]
+async fn copy_does_not_finish_the_move_of_a_group_that_is_down() {
+    let mut simulation = Simulation::new(1).await;
+    let network = simulation.network.clone();
+    let copy = simulation.start(network.back_up("a").await);
+    simulation.append_and_check().await;
+
+    // The process of the move dies together with its source.
+    let router = network.router();
+    let stored = router.master().load(None).await.unwrap();
+    let moving = stored.configuration.moved(1, "b").unwrap();
+    router.master().store(&stored, moving).await.unwrap();
+    network.silent.lock().insert("a".to_owned());
+
+    let node = Operator::new(network.node("a", &copy));
+    let _ = timeout(Duration::from_secs(120), node.attend()).await;
+    assert_eq!(simulation.configuration().await.change, None);
+    network.silent.lock().clear();
+    simulation.append_and_check().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn group_that_a_rebuild_has_replaced_accepts_no_write_when_it_is_back() {
+    let mut simulation = Simulation::new(1).await;
+    let network = simulation.network.clone();
+    let old_node = network.node("a", "a");
+    old_node.check().await.unwrap();
+    let copy = simulation.start(network.back_up("a").await);
+    network.silent.lock().insert("a".to_owned());
+    network.open("master", empty_keyspace().await);
+
+    let operator = network.operator();
+    let plan = operator.plan_rebuild(&[vec![copy]], false).await.unwrap();
+    operator.rebuild(&plan).await.unwrap();
+
+    network.silent.lock().clear();
+    old_node.check().await.unwrap();
+    let append = Write::Append("k".into(), "lost".into());
+    assert!(old_node.write(append).await.is_err());
+    simulation.gateway.check().await.unwrap();
+    simulation.append_and_check().await;
 }
 
 #[tokio::test(start_paused = true)]
