@@ -92,7 +92,9 @@ pub(super) fn configuration_lost() -> Error {
 pub(super) fn other_service(found: &str, own: &str) -> Error {
     let reason = format!(
         "it has service {}, but this server belongs to service {}: check the master's URLs. If the \
-         master has lost its data, empty it again and run `kvtool shard rebuild <connection flags>`",
+         master has lost its data and founded that service, save the keys written since with \
+         `kvtool snapshot save DIR --all-groups <connection flags>`, empty the master again and run \
+         `kvtool shard rebuild <connection flags>`",
         found.escape_debug(),
         own.escape_debug()
     );

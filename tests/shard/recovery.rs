@@ -174,10 +174,7 @@ async fn restarted_nodes_keep_the_decisions_of_an_operator() {
     .await;
     assert_eq!(setup.plane.changed(&["list"])["groups"], decided["groups"]);
     setup.plane.done(&["join", "a", &a.endpoint()]);
-    eventually("a write", async || {
-        call(&a, "PUT", KEY, "v").await.0 == 204
-    })
-    .await;
+    eventually("a write", async || call(&a, "PUT", KEY, "v").await.0 == 204).await;
 
     // An operator can bring a group back.
     let joined = setup.plane.changed(&["join", "b", &b.endpoint()]);
