@@ -14,10 +14,14 @@ use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest, WatchRequest,
 };
-use crate::shard::{Fault, Keyspace, WatchStream, create_watch, create_watch_with_progress};
+use crate::shard::{
+    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, create_watch,
+    create_watch_with_progress, receive_page,
+};
 use anyhow::Result;
-use futures_util::{Stream, StreamExt};
+use futures_util::{Stream, StreamExt, TryStreamExt};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 use tonic::metadata::MetadataValue;
@@ -32,6 +36,30 @@ fn has_reliable_progress(version: &str) -> bool {
     parse(version) >= parse(RELIABLE_PROGRESS)
 }
 
+/// Reads a page with `RangeStream`.
+async fn stream_page(mut client: Client, request: RangeRequest) -> Result<Received, Status> {
+    let request = client.request(request);
+    let messages = client.kv.range_stream(request).await?.into_inner();
+    let chunks = messages.map_ok(|message| message.range_response.unwrap_or_default());
+    receive_page(chunks.boxed()).await
+}
+
+/// Reads a page with `Range`, from a server that cannot stream it. That server builds the whole
+/// response, but this process does not accept one that is too large.
+async fn request_page(client: Client, request: RangeRequest) -> Result<Received, Status> {
+    let keys_that_fit = request.limit as usize / 4;
+    let request = client.request(request);
+    let mut kv = client.kv.max_decoding_message_size(PAGE_BYTES_MAX);
+    match kv.range(request).await {
+        Ok(response) => Ok(Received::Complete(response.into_inner())),
+        // A compacted revision has this code too. It is reported when the page has become small.
+        Err(status) if status.code() == Code::OutOfRange => {
+            Ok(Received::TooLarge { keys_that_fit })
+        }
+        Err(status) => Err(status),
+    }
+}
+
 /// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
 pub struct Remote(Arc<Inner>);
@@ -40,6 +68,8 @@ struct Inner {
     dialer: Dialer,
     /// The current connection. It is `None` before the first request, and after a failed reconnect.
     client: Mutex<Option<Client>>,
+    /// Set once a server has said that it lacks the call `RangeStream`.
+    lacks_range_stream: AtomicBool,
 }
 
 impl Remote {
@@ -56,6 +86,7 @@ impl Remote {
         Ok(Self(Arc::new(Inner {
             dialer: Dialer::new(args)?,
             client: Mutex::default(),
+            lacks_range_stream: AtomicBool::default(),
         })))
     }
 
@@ -190,6 +221,25 @@ impl Keyspace for Remote {
         let mut client = self.connected().await?;
         let response = client.kv.range(client.request(request)).await;
         self.classify_and_reconnect(client, response).await
+    }
+
+    async fn range_page(&self, request: RangeRequest) -> Result<Received, Fault> {
+        let client = self.connected().await?;
+        if !self.0.lacks_range_stream.load(Ordering::Relaxed) {
+            match stream_page(client.clone(), request.clone()).await {
+                Err(status) if status.code() == Code::Unimplemented => {
+                    self.0.lacks_range_stream.store(true, Ordering::Relaxed);
+                }
+                received => {
+                    let response = received.map(Response::new);
+                    return self.classify_and_reconnect(client, response).await;
+                }
+            }
+        }
+
+        let response = request_page(client.clone(), request).await;
+        self.classify_and_reconnect(client, response.map(Response::new))
+            .await
     }
 
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {

@@ -1,5 +1,6 @@
 //! The interface to a group's keyspace, and helpers that build its transactions.
 
+use super::page::Received;
 use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
@@ -83,6 +84,15 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
             let result = range_responses(response).next().unwrap_or_default();
             Ok(RangeResponse { header, ..result })
         }
+    }
+
+    /// Reads a page of a range, and abandons it if it turns out to be too large. By default, no page
+    /// is abandoned.
+    fn range_page(
+        &self,
+        request: RangeRequest,
+    ) -> impl Future<Output = Result<Received, Fault>> + Send {
+        async move { self.range(request).await.map(Received::Complete) }
     }
 
     /// Opens a watch. Without this method, a partition has no change log, and it is unavailable for

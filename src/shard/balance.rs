@@ -96,7 +96,7 @@ impl<K: Keyspace> Operator<K> {
         known.next()?;
         let mut sizes = HashMap::new();
         for partition in &known.partitions {
-            sizes.insert(partition.id, self.usage(partition.id, true).await?.bytes);
+            sizes.insert(partition.id, self.partition_bytes(partition.id).await?);
         }
         // Without any data there are no sizes to compare, so even out the numbers of partitions.
         if sizes.values().sum::<u64>() == 0 {

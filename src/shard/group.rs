@@ -5,6 +5,7 @@ use super::backend::{
     create_watch_with_progress, delete, get, get_results, keys_only, when,
 };
 use super::layout::{Range, name_key};
+use super::page::{Received, may_be_too_large};
 use super::{Result, local};
 use crate::error::retry::Backoff;
 use crate::mvcc::Instance;
@@ -43,8 +44,22 @@ impl<K: Keyspace> Group<K> {
         }
     }
 
-    /// Sends a range request once.
-    async fn attempt_range(&self, request: RangeRequest) -> Result<RangeResponse, Fault> {
+    /// Reads a range, without retrying after a fault. If the values are large, the response may have
+    /// fewer keys than the limit allows, and then has `more` set.
+    async fn attempt_range(&self, mut request: RangeRequest) -> Result<RangeResponse, Fault> {
+        while may_be_too_large(&request) {
+            let received = match &self.local {
+                Some(instance) => local::range_page(instance, request.clone()).boxed().await?,
+                None => self.keyspace.range_page(request.clone()).boxed().await?,
+            };
+            match received {
+                Received::Complete(response) => return Ok(response),
+                Received::TooLarge { keys_that_fit } => {
+                    request.limit = (keys_that_fit as i64).clamp(1, request.limit - 1);
+                }
+            }
+        }
+
         match &self.local {
             Some(instance) => instance.range(request).await.map_err(local::fault),
             None => self.keyspace.range(request).boxed().await,

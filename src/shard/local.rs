@@ -1,9 +1,10 @@
 //! Calls the keyspace that a shard node serves, without going through the network.
 
 use super::backend::{Fault, WatchStream};
+use super::page::{Received, receive_page};
 use crate::error::Error;
 use crate::mvcc::Instance;
-use crate::pb::etcdserverpb::WatchRequest;
+use crate::pb::etcdserverpb::{RangeRequest, WatchRequest};
 use futures_util::{Stream, StreamExt};
 use tonic::Code;
 
@@ -14,6 +15,15 @@ pub(super) fn fault(error: Error) -> Fault {
         _ if error == Error::TooManyRequests => Fault::Unsettled(error.to_string().into()),
         _ => Fault::Refused(error),
     }
+}
+
+/// Reads a page of a range, and abandons it if it is too large.
+pub(super) async fn range_page(
+    instance: &Instance,
+    request: RangeRequest,
+) -> Result<Received, Fault> {
+    let chunks = instance.range_stream(request).await.map_err(fault)?;
+    receive_page(chunks.boxed()).await.map_err(fault)
 }
 
 /// Opens a watch.

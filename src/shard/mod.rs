@@ -25,7 +25,8 @@
 //   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
 //   fence, so clients need no timely notice of a move.
 // - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
-//   keyspace in this process, and `history` reads past and future changes.
+//   keyspace in this process, `page` limits the size of responses, and `history` reads past and
+//   future changes.
 //
 // ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
@@ -46,6 +47,7 @@ mod master;
 mod membership;
 mod operator;
 mod outcome;
+mod page;
 mod partitions;
 pub mod pipeline;
 mod read;
@@ -84,6 +86,7 @@ pub use session::{ClientId, RequestId};
 
 pub(crate) use backend::{batches, create_watch, create_watch_with_progress};
 pub(crate) use membership::check_group_name;
+pub(crate) use page::{PAGE_BYTES_MAX, Received, receive_page};
 pub(crate) use read::Scanner;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, Session, Ticket};

@@ -1,8 +1,9 @@
 //! Reads single keys and ranges from the groups that own them.
 
 use super::Result;
-use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, when, with_values};
+use super::backend::{Keyspace, range, range_responses, when, with_values};
 use super::layout::{data_key, data_range, user_key};
+use super::page::{FIRST_PAGE_KEYS, PAGE_BYTES, next_page_keys};
 use super::request::DataError;
 use super::retry::Retry;
 use super::router::{Route, Router};
@@ -11,25 +12,6 @@ use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::FutureExt;
-
-/// The size that pages with values adapt to.
-const PAGE_BYTES: usize = 4 << 20;
-/// The size of the first page with values. It is small because value sizes are still unknown.
-pub(super) const FIRST_PAGE_KEYS: usize = 16;
-
-/// Returns the number of keys to request after `page`. It is as many as would fill [`PAGE_BYTES`]
-/// at this page's mean size. Pages grow only gradually, because later values may be much larger:
-/// with small values, they have 16, 64, 256 and then 1,000 keys.
-pub(super) fn next_page_keys(page: &[KeyValue]) -> usize {
-    if page.is_empty() {
-        return FIRST_PAGE_KEYS;
-    }
-
-    let sizes = page.iter().map(|kv| kv.key.len() + kv.value.len());
-    let keys_that_fit = page.len() * PAGE_BYTES / sizes.sum::<usize>().max(1);
-    let growth_limit = (4 * page.len()).clamp(FIRST_PAGE_KEYS, PAGE_KEYS as usize);
-    keys_that_fit.clamp(1, growth_limit)
-}
 
 /// Consecutive keys and their values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -170,7 +152,7 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Reads up to `limit` keys of `[start, end)`, across partitions. `None` means no upper bound.
-    /// The page ends early once it holds 4 MiB.
+    /// The page ends early where it would exceed 4 MiB, but it has at least one key.
     ///
     /// # Errors
     ///
@@ -186,6 +168,10 @@ impl<K: Keyspace> Router<K> {
             }
             for (key, value) in more {
                 bytes += key.len() + value.len();
+                if bytes > PAGE_BYTES && !pairs.is_empty() {
+                    let next = Some(key);
+                    return Ok(Page { pairs, next });
+                }
                 pairs.push((key, value));
             }
         }

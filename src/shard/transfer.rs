@@ -29,7 +29,7 @@ use super::layout::{
     step_key,
 };
 use super::lock::ChangeLock;
-use super::read::{FIRST_PAGE_KEYS, next_page_keys};
+use super::page::{FIRST_PAGE_KEYS, next_page_keys};
 use super::router::Router;
 use super::session::SharedLease;
 use super::{Error, Result};
