@@ -17,7 +17,8 @@
 //   `membership` adds and removes groups, `partitions` adds and removes partitions, `balance` evens
 //   out sizes, `cleanup` deletes what moves leave behind, and `rebuild` refills a lost master.
 // - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
-//   `service` puts the `pipeline` in front of the writes.
+//   `service` puts the `pipeline` or the `append_queues` in front of the writes, and `ordered`
+//   commits what they have queued.
 // - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
 //   `session` numbers writes so that retries are recognized. `health` explains why a group does
 //   not serve its keys, and `identity` tells a group from its copies.
@@ -30,6 +31,7 @@
 //
 // ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
+mod append_queues;
 mod backend;
 mod balance;
 mod changes;
@@ -46,6 +48,7 @@ mod lock;
 mod master;
 mod membership;
 mod operator;
+mod ordered;
 mod outcome;
 mod page;
 mod partitions;

@@ -87,9 +87,12 @@ impl Retry {
             return Ok(());
         }
 
-        // If all groups have responded, the attempts can only have failed at a fence.
+        // If all groups have responded, the attempts have failed at a fence or lost to other writes.
         let (group, reason) = self.unresponsive.clone().unwrap_or_else(|| {
-            let reason = "its partition is moving, or `kvtool shard resume` is needed";
+            let reason = match self.stale {
+                Some(_) => "its partition is moving, or `kvtool shard resume` is needed",
+                None => "other servers keep changing the key first: send its writes to one server",
+            };
             ("the group".to_owned(), reason.into())
         });
         Err(Error::Unavailable { group, reason })

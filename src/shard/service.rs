@@ -1,9 +1,11 @@
-//! The data plane of one process: its router, with the pipeline in front of the writes.
+//! The data plane of one process: its router, with the pipeline or the queues of appends in front
+//! of the writes.
 
+use super::append_queues::AppendQueues;
 use super::backend::Keyspace;
 use super::pipeline::Pipeline;
 use super::pipeline::queue::Queues;
-use super::request::{DataError, Identity, Outcome, WriteRequest};
+use super::request::{DataError, Identity, Operation, Outcome, WriteRequest};
 use super::router::Router;
 use futures_util::FutureExt;
 use std::sync::Arc;
@@ -15,17 +17,26 @@ pub(crate) struct DataPlane<K> {
     pub(crate) router: Router<K>,
     /// The queues of the pipeline, unless it is empty.
     queues: Option<Arc<Queues>>,
+    /// Orders the appends to each key if there is no pipeline, which orders all writes.
+    appends: AppendQueues,
 }
 
 impl<K: Keyspace> DataPlane<K> {
     pub(crate) fn new(router: Router<K>, pipeline: Pipeline) -> Self {
         let queues = Queues::new(pipeline).map(Arc::new);
-        Self { router, queues }
+        Self {
+            router,
+            queues,
+            appends: AppendQueues::default(),
+        }
     }
 
     /// Passes a write through the pipeline and commits it.
     pub(crate) async fn write(&self, mut request: WriteRequest) -> Result<Outcome, DataError> {
         let Some(queues) = &self.queues else {
+            if request.batch.operation == Operation::Append {
+                return self.appends.append(&self.router, request).boxed().await;
+            }
             return self.router.apply(request).await;
         };
 

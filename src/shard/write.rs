@@ -12,6 +12,8 @@
 //! A failed transaction does not say which comparison failed. So its failure branch reads these
 //! records, the *evidence*, from which the router decides whether and how to try again.
 
+mod appends;
+
 use super::backend::{
     Fault, Keyspace, delete, get, get_results, mod_revision_equals, nest, put, value_less_than,
     when,
@@ -34,7 +36,7 @@ use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::time::Instant;
 use tonic::Code;
 
@@ -90,6 +92,37 @@ struct Observed {
     fence_value: Bytes,
 }
 
+/// The timestamps of the writes in one transaction.
+#[derive(Default)]
+struct Timestamps {
+    first: Option<u64>,
+    last: u64,
+}
+
+impl Timestamps {
+    /// Takes the next timestamp from a router's `clock`. Returns 0 if the write asks for none.
+    fn issue(&mut self, clock: &AtomicU64, pending: &Pending) -> u64 {
+        if pending.batch.stamp.is_none() {
+            return 0;
+        }
+        clock.fetch_max(wall_clock().as_micros() as u64, Ordering::Relaxed);
+        self.last = clock.fetch_add(1, Ordering::Relaxed);
+        self.first.get_or_insert(self.last);
+        self.last
+    }
+
+    /// Timestamps must increase within a partition, even if several servers with different clocks
+    /// issue them. So this makes `txn` commit only if its first timestamp is above the partition's
+    /// clock, and advance that clock to its last one.
+    fn plan(&self, txn: &mut TxnRequest, partition: u64) {
+        if let Some(first) = self.first {
+            let key = clock_key(partition);
+            txn.compare.push(value_less_than(&key, number_text(first)));
+            txn.success.push(put(&key, number_text(self.last), 0));
+        }
+    }
+}
+
 impl Pending {
     /// Returns whether the write depends on the current value of its key.
     fn depends_on_value(&self) -> bool {
@@ -100,6 +133,14 @@ impl Pending {
     /// has no idempotency key. Such a write can share a transaction with writes to other keys.
     pub(super) fn is_blind(&self) -> bool {
         !self.depends_on_value() && !matches!(self.marker, Marker::Key { .. })
+    }
+
+    /// Returns whether the write is an append without a condition, which can share a transaction
+    /// with other such appends to its key.
+    pub(super) fn is_plain_append(&self) -> bool {
+        self.batch.operation == Operation::Append
+            && self.batch.pairs.len() == 1
+            && self.condition.is_none()
     }
 
     /// Returns the key of the write's marker.
@@ -340,11 +381,27 @@ impl<K: Keyspace> Router<K> {
         Err(error.into())
     }
 
-    /// Makes one attempt to commit blind writes to distinct keys in one transaction. Returns `None`
-    /// if they must be committed one by one.
-    pub(super) async fn commit_together(&self, writes: &mut [Pending]) -> Option<Vec<Outcome>> {
+    /// Like [`commit`](Self::commit), but fails at once if the write has spent its time in a queue.
+    /// Otherwise each write in the queue would wait in turn for a group that does not respond.
+    pub(super) async fn commit_queued(&self, pending: &mut Pending) -> Result<Outcome, DataError> {
+        if pending.retry.check().is_ok() {
+            return self.commit(pending).await;
+        }
+
+        let error = match pending.unknown.take() {
+            Some(LostResponse { group, reason }) => Error::Unknown { group, reason },
+            None => Error::Unavailable {
+                group: "the group".to_owned(),
+                reason: "it did not complete the earlier writes in time".into(),
+            },
+        };
+        Err(error.into())
+    }
+
+    /// Returns the route for a transaction with all `writes`, unless one of them would fail.
+    async fn shared_route(&self, writes: &[Pending]) -> Option<Arc<Route<K>>> {
         let (mut first, mut last) = writes.first()?.batch.bounds();
-        for pending in writes.iter() {
+        for pending in writes {
             let (batch_first, batch_last) = pending.batch.bounds();
             first = first.min(batch_first);
             last = last.max(batch_last);
@@ -354,7 +411,13 @@ impl<K: Keyspace> Router<K> {
             }
         }
 
-        let route = self.route(&writes[0].retry, (first, last)).await.ok()?;
+        self.route(&writes[0].retry, (first, last)).await.ok()
+    }
+
+    /// Makes one attempt to commit blind writes to distinct keys in one transaction. Returns `None`
+    /// if it fails.
+    pub(super) async fn commit_together(&self, writes: &mut [Pending]) -> Option<Vec<Outcome>> {
+        let route = self.shared_route(writes).await?;
         let (txn, outcomes) = self.plan(&route, writes, 0).ok()?;
         match route.group.attempt(txn).await {
             Ok(response) if response.succeeded => {
@@ -383,31 +446,14 @@ impl<K: Keyspace> Router<K> {
         let mut txn = when(vec![route.fence_compare()], Vec::with_capacity(2));
         let mut outcomes = Vec::with_capacity(writes.len());
 
-        let mut first_timestamp = None;
-        let mut last_timestamp = 0;
+        let mut timestamps = Timestamps::default();
         for pending in writes {
-            let mut timestamp = 0;
-            if pending.batch.stamp.is_some() {
-                let now = wall_clock().as_micros() as u64;
-                self.clock().fetch_max(now, Ordering::Relaxed);
-                timestamp = self.clock().fetch_add(1, Ordering::Relaxed);
-                first_timestamp.get_or_insert(timestamp);
-                last_timestamp = timestamp;
-            }
+            let timestamp = timestamps.issue(self.clock(), pending);
             outcomes.push(pending.plan(&mut txn, timestamp, lease)?);
         }
 
         txn.success = nest(txn.success);
-
-        // Timestamps must increase within a partition, even if several servers with different
-        // clocks issue them. So the transaction commits only if its first timestamp is above the
-        // partition's clock, and advances that clock to its last one.
-        if let Some(first_timestamp) = first_timestamp {
-            let key = clock_key(route.partition);
-            txn.compare
-                .push(value_less_than(&key, number_text(first_timestamp)));
-            txn.success.push(put(&key, number_text(last_timestamp), 0));
-        }
+        timestamps.plan(&mut txn, route.partition);
         Ok((txn, outcomes))
     }
 

@@ -6,55 +6,23 @@
 //! further writes are rejected as overloaded.
 
 use super::{Pipeline, Rejection, Stage};
-use crate::shard::backend::{Keyspace, WRITE_BYTES};
+use crate::shard::backend::Keyspace;
+use crate::shard::ordered::{Job, QUEUED_MAX, TOGETHER_MAX, commit_in_order};
 use crate::shard::request::{DataError, Outcome, WriteRequest};
 use crate::shard::router::Router;
-use crate::shard::write::Pending;
 use futures_util::future::ready;
 use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
-/// The maximum number of writes that wait for the first stage of one partition.
-const QUEUED_MAX: usize = 4096;
 /// The maximum number of one partition's writes in one stage.
 const IN_STAGE_MAX: usize = 64;
 /// How long a stage may take for one write.
 const STAGE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The maximum number of writes per transaction. Each needs two of etcd's 128 compares.
-const TOGETHER_MAX: usize = 48;
-
-/// A write in the pipeline.
-struct Job {
-    pending: Pending,
-    reply: Reply,
-}
-
-/// The way back to the caller of a write.
-struct Reply {
-    /// The number of keys before the first stage, from which the outcome reports how many the
-    /// stages have removed.
-    original_key_count: usize,
-    sender: oneshot::Sender<Result<Outcome, DataError>>,
-}
-
-impl Reply {
-    fn send(self, pending: &Pending, result: Result<Outcome, DataError>) {
-        let filtered = self
-            .original_key_count
-            .saturating_sub(pending.batch.pairs.len());
-        let result = result.map(|outcome| Outcome {
-            filtered,
-            ..outcome
-        });
-        // The caller may have given up.
-        let _ = self.sender.send(result);
-    }
-}
 
 /// The queues of a pipeline, by partition ID.
 pub(crate) struct Queues {
@@ -83,14 +51,8 @@ impl Queues {
         let pending = router.begin(request)?;
         let route = router.route(&pending.retry, pending.batch.bounds()).await?;
         let partition = route.partition;
-        let original_key_count = pending.batch.pairs.len();
 
-        let (sender, outcome) = oneshot::channel();
-        let reply = Reply {
-            original_key_count,
-            sender,
-        };
-        let job = Job { pending, reply };
+        let (job, awaited) = Job::new(pending);
         if self
             .find_or_start_queue(router, partition)
             .try_send(job)
@@ -101,12 +63,7 @@ impl Queues {
             )));
         }
 
-        outcome.await.unwrap_or_else(|_| {
-            Err(DataError::Shard(crate::shard::Error::Unknown {
-                group: route.group.name.clone(),
-                reason: "the pipeline has stopped".into(),
-            }))
-        })
+        awaited.outcome().await
     }
 
     /// Returns a partition's queue, and starts its tasks if they are not running.
@@ -177,58 +134,10 @@ async fn pass(name: Arc<str>, stage: Arc<dyn Stage>, partition: u64, mut job: Jo
     None
 }
 
-/// Commits writes in order. Consecutive [blind](Pending::is_blind) writes to distinct keys share a
-/// transaction.
+/// Commits the writes from `staged` in order.
 async fn commit_all<K: Keyspace>(router: Router<K>, mut staged: mpsc::Receiver<Job>) {
     let mut jobs = Vec::new();
     while staged.recv_many(&mut jobs, TOGETHER_MAX).await > 0 {
-        // A write whose caller has given up is dropped.
-        jobs.retain(|job| !job.reply.sender.is_closed());
-        while !jobs.is_empty() {
-            let count = count_compatible(&jobs).max(1);
-            let mut writes = Vec::new();
-            let mut replies = Vec::new();
-            for job in jobs.drain(..count) {
-                writes.push(job.pending);
-                replies.push(job.reply);
-            }
-
-            let outcomes = if count == 1 {
-                None
-            } else {
-                router.commit_together(&mut writes).await
-            };
-            // Writes that have no outcome from a shared transaction are committed one by one.
-            let mut outcomes = outcomes.unwrap_or_default().into_iter();
-            for (mut pending, reply) in writes.into_iter().zip(replies) {
-                let result = match outcomes.next() {
-                    Some(outcome) => Ok(outcome),
-                    None => router.commit(&mut pending).await,
-                };
-                reply.send(&pending, result);
-            }
-        }
+        commit_in_order(&router, std::mem::take(&mut jobs)).await;
     }
-}
-
-/// Returns how many of the first jobs can share a transaction.
-///
-/// A transaction may write each key only once, and that includes markers. So the run ends at a
-/// second write to a key, and at a retry of a write that is already in it.
-fn count_compatible(jobs: &[Job]) -> usize {
-    let mut keys = HashSet::new();
-    let mut markers = HashSet::new();
-    let mut bytes = 0;
-    for (index, Job { pending, .. }) in jobs.iter().enumerate() {
-        bytes += pending.batch.bytes();
-        if !pending.is_blind() || bytes > WRITE_BYTES || !markers.insert(pending.marker_key()) {
-            return index;
-        }
-        for key in pending.batch.pairs.keys() {
-            if !keys.insert(key.clone()) {
-                return index;
-            }
-        }
-    }
-    jobs.len()
 }
