@@ -134,7 +134,7 @@ impl<K: Keyspace> Router<K> {
     /// Returns the first configuration after the one that started the assignment of `position`.
     async fn configuration_of_assignment(&self, position: Position) -> Result<Configuration> {
         // Configuration `since` starts the change and still has the old assignment. The next one
-        // records the result. If a rebuilt master lacks it, a later one may still have it.
+        // records the result. If the master no longer has it, a later one may show the same.
         let number = position.since + 1;
         match self.master().first_from(number).await? {
             Some(known) if known.number == number || has_assignment(&known, position) => Ok(known),
@@ -281,7 +281,7 @@ impl<K: Keyspace> ChangeReader<K> {
                 Some(known) if known.number == number => {
                     return Ok(overlapping(&known, &self.keys));
                 }
-                // The successors were in a configuration that the rebuilt master lacks.
+                // The successors were in a configuration that the master no longer has.
                 Some(_) => return Err(unavailable(self.position)),
                 // The fence changes before the master stores the configuration with the result.
                 None => tokio::time::sleep(REQUEST_PAUSE).await,

@@ -1,8 +1,10 @@
 //! Stores configurations in the master keyspace.
 //!
 //! One transaction writes each configuration twice: under a fixed key, which always holds the
-//! latest, and under a key with its number, which is kept. The transaction compares the mod
-//! revision of the fixed key, so only one process can store the successor of a configuration.
+//! latest, and under a key with its number, which is kept for a while. The transaction compares the
+//! mod revision of the fixed key, so only one process can store the successor of a configuration.
+
+mod prune;
 
 use super::backend::{
     Keyspace, delete, get, get_results, mod_revision_equals, put, when, with_values,
@@ -53,7 +55,7 @@ pub struct Stored {
     pub revision: i64,
 }
 
-/// The keyspace that holds all configurations.
+/// The keyspace that holds the configurations.
 #[derive(Clone)]
 pub struct Master<K>(pub Group<K>);
 
@@ -160,7 +162,7 @@ impl<K: Keyspace> Master<K> {
     }
 
     /// Returns the configuration with this `number`, or else the next one that the master has. A
-    /// rebuilt master lacks some numbers.
+    /// master lacks the old ones that it has pruned, and those from before a rebuild.
     pub(super) async fn first_from(&self, number: u64) -> Result<Option<Configuration>> {
         let request = with_values(&numbered_key(number), &numbered_key(u64::MAX), 1);
         match self.0.read(request).await?.kvs.pop() {

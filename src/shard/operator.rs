@@ -24,14 +24,17 @@ use super::transfer::{assign, move_partition};
 use super::{Error, Result};
 use crate::pb::etcdserverpb::RequestOp;
 use bytes::Bytes;
+use futures_util::FutureExt;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 use tonic::Code;
 
 /// How often the configuration is polled.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long another process's change may go without a heartbeat before this process takes it over.
 const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a finished change may spend on deleting old configurations.
+const PRUNING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Revisions that show whether a process is working on the current change. If they stay the same
 /// for [`TAKEOVER_TIMEOUT`], that process is taken to have died.
@@ -354,11 +357,20 @@ impl<K: Keyspace> Operator<K> {
 
             let storing = self.0.master().store_with(&known, next, operations.clone());
             if let Some(stored) = storing.await? {
-                return match self.finish_or_roll_back(stored).await? {
-                    Ending::Completed => Ok(()),
-                    Ending::Canceled => Err(Error::Overtaken),
-                };
+                if self.finish_or_roll_back(stored).await? == Ending::Canceled {
+                    return Err(Error::Overtaken);
+                }
+                self.prune(current).await;
+                return Ok(());
             }
+        }
+    }
+
+    /// Deletes old configurations. What is left after a failure is deleted after a later change.
+    async fn prune(&self, known: &Configuration) {
+        let pruning = self.0.master().prune(known).boxed();
+        if let Ok(Err(error)) = timeout(PRUNING_TIMEOUT, pruning).await {
+            tracing::debug!(%error, "cannot delete old configurations");
         }
     }
 
