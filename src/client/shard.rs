@@ -82,6 +82,16 @@ impl Remote {
         Self::from_args(&args)
     }
 
+    /// Creates a connection to the servers of `dialer`, without asking for its password again.
+    pub(crate) fn with_login_of(dialer: &Dialer) -> Result<Self> {
+        let mut args = dialer.args.clone();
+        if let Some((name, password)) = dialer.credentials.clone() {
+            args.user = Some(name);
+            args.password = Some(password);
+        }
+        Self::from_args(&args)
+    }
+
     fn from_args(args: &ClientArgs) -> Result<Self> {
         Ok(Self(Arc::new(Inner {
             dialer: Dialer::new(args)?,

@@ -32,6 +32,8 @@ pub(crate) const RESYNC_PAUSE: Timer = Pause(5);
 pub(crate) const BACKUP_SNAPSHOT_PAUSE: Timer = Pause(10);
 /// How often a group of the sharded service is cleaned while the configuration stays the same.
 pub(crate) const SHARD_CLEANUP_INTERVAL: Timer = Pause(30);
+/// The pause between two health checks of the sharded service, for its metrics.
+pub(crate) const SHARD_HEALTH_INTERVAL: Timer = Pause(10);
 /// How long FoundationDB's status is reused, for which the cluster controller asks every process.
 pub(crate) const FDB_STATUS_INTERVAL: Timer = Pause(5);
 /// The pause between two surveys while a managed cluster is as desired.

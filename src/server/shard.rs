@@ -8,6 +8,7 @@ use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
 use super::systemd::notify_init;
 use crate::api::limits::Limits;
+use crate::api::metrics::shard::{HealthCheck, ShardCalls};
 use crate::api::shard::ShardApi;
 use crate::api::shard::access::Access;
 use crate::api::shutdown::{SHUTDOWN_GRACE, Stopping};
@@ -17,8 +18,10 @@ use crate::client::endpoint::ClientArgs;
 use crate::client::errors::{error_message, is_transient};
 use crate::client::shard::Remote;
 use crate::mvcc::Instance;
+use crate::runtime::timers;
 use crate::shard::{self, DataPlane, Operator, Router};
 use anyhow::Result;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -36,6 +39,8 @@ const REGISTER_DELAY_MS: u64 = 1000;
 const CONFIRMATIONS: usize = 3;
 /// How often a node warns that it cannot register.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+/// How long a health check waits for the master.
+const MASTER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The data plane and the background tasks of a gateway or node. Dropping it ends the tasks.
 pub(super) struct Service {
@@ -80,6 +85,9 @@ impl Service {
             service.tasks.spawn(serving);
         }
 
+        let checking = check_health_forever(router.clone(), service.api.calls());
+        service.tasks.spawn(checking);
+
         // Credentials for this service are of no use if a client can reach the same keys through
         // the etcd API of a group.
         if is_protected {
@@ -104,6 +112,19 @@ impl Service {
     /// Closes the listeners and ends the streams.
     pub(super) fn stop(&self) {
         self.stop.send_replace(true);
+    }
+}
+
+/// Keeps the health metrics current. A check can take seconds, so a scrape does not wait for one.
+async fn check_health_forever(router: Router<Remote>, metrics: Arc<ShardCalls>) {
+    loop {
+        sleep(timers::SHARD_HEALTH_INTERVAL.get()).await;
+        let master = timeout(MASTER_TIMEOUT, router.check_master()).await;
+        let service = router.monitored_health().await;
+        metrics.note_health(HealthCheck {
+            is_master_healthy: matches!(master, Ok(Ok(_))),
+            service,
+        });
     }
 }
 

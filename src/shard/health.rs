@@ -1,22 +1,165 @@
 //! Checks whether the master and the groups can do their work, and names the fix if they cannot.
+//!
+//! Every command, route and metric that reports on the service takes its verdict from here.
 
-use super::backend::{Keyspace, with_values};
-use super::config::Configuration;
-use super::layout::{fence_key, fence_range};
+use super::backend::{Keyspace, mod_revision_equals, put, when, with_values};
+use super::config::{Configuration, Task};
+use super::group::Group;
+use super::layout::{change_key, fence_key, fence_range, name_key, probe_key};
 use super::lock::Record;
 use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
+use super::saved::without_quorum;
 use super::{Error, Result};
+use bytes::Bytes;
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
+/// How long a group may take to respond to a check.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
+/// A change is stuck if it has written nothing for this long. A move writes about every second.
+const STUCK_AFTER: Duration = Duration::from_secs(5);
 /// How often a group with a problem is checked again, and the delay before each check. A change
 /// removes a fence for a few commits, which must not count as a problem.
 const RECHECKS: usize = 4;
 const RECHECK_DELAY: Duration = Duration::from_millis(250);
+
+/// Why a group cannot serve its partitions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ProblemKind {
+    /// No server responds.
+    Down,
+    /// A server responds, but cannot serve linearizable reads.
+    NoQuorum,
+    /// The group is out of space.
+    Full,
+    /// The group lacks the fence of a partition, or rejects all writes although it has space.
+    Fenced,
+    /// The keyspace has lost the group's data, or is a copy.
+    Lost,
+    /// Anything else, such as a rejected password.
+    Other,
+}
+
+impl ProblemKind {
+    pub(crate) const ALL: [Self; 6] = [
+        Self::Down,
+        Self::NoQuorum,
+        Self::Full,
+        Self::Fenced,
+        Self::Lost,
+        Self::Other,
+    ];
+
+    /// Returns the name that metrics and JSON use.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Down => "down",
+            Self::NoQuorum => "no-quorum",
+            Self::Full => "full",
+            Self::Fenced => "fenced",
+            Self::Lost => "lost",
+            Self::Other => "other",
+        }
+    }
+}
+
+/// What is wrong with a group.
+#[derive(Debug)]
+pub(crate) struct Problem {
+    pub(crate) kind: ProblemKind,
+    /// Names the group, the cause and the fix.
+    pub(crate) message: String,
+}
+
+impl From<Error> for Problem {
+    fn from(error: Error) -> Self {
+        let kind = match &error {
+            Error::Unavailable { .. } => ProblemKind::Down,
+            error if error.is_copy() => ProblemKind::Lost,
+            _ => ProblemKind::Other,
+        };
+        let message = error.to_string();
+        Self { kind, message }
+    }
+}
+
+impl Problem {
+    fn new(kind: ProblemKind, name: &str, reason: String) -> Self {
+        let message = unavailable(name, reason).to_string();
+        Self { kind, message }
+    }
+}
+
+/// The result of checking a service.
+#[derive(Debug, Default)]
+pub(crate) struct ServiceHealth {
+    /// The names of the groups that were checked.
+    pub(crate) groups: Vec<String>,
+    /// The problem of each unhealthy group, by its name.
+    pub(crate) problems: BTreeMap<String, Problem>,
+    /// The task of the change in progress, if that is stuck.
+    pub(crate) stuck_change: Option<Task>,
+}
+
+impl ServiceHealth {
+    /// Returns the message of each problem, by the name of its group.
+    pub(crate) fn messages(&self) -> BTreeMap<String, String> {
+        let problems = self.problems.iter();
+        problems
+            .map(|(name, problem)| (name.clone(), problem.message.clone()))
+            .collect()
+    }
+}
+
+/// Fails unless a group serves linearizable reads.
+async fn check_reads<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
+    let reason = match timeout(RESPONSE_TIMEOUT, group.probe()).await {
+        Ok(Err(Error::Unavailable { reason, .. })) => reason.to_string(),
+        Ok(result) => return result.map_err(Problem::from),
+        Err(_elapsed) => "timed out".to_owned(),
+    };
+
+    let stale_read = group.read(without_quorum(name_key()));
+    if !matches!(timeout(REFRESH_TIMEOUT, stale_read).await, Ok(Ok(_))) {
+        return Err(Problem::new(ProblemKind::Down, &group.name, reason));
+    }
+    let reason = format!(
+        "a server responds, but has no quorum ({reason}): start the other members, and check the \
+         network between them"
+    );
+    Err(Problem::new(ProblemKind::NoQuorum, &group.name, reason))
+}
+
+/// Fails if a group rejects writes. This writes nothing, because no key has the mod revision that it
+/// compares. A group checks its alarms and its quota before that.
+async fn check_writes<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
+    let key = probe_key(0);
+    let never = mod_revision_equals(&key, -1);
+    let request = when(vec![never], vec![put(&key, Bytes::new(), 0)]);
+    let (kind, reason) = match timeout(RESPONSE_TIMEOUT, group.txn(request)).await {
+        Ok(Ok(_)) => return Ok(()),
+        Ok(Err(error)) if error.is_full() => {
+            let reason = "it is out of space, and accepts only deletes: run `kvtool doctor` with \
+                          its URLs to see what fills it";
+            (ProblemKind::Full, reason.to_owned())
+        }
+        // A user who may only read cannot find out.
+        Ok(Err(Error::Keyspace { error, .. })) if error.code() == Code::PermissionDenied => {
+            return Ok(());
+        }
+        Ok(Err(error)) => (ProblemKind::Fenced, format!("it rejects writes ({error})")),
+        Err(_elapsed) => {
+            let reason = "it serves reads, but completes no writes: run `kvtool doctor` with its URLs";
+            (ProblemKind::Other, reason.to_owned())
+        }
+    };
+    Err(Problem::new(kind, &group.name, reason))
+}
 
 /// Returns the command that registers a group again.
 fn join_command(known: &Configuration, name: &str) -> String {
@@ -57,25 +200,66 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// Returns the error of each group that cannot serve linearizable reads of all its partitions.
+    /// Checks all groups of `known`, and its change in progress.
+    pub(crate) async fn health(&self, known: &Configuration) -> ServiceHealth {
+        let groups = known.groups.keys().cloned().collect();
+        self.health_of(known, groups).boxed().await
+    }
+
+    /// Like [`health`](Self::health) for the cached configuration, but a shard node checks only its
+    /// own group. It is meant to be repeated.
+    pub(crate) async fn monitored_health(&self) -> ServiceHealth {
+        let stored = self.cached();
+        let mut groups = Vec::from_iter(stored.configuration.groups.keys().cloned());
+        if let Some(home) = self.home() {
+            groups.retain(|name| name == home);
+        }
+        self.health_of(&stored.configuration, groups).boxed().await
+    }
+
+    async fn health_of(&self, known: &Configuration, groups: Vec<String>) -> ServiceHealth {
+        let (problems, is_stuck) =
+            tokio::join!(self.check_groups(known, &groups), self.is_stuck(known));
+        let stuck_change = if is_stuck { known.task() } else { None };
+        ServiceHealth {
+            groups,
+            problems,
+            stuck_change: stuck_change.cloned(),
+        }
+    }
+
+    /// Returns the error of each group that cannot serve reads and writes of all its partitions.
     pub(crate) async fn problems(&self, known: &Configuration) -> BTreeMap<String, String> {
+        let groups = Vec::from_iter(known.groups.keys().cloned());
+        let problems = self.check_groups(known, &groups).await.into_iter();
+        problems
+            .map(|(name, problem)| (name, problem.message))
+            .collect()
+    }
+
+    async fn check_groups(
+        &self,
+        known: &Configuration,
+        names: &[String],
+    ) -> BTreeMap<String, Problem> {
         let mut checks = Vec::new();
-        for name in known.groups.keys() {
+        for name in names {
             checks.push(self.check_group(known.clone(), name));
         }
 
         let results = join_all(checks).await;
         let mut problems = BTreeMap::new();
-        for (name, result) in known.groups.keys().zip(results) {
-            if let Err(error) = result {
-                problems.insert(name.clone(), error.to_string());
+        for (name, result) in names.iter().zip(results) {
+            if let Err(problem) = result {
+                problems.insert(name.clone(), problem);
             }
         }
         problems
     }
 
-    async fn check_group(&self, mut known: Configuration, name: &str) -> Result<()> {
-        self.group(&known, name)?.probe().await?;
+    async fn check_group(&self, mut known: Configuration, name: &str) -> Result<(), Problem> {
+        let group = self.group(&known, name)?;
+        check_reads(&group).await?;
 
         let mut rechecks = 0;
         while let Some(problem) = self.find_problem(&known, name).await? {
@@ -85,9 +269,9 @@ impl<K: Keyspace> Router<K> {
                     && let Ok(Err(error @ (Error::Ahead(_) | Error::PutBack))) =
                         timeout(REFRESH_TIMEOUT, self.fail_if_ahead(&known, name)).await
                 {
-                    return Err(error);
+                    return Err(error.into());
                 }
-                return Err(unavailable(name, problem));
+                return Err(problem);
             }
             rechecks += 1;
             sleep(RECHECK_DELAY).await;
@@ -95,13 +279,46 @@ impl<K: Keyspace> Router<K> {
                 known = newest.configuration.clone();
             }
         }
-        Ok(())
+        check_writes(&group).await
+    }
+
+    /// Watches the change of `known` until it makes progress or counts as stuck. The stored records
+    /// have no times, and the clocks of other processes could not be trusted anyway.
+    async fn is_stuck(&self, known: &Configuration) -> bool {
+        let working_group = match known.task() {
+            None => return false,
+            Some(Task::Move { to, .. }) => Ok(to.as_str()),
+            Some(_) => known.owner_of_change(),
+        };
+        let Ok(group) = working_group.and_then(|name| self.group(known, name)) else {
+            return false;
+        };
+
+        // Every write of a change replaces the change record.
+        let deadline = Instant::now() + STUCK_AFTER;
+        let mut first_revision = None;
+        while Instant::now() < deadline {
+            if let Ok(Ok(record)) = timeout(STUCK_AFTER, group.read_key(&change_key())).await {
+                let revision = record.map_or(0, |record| record.mod_revision);
+                if *first_revision.get_or_insert(revision) != revision {
+                    return false;
+                }
+            }
+
+            let _ = timeout(REFRESH_TIMEOUT, self.load()).await;
+            if self.cached().configuration.number > known.number {
+                return false;
+            }
+            sleep(RECHECK_DELAY).await;
+        }
+        true
     }
 
     /// Compares the records of a group with the configuration.
-    async fn find_problem(&self, known: &Configuration, name: &str) -> Result<Option<String>> {
+    async fn find_problem(&self, known: &Configuration, name: &str) -> Result<Option<Problem>> {
         if self.is_lost(known, name).await? {
-            return Ok(Some(describe_loss(known, name)));
+            let reason = describe_loss(known, name);
+            return Ok(Some(Problem::new(ProblemKind::Lost, name, reason)));
         }
 
         let (start, end) = fence_range();
@@ -118,7 +335,8 @@ impl<K: Keyspace> Router<K> {
                 Some(_) => "finish the change in progress with `kvtool shard resume`".to_owned(),
                 None => format!("run `{}`", join_command(known, name)),
             };
-            format!("it does not serve partition {}: {fix}", partition.id)
+            let reason = format!("it does not serve partition {}: {fix}", partition.id);
+            Problem::new(ProblemKind::Fenced, name, reason)
         }))
     }
 

@@ -46,6 +46,11 @@ impl Service {
     }
 }
 
+/// Returns whether the cluster is the master of a sharded service.
+pub(crate) async fn is_master(client: &Client) -> bool {
+    read(client, MASTER_KEY).await.is_some()
+}
+
 /// Warns if the cluster is the master or a group of a sharded service, for a command that could
 /// cover all of the service with `--all-groups`.
 pub(crate) async fn warn_of_groups(client: &Client) {

@@ -1,8 +1,9 @@
-//! The metrics of the sharded service's data plane.
+//! The metrics of the sharded service: the requests to its data plane, and its health.
 
 use super::process;
 use super::text::Page;
 use crate::api::grpc::call_metrics::CODES;
+use crate::shard::{ProblemKind, ServiceHealth};
 use crate::stats::Histogram;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -34,7 +35,7 @@ const METHODS: [(&str, &str); 16] = [
 const FIRST_BOUND: Duration = Duration::from_micros(125);
 const BOUNDS: usize = 19;
 
-/// The durations and errors of requests.
+/// The durations and errors of requests, and the result of the last health check.
 #[derive(Debug)]
 pub(crate) struct ShardCalls {
     started: SystemTime,
@@ -42,6 +43,35 @@ pub(crate) struct ShardCalls {
     times: [Histogram; METHODS.len()],
     /// The number of errors, by index in `METHODS` and code.
     errors: Mutex<BTreeMap<(usize, String), u64>>,
+    last_check: Mutex<Option<HealthCheck>>,
+}
+
+/// What a gateway or node has found out about its service.
+#[derive(Debug)]
+pub(crate) struct HealthCheck {
+    pub(crate) is_master_healthy: bool,
+    pub(crate) service: ServiceHealth,
+}
+
+impl HealthCheck {
+    fn write(&self, page: &mut Page) {
+        let help = "Whether the shard master responds, with the current configuration.";
+        page.gauge("kvtool_shard_master_healthy", help, u8::from(self.is_master_healthy));
+
+        let help = "Whether a change of partitions has stopped making progress.";
+        let is_stuck = self.service.stuck_change.is_some();
+        page.gauge("kvtool_shard_change_stuck", help, u8::from(is_stuck));
+
+        let name = "kvtool_shard_group_problem";
+        page.family(name, "gauge", "Whether a group has this problem.");
+        for group in &self.service.groups {
+            let found = self.service.problems.get(group).map(|problem| problem.kind);
+            for kind in ProblemKind::ALL {
+                let labels = [("group", group.as_str()), ("problem", kind.name())];
+                page.sample(name, &labels, u8::from(found == Some(kind)));
+            }
+        }
+    }
 }
 
 /// A request whose response has not started.
@@ -73,7 +103,12 @@ impl ShardCalls {
             started: SystemTime::now(),
             times: std::array::from_fn(|_| Histogram::of_times(FIRST_BOUND, BOUNDS)),
             errors: Mutex::default(),
+            last_check: Mutex::default(),
         }
+    }
+
+    pub(crate) fn note_health(&self, check: HealthCheck) {
+        *self.last_check.lock() = Some(check);
     }
 
     /// Counts a request when its response starts. A gRPC call that fails before its first message
@@ -117,6 +152,10 @@ impl ShardCalls {
         for ((index, code), count) in self.errors.lock().iter() {
             let [api, method] = labels(*index);
             page.sample(name, &[api, method, ("code", code.as_str())], count);
+        }
+
+        if let Some(check) = &*self.last_check.lock() {
+            check.write(page);
         }
     }
 }

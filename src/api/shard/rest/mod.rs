@@ -227,14 +227,14 @@ async fn remove<K: Keyspace>(State(plane): Plane<K>, Key(key): Key, options: Opt
     apply(&plane, Write::Remove(key), options).await
 }
 
-/// Describes the groups, and checks that each one serves linearizable reads of its partitions.
+/// Describes the groups, and checks that each one serves reads and writes of its partitions.
 async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
     let known = match plane.router.newest_known().await {
         Ok(known) => known,
         Err(error) => return error_response(error),
     };
-    let (problems, restores) = tokio::join!(
-        plane.router.problems(&known),
+    let (health, restores) = tokio::join!(
+        plane.router.health(&known),
         timeout(RESTORES_TIME, plane.router.unfinished_restores())
     );
 
@@ -245,13 +245,14 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
             .iter()
             .filter(|partition| partition.group == *name);
         let partitions: Vec<u64> = owned.map(|partition| partition.id).collect();
-        let error = problems.get(name);
+        let problem = health.problems.get(name);
         groups.push(json!({
             "name": name,
             "urls": urls,
             "partitions": partitions,
-            "healthy": error.is_none(),
-            "error": error,
+            "healthy": problem.is_none(),
+            "problem": problem.map(|problem| problem.kind.name()),
+            "error": problem.map(|problem| &problem.message),
         }));
     }
 
@@ -261,6 +262,7 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
         "group": plane.router.home(),
         "groups": groups,
         "change": change,
+        "change_stuck": health.stuck_change.is_some(),
         "restores": restores.ok().and_then(Result::ok),
     });
     Json(cluster).into_response()

@@ -2,7 +2,7 @@
 //! this module the rest.
 
 use super::members::Certificate;
-use super::{Report, health, usage};
+use super::{Report, health, shards, usage};
 use crate::advice::save_snapshot;
 use serde::{Serialize, Serializer};
 use std::fmt;
@@ -65,6 +65,8 @@ pub enum Kind {
     Fragmentation,
     History,
     Certificate,
+    ShardGroup,
+    ShardChange,
 }
 
 impl fmt::Display for Kind {
@@ -137,6 +139,7 @@ pub fn judge(report: &Report) -> Vec<Finding> {
     }
 
     findings.extend(report.certificates.iter().filter_map(expiry));
+    findings.extend(shards::judge(&report.service));
     findings.sort_by_key(|finding| finding.kind);
     findings
 }

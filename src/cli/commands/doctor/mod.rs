@@ -2,7 +2,8 @@
 //!
 //! `members` observes a running cluster with `probe`, `measures` and `agreement`, and `space` reads
 //! what fills a database. `findings` judges those facts: the space with `usage`, and the members
-//! with `health`, which combines `causes`, `symptoms` and `risks`. `text` draws the report.
+//! with `health`, which combines `causes`, `symptoms` and `risks`. `shards` checks the groups of a
+//! sharded service, and `text` draws the report.
 
 mod agreement;
 mod causes;
@@ -12,6 +13,7 @@ mod measures;
 mod members;
 mod probe;
 mod risks;
+mod shards;
 mod space;
 mod symptoms;
 mod text;
@@ -24,6 +26,7 @@ use crate::client::errors::error_message;
 use crate::client::split::Split;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
+use crate::shard::ServiceHealth;
 use crate::source::{HashCheck, Source, SourceArgs};
 use crate::upstream::snapshot::matches_hash;
 use anyhow::{Result, ensure};
@@ -38,7 +41,8 @@ use std::time::Duration;
 /// It reports slow and failing requests, members that are down, restart, differ or cannot reach each
 /// other, alarms and expiring certificates. It names a disk, the network, expensive lists or
 /// FoundationDB as the cause only with evidence. Each finding has the next command. It changes
-/// nothing. The keys of a running etcd are read from a snapshot in TMPDIR.
+/// nothing. The keys of a running etcd are read from a snapshot in TMPDIR. On the master of a
+/// sharded service, it also reports unhealthy groups and a change that is stuck.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -98,6 +102,8 @@ struct Report {
     difference: Option<agreement::Difference>,
     #[serde(skip)]
     splits: Vec<Split>,
+    #[serde(skip)]
+    service: ServiceHealth,
     /// Whether the source is a snapshot that does not match the hash at its end.
     #[serde(skip)]
     fails_hash: bool,
@@ -134,6 +140,17 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         client = Box::pin(members::observe(server, &args, &mut report)).await?;
         let doubts = report.members.iter().flat_map(causes::doubts);
         report.not_checked.extend(doubts);
+
+        if let Some(client) = &client {
+            match Box::pin(shards::observe(&server.dialer, client)).await {
+                Ok(health) => report.service = health,
+                Err(error) => {
+                    let reason = error_message(&error);
+                    let unchecked = format!("the groups of the sharded service: {reason}");
+                    report.not_checked.push(unchecked);
+                }
+            }
+        }
     } else if let Source::Snapshot(snapshot) = &source {
         report.fails_hash = matches_hash(&snapshot.file, &|_| ())? == Some(false);
         let alarms = snapshot.reader.alarms()?;

@@ -20,6 +20,8 @@ pub(super) struct State {
     /// The errors of the unhealthy groups, by group name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) problems: BTreeMap<String, String>,
+    #[serde(rename = "change_stuck", skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_change_stuck: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) restores: Vec<Unfinished>,
 }
@@ -105,6 +107,10 @@ fn draw(configuration: &Configuration, rows: &[Row<'_>], state: &State) -> Strin
         Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
     };
+    if state.is_change_stuck {
+        notes += "That change is stuck. Finish it with `kvtool shard resume <connection flags>`, \
+                  or abort it with `kvtool shard cancel <connection flags>`.\n";
+    }
     for restore in &state.restores {
         notes += &format!(
             "\nunfinished: {restore}\nIf that restore was interrupted, run it again, or keep the \

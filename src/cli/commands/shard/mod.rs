@@ -47,7 +47,8 @@ JSON and YAML fields:
   plane (name of the sharded key space), number, groups (URLs by group name), partitions (each with
   id, start_base64, group, since and, in `list`, keys, bytes, bytes_estimated), change (the change
   in progress, if any), restores (the unfinished ones, if any, each with id, file, partition,
-  start_base64, end_base64), problems (in `list`, the errors of unhealthy groups by name, if any)")]
+  start_base64, end_base64), problems (in `list`, the errors of unhealthy groups by name, if any),
+  change_stuck (in `list`, true if the change has made no progress for 5 seconds)")]
 pub struct ShardArgs {
     #[command(subcommand)]
     action: Action,
@@ -67,8 +68,8 @@ enum OneShot {
     /// List the partitions and groups
     ///
     /// Counts the keys of each partition and reads them to sum their size. Beyond 100,000 keys or 64
-    /// MiB, the size is extrapolated and marked with ~. A group that is down or has lost its data
-    /// shows its error instead of sizes. Unfinished restores are listed too.
+    /// MiB, the size is extrapolated and marked with ~. It also reports a group that is down, full,
+    /// fenced, without a quorum or without its data, a change that is stuck, and unfinished restores.
     #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
         /// Show the configuration with this number
@@ -372,10 +373,13 @@ async fn show_list(number: Option<u64>, is_exact: bool, common: Common) -> Resul
     let mut state = list::State::default();
     if number.is_none() {
         state.restores = router.unfinished_restores().await.map_err(Error::from)?;
-        (state.usages, state.problems) = tokio::join!(
+        let (usages, health) = tokio::join!(
             operator.usages(&configuration, is_exact),
-            router.problems(&configuration)
+            router.health(&configuration)
         );
+        state.usages = usages;
+        state.problems = health.messages();
+        state.is_change_stuck = health.stuck_change.is_some();
     }
     spinner.finish_and_clear();
 

@@ -1,0 +1,45 @@
+//! Checks the groups of a sharded service, if the cluster is its master.
+
+use super::findings::{Finding, Kind, Remedy, finding};
+use crate::client::shard::Remote;
+use crate::client::{Client, Dialer};
+use crate::error::Error;
+use crate::shard::{self, Router, ServiceHealth};
+use crate::upstream::shards::is_master;
+use anyhow::Result;
+
+const REPAIR_GROUP: Remedy<'_> = (
+    "For more about a group, run `kvtool doctor` with the URLs that this command lists for it.",
+    "kvtool shard list",
+);
+const RESUME_CHANGE: Remedy<'_> = (
+    "Start the groups that it involves, and finish it. No other change can start until then.",
+    "kvtool shard resume",
+);
+
+/// Returns the health of the service, which is empty unless `client` is connected to its master.
+pub async fn observe(dialer: &Dialer, client: &Client) -> Result<ServiceHealth> {
+    if !is_master(client).await {
+        return Ok(ServiceHealth::default());
+    }
+
+    let router = Router::new(Remote::with_login_of(dialer)?);
+    match router.newest_known().await {
+        Ok(known) => Ok(router.health(&known).await),
+        Err(shard::Error::NoGroups) => Ok(ServiceHealth::default()),
+        Err(error) => Err(Error::from(error).into()),
+    }
+}
+
+pub fn judge(health: &ServiceHealth) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for problem in health.problems.values() {
+        let evidence = format!("{}.", problem.message);
+        findings.push(finding(Kind::ShardGroup, evidence, REPAIR_GROUP));
+    }
+    if let Some(task) = &health.stuck_change {
+        let evidence = format!("The change in progress is stuck: {task}.");
+        findings.push(finding(Kind::ShardChange, evidence, RESUME_CHANGE));
+    }
+    findings
+}
