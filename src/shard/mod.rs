@@ -189,6 +189,26 @@ impl Error {
         }
     }
 
+    /// Returns the error for a client of a gateway or node. If a group has rejected that server's own
+    /// credentials, the client must not take it for a fault of its request or its token.
+    pub(crate) fn for_client(self) -> Self {
+        use crate::error::Error::{AuthFailed, PermissionDenied, UserEmpty};
+        match self {
+            Self::Keyspace {
+                group,
+                error: error @ (AuthFailed | PermissionDenied | UserEmpty),
+            } => {
+                let reason = format!(
+                    "it rejects the credentials of this gateway or node ({error}): correct that \
+                     server's user and password"
+                );
+                let reason = reason.into();
+                Self::Unavailable { group, reason }
+            }
+            other => other,
+        }
+    }
+
     /// Returns whether a keyspace was refused because it is a copy of a group.
     pub(crate) fn is_copy(&self) -> bool {
         *self == lock::IS_COPY
@@ -224,6 +244,6 @@ impl From<Error> for crate::error::Error {
 
 impl From<Error> for tonic::Status {
     fn from(error: Error) -> Self {
-        crate::error::Error::from(error).into()
+        crate::error::Error::from(error.for_client()).into()
     }
 }

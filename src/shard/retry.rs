@@ -8,6 +8,7 @@ use super::backend::{Fault, RETRY_TIMEOUT};
 use super::{Error, Result};
 use crate::error::retry::Backoff;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// A configuration that is, or may be, outdated.
@@ -79,6 +80,11 @@ impl Retry {
         self.backoff.pause_after_failure().await;
         // Check again: a suspended process may have slept much longer.
         self.check()
+    }
+
+    /// Returns how long the request has been running.
+    pub(super) fn elapsed(&self) -> Duration {
+        RETRY_TIMEOUT.saturating_sub(self.deadline.saturating_duration_since(Instant::now()))
     }
 
     /// Fails if the deadline has passed.

@@ -37,6 +37,8 @@ use tokio::time::{Instant, timeout_at};
 
 /// The timeout for reloading a configuration that may well be current.
 pub(super) const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a request waits for a shard node that is cut off from its group. That covers an election.
+const CUT_OFF_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads and writes keys in any group. Clones share their state and session.
 pub struct Router<K>(Arc<Inner<K>>);
@@ -377,6 +379,15 @@ impl<K: Keyspace> Router<K> {
         if is_foreign(&route) {
             let known = &table.stored.configuration;
             return Err(bad_node(known, route.partition, &route.group.name));
+        }
+
+        // Another member may well be able to serve the request, so its client should try one.
+        let is_cut_off = route.group.local.as_ref().is_some_and(Instance::is_cut_off);
+        if is_cut_off && retry.unresponsive.is_some() && retry.elapsed() > CUT_OFF_TIMEOUT {
+            return Err(DataError::Shard(Error::Unavailable {
+                group: route.group.name.clone(),
+                reason: "this node is cut off from the rest of the group: try another".into(),
+            }));
         }
 
         // A fence did not match, yet the reload has found no newer configuration. Usually a change

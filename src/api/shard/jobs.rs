@@ -29,6 +29,17 @@ pub(super) struct Running {
     _permit: OwnedSemaphorePermit,
 }
 
+impl Drop for Running {
+    /// A job that ends without a result, as after a panic, must not stay in the list forever.
+    fn drop(&mut self) {
+        let mut job = self.job.lock();
+        if job.state() == State::Running {
+            job.set_state(State::Failed);
+            "the job was interrupted".clone_into(&mut job.error);
+        }
+    }
+}
+
 impl Running {
     pub(super) fn advance(&self, keys_done: u64) {
         self.job.lock().keys_done = keys_done;
@@ -112,8 +123,12 @@ impl Jobs {
         let job = Arc::new(Mutex::new(started.clone()));
 
         let mut kept = self.kept.lock();
-        if kept.len() == KEPT_MAX {
-            kept.pop_front();
+        // A long job may be the oldest, and its client still needs its state.
+        let has_finished = |job: &Arc<Mutex<Job>>| job.lock().state() != State::Running;
+        if kept.len() >= KEPT_MAX
+            && let Some(oldest) = kept.iter().position(has_finished)
+        {
+            kept.remove(oldest);
         }
         kept.push_back(job.clone());
 
@@ -132,5 +147,25 @@ impl Jobs {
                 "job {id:?} not found: a server knows only its last {KEPT_MAX} jobs since it started"
             ))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn running_job_outlasts_later_ones() {
+        let jobs = Jobs::new(None);
+        let start = || jobs.start(jobs.reserve().unwrap(), 0);
+        let (long, _running) = start();
+        let (short, running) = start();
+        running.finish(Ok(()));
+        for _ in 0..KEPT_MAX {
+            start().1.finish(Ok(()));
+        }
+
+        assert_eq!(jobs.get(&long.id).unwrap().state(), State::Running);
+        assert!(jobs.get(&short.id).is_err());
     }
 }

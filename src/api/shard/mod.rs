@@ -259,7 +259,9 @@ fn reflection(services: &[&str]) -> Routes {
 
 async fn not_found(headers: HeaderMap) -> axum::response::Response {
     if is_grpc(&headers) {
-        Status::unimplemented("this port does not serve that service").into_http()
+        let problem = "this port belongs to a sharded service, and does not serve that API: for \
+                       the etcd API, give the URL of its master or of a group in --endpoints";
+        Status::unimplemented(problem).into_http()
     } else {
         StatusCode::NOT_FOUND.into_response()
     }

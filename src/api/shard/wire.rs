@@ -24,6 +24,10 @@ struct RichStatus {
 
 impl From<DataError> for Status {
     fn from(error: DataError) -> Self {
+        if let DataError::Shard(error) = error {
+            return error.into();
+        }
+
         let code = error.code();
         let message = error.to_string();
         let DataError::BadNode(bad_node) = error else {

@@ -12,6 +12,8 @@ use serde_json::Value;
 use serde_json::value::to_raw_value;
 use std::collections::{BTreeMap, HashMap};
 use std::num::NonZeroU64;
+use std::time::Duration;
+use tokio::time::Instant;
 
 type Processed<'a> = BoxFuture<'a, Result<(), Rejection>>;
 
@@ -137,7 +139,13 @@ pub(super) struct RateLimit {
     writes_per_second: NonZeroU64,
     bytes_per_second: Option<NonZeroU64>,
     #[serde(skip)]
-    partitions: Mutex<HashMap<u64, Rates>>,
+    partitions: Mutex<HashMap<u64, PartitionRate>>,
+}
+
+struct PartitionRate {
+    rates: Rates,
+    /// When its buckets are full again, so that forgetting them changes nothing.
+    refilled_at: Instant,
 }
 
 impl Stage for RateLimit {
@@ -149,8 +157,22 @@ impl Stage for RateLimit {
         };
 
         let mut partitions = self.partitions.lock();
-        let rates = partitions.entry(partition).or_default();
-        let result = if rates.admit(&limits, batch.bytes() as u64) {
+        let now = Instant::now();
+        // Splits and merges keep creating partition IDs, so unused entries must go.
+        if !partitions.contains_key(&partition) {
+            partitions.retain(|_, rate| rate.refilled_at > now);
+        }
+        let rate = partitions.entry(partition).or_insert_with(|| PartitionRate {
+            rates: Rates::default(),
+            refilled_at: now,
+        });
+
+        let bytes = batch.bytes() as u64;
+        let result = if rate.rates.admit(&limits, bytes) {
+            // A bucket fills in a second, once it has made up for this write.
+            let debt_seconds = self.bytes_per_second.map_or(0, |limit| bytes / limit.get());
+            let refilled_at = now + Duration::from_secs(debt_seconds + 2);
+            rate.refilled_at = rate.refilled_at.max(refilled_at);
             Ok(())
         } else {
             Err(Rejection::Overloaded(format!(
@@ -158,5 +180,27 @@ impl Stage for RateLimit {
             )))
         };
         ready(result).boxed()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::shard::request::Write;
+
+    #[tokio::test(start_paused = true)]
+    async fn rate_limit_forgets_only_idle_partitions() {
+        let settings = "{writes-per-second: 10, bytes-per-second: 10}";
+        let stage: RateLimit = serde_yaml::from_str(settings).unwrap();
+        let mut small = Batch::from(Write::Remove("k".into()));
+        let mut large = Batch::from(Write::Remove("k".repeat(1000).into()));
+        stage.process(0, &mut large).await.unwrap();
+        for partition in 1..50 {
+            stage.process(partition, &mut small).await.unwrap();
+            tokio::time::advance(Duration::from_secs(1)).await;
+        }
+
+        assert!(stage.partitions.lock().len() < 5);
+        assert!(stage.process(0, &mut small).await.is_err());
     }
 }

@@ -14,7 +14,7 @@ use crate::shard::{
 use axum::extract::{DefaultBodyLimit, FromRequestParts, Json, Request, State};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use bytes::Bytes;
@@ -58,6 +58,7 @@ pub(super) fn routes<K: Keyspace>(
         .route("/v1/kv", get(list::list::<K>).put(write_all::<K>))
         .route("/v1/kv/{*key}", single_key.clone())
         .route("/v1/kv/", single_key)
+        .route_layer(from_fn(reject_write_parameters))
         .route("/v1/shards", get(configuration::<K>))
         .route("/v1/cluster", get(cluster::<K>))
         .route("/metrics", get(metrics))
@@ -101,9 +102,20 @@ async fn reject_browsers(
     response.unwrap_or_else(|_| StatusCode::REQUEST_TIMEOUT.into_response())
 }
 
+/// Rejects a write with a query, such as `?ttl=5`. Ignoring it would hide that it has no effect.
+async fn reject_write_parameters(request: Request, next: Next) -> Response {
+    let has_query = request.uri().query().is_some_and(|query| !query.is_empty());
+    if has_query && !request.method().is_safe() {
+        let problem = "a write takes no parameters: remove the query, or write a `?` in the key as \
+                       %3F\n";
+        return (StatusCode::BAD_REQUEST, problem).into_response();
+    }
+    next.run(request).await
+}
+
 fn error_response(error: impl Into<DataError>) -> Response {
     let error = match error.into() {
-        DataError::Shard(error) => error,
+        DataError::Shard(error) => error.for_client(),
         error => {
             let status = match error {
                 DataError::BadNode(_) => StatusCode::MISDIRECTED_REQUEST,
