@@ -154,7 +154,8 @@ async fn check_writes<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
         }
         Ok(Err(error)) => (ProblemKind::Fenced, format!("it rejects writes ({error})")),
         Err(_elapsed) => {
-            let reason = "it serves reads, but completes no writes: run `kvtool doctor` with its URLs";
+            let reason =
+                "it serves reads, but completes no writes: run `kvtool doctor` with its URLs";
             (ProblemKind::Other, reason.to_owned())
         }
     };

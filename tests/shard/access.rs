@@ -31,7 +31,7 @@ clients:
 ";
 
 /// Creates the user `root` with the password `secret`, and enables authentication.
-async fn enable_authentication(server: &Server) {
+pub(super) async fn enable_authentication(server: &Server) {
     let mut auth = Client::connect(&server.endpoint()).await.unwrap().auth;
     let root = AuthUserAddRequest {
         name: "root".into(),

@@ -7,6 +7,8 @@ mod access;
 mod backup;
 mod control;
 mod demo;
+mod health;
+mod limits;
 mod model;
 mod nodes;
 mod pipeline;

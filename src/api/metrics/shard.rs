@@ -56,7 +56,11 @@ pub(crate) struct HealthCheck {
 impl HealthCheck {
     fn write(&self, page: &mut Page) {
         let help = "Whether the shard master responds, with the current configuration.";
-        page.gauge("kvtool_shard_master_healthy", help, u8::from(self.is_master_healthy));
+        page.gauge(
+            "kvtool_shard_master_healthy",
+            help,
+            u8::from(self.is_master_healthy),
+        );
 
         let help = "Whether a change of partitions has stopped making progress.";
         let is_stuck = self.service.stuck_change.is_some();

@@ -4,11 +4,11 @@
 //! ended. Of the older ones, only those stay that record a decision which no later one shows.
 
 use super::{HISTORY_PAGE_KEYS, Master, Stored, encode, numbered_key};
+use crate::pb::etcdserverpb::RangeRequest;
 use crate::shard::Result;
 use crate::shard::backend::{Keyspace, delete, raise, when, with_values};
 use crate::shard::config::{Configuration, Task};
 use crate::shard::layout::{number_text, parse_number};
-use crate::pb::etcdserverpb::RangeRequest;
 use bytes::Bytes;
 
 /// The key of the number below which all configurations have been deleted or found to be needed.

@@ -162,10 +162,12 @@ impl Stage for RateLimit {
         if !partitions.contains_key(&partition) {
             partitions.retain(|_, rate| rate.refilled_at > now);
         }
-        let rate = partitions.entry(partition).or_insert_with(|| PartitionRate {
-            rates: Rates::default(),
-            refilled_at: now,
-        });
+        let rate = partitions
+            .entry(partition)
+            .or_insert_with(|| PartitionRate {
+                rates: Rates::default(),
+                refilled_at: now,
+            });
 
         let bytes = batch.bytes() as u64;
         let result = if rate.rates.admit(&limits, bytes) {

@@ -12,6 +12,7 @@ kvtool shard split m
 kvtool shard balance
 
 block "Operating a sharded service" '"key":"greeting"' zebra
+block "Monitor the service" "configuration"
 block "Save a snapshot" "2 keys in 2 partitions"
 terminal "Back up continuously"
 eventually kvtool backup list archive --all-groups
