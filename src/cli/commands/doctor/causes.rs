@@ -34,7 +34,8 @@ const ASK_FOUNDATIONDB: Remedy<'_> = (
 );
 const FREE_FOUNDATIONDB: Remedy<'_> = (
     "Give FoundationDB more disk space or storage memory. Or save a snapshot, delete the keys that you \
-     do not need, and discard the history. Puts resume by themselves.",
+     do not need, and discard the history. Puts then resume. If they do not on a new cluster, \
+     restart its log process.",
     "kvtool compact --keep-last 1",
 );
 const FIND_READER: Remedy<'_> = (
