@@ -214,3 +214,19 @@ async fn dry_run_estimates_the_share_of_superseded_versions() {
         assert!(text.contains("80.0%"), "{text}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn dry_run_counts_large_values_that_follow_small_ones() {
+    let mut keyspace = Keyspace::new(&Program::subject()).await;
+    for n in 0..40u8 {
+        keyspace.put("small", vec![n]).await;
+    }
+    // Half of the 40 MB are superseded.
+    for n in 0..40u8 {
+        let key = format!("large{}", n % 20);
+        keyspace.put(&key, vec![n; 1_000_000]).await;
+    }
+
+    let report = keyspace.json(&["compact", "--dry-run", "-ojson", "--keep-last=0"]);
+    assert_eq!(report["estimate"]["freed_percent"], 50.0, "{report}");
+}

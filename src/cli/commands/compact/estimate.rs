@@ -30,9 +30,11 @@ use tokio::time::timeout;
 const VERSION_BYTES: usize = 48;
 /// The number of evenly spaced samples of a span of history.
 const SAMPLES: i64 = 16;
-/// The limits of one sample. etcd sends an unsynced watcher 1,000 revisions at a time.
+/// The limit of one sample. etcd sends an unsynced watcher 1,000 revisions at a time.
 const SAMPLE_REVISIONS: i64 = 1000;
-const SAMPLE_BYTES: f64 = 16e6;
+/// The limit of all samples of a span. They share it, so that the only sample of a short history
+/// does not end after a few large values.
+const SPAN_BYTES: f64 = 256e6;
 /// The largest database of etcd that is sampled. A larger one is measured from a snapshot.
 const SAMPLED_BYTES_MAX: u64 = 4 << 20;
 /// How long the samples of one span may take. They run concurrently.
@@ -174,9 +176,13 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
     let (first, last) = revisions.into_inner();
     let span_revisions = ((last - first) / SAMPLES + 1).max(SAMPLE_REVISIONS);
     let starts = (first..=last).step_by(span_revisions as usize);
+    let bytes_max = SPAN_BYTES / starts.clone().count().max(1) as f64;
 
     // The samples run concurrently, because etcd then reads its history once for all of them.
-    let samples = starts.map(|start| sample(client, start, span_revisions.min(last - start + 1)));
+    let samples = starts.map(|start| {
+        let length = span_revisions.min(last - start + 1);
+        sample(client, start, length, bytes_max)
+    });
     let all = timeout(SAMPLE_TIMEOUT, try_join_all(samples));
     let sampled = progress::waiting("sampling the history".to_owned(), client, all).await;
     Ok(sampled
@@ -187,14 +193,14 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
 
 /// Estimates the size of the `length` revisions that begin at `start`, from the first of them. If
 /// 1,000 of 50,000 revisions are read and take 2 MB, the estimate is 100 MB.
-async fn sample(client: &Client, start: i64, length: i64) -> Result<f64> {
+async fn sample(client: &Client, start: i64, length: i64, bytes_max: f64) -> Result<f64> {
     let end = start + length.min(SAMPLE_REVISIONS);
     let mut watch = RangeWatch::open(client, KeyRange::prefix(b""), start, false).await?;
 
     // The first revision that has not been seen.
     let mut next = start;
     let mut bytes = 0.0;
-    while next < end && bytes < SAMPLE_BYTES {
+    while next < end && bytes < bytes_max {
         match watch.next().await? {
             Step::StartsAt(_) => bail!("the history was compacted while it was read"),
             Step::Reached(_) => {}
