@@ -1,6 +1,7 @@
 //! Asks a server for the state of its FoundationDB cluster.
 
-use super::Transport;
+use super::metrics::Metrics;
+use super::{Client, Transport};
 use crate::error::Error;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{FoundationDbStatus, GetFoundationDbRequest};
@@ -28,6 +29,12 @@ pub(crate) enum State {
     Throttling(Option<String>),
 }
 
+/// Returns whether the server has confirmed that it keeps its data in FoundationDB.
+pub(crate) async fn is_store_of(client: &Client) -> bool {
+    let state = State::ask(client.transport.clone()).await;
+    state.is_some_and(|state| state != State::Hidden)
+}
+
 impl State {
     /// Returns `None` if the server has another store, or does not respond.
     pub(crate) async fn ask(transport: Transport) -> Option<Self> {
@@ -42,6 +49,27 @@ impl State {
                 is_denied.then_some(Self::Hidden)
             }
         }
+    }
+
+    /// Returns the state that the alerts see, or `None` if the server has another store.
+    pub(crate) fn from_metrics(page: &Metrics) -> Option<Self> {
+        let is_set = |name| page.sum(name).is_some_and(|value| value > 0.0);
+        let is_throttling = is_set("kvtool_fdb_throttling");
+        Some(Self::from_status(FoundationDbStatus {
+            is_available: page.sum("kvtool_fdb_available")? > 0.0,
+            rejects_puts: is_set("kvtool_disks_full"),
+            free_bytes: page.sum("kvtool_fdb_free_bytes").map(|free| free as u64),
+            limited_by: is_throttling.then(|| "throttling".to_owned()),
+            ..FoundationDbStatus::default()
+        }))
+    }
+
+    /// Replaces a hidden state with that of the server's metrics, which need no role.
+    pub(crate) fn or_from_metrics(self, page: Option<&Metrics>) -> Self {
+        if self != Self::Hidden {
+            return self;
+        }
+        page.and_then(Self::from_metrics).unwrap_or(self)
     }
 
     fn from_status(status: FoundationDbStatus) -> Self {
@@ -75,7 +103,10 @@ impl State {
     /// Says what is wrong, and what to do about it.
     pub(crate) fn problem(&self, is_leaderless: bool) -> Option<String> {
         let text = match self {
-            Self::Unavailable => "FoundationDB is unavailable: start or reconnect its processes",
+            Self::Unavailable => {
+                "FoundationDB is unavailable: start its processes, or check the network between \
+                 them and this server"
+            }
             Self::LittleSpace(free_bytes) => &format!(
                 "FoundationDB has only {} MiB of space left",
                 free_bytes >> 20
@@ -85,8 +116,8 @@ impl State {
                 &format!("FoundationDB limits transactions because of {reason}")
             }
             Self::Throttling(None) => {
-                "FoundationDB holds transactions back, and has not reported why: check the free \
-                 space and the load of its disks"
+                "FoundationDB holds transactions back: check the free space and the load of its \
+                 disks"
             }
             Self::Hidden if is_leaderless => {
                 "no leader has been elected through FoundationDB: check its health"
@@ -119,6 +150,23 @@ mod tests {
                 ..FoundationDbStatus::default()
             };
             assert_eq!(State::from_status(status), expected);
+        }
+    }
+
+    #[test]
+    fn metrics_show_what_the_server_hides_from_a_user() {
+        for (page, expected) in [
+            ("kvtool_fdb_available 0\n", State::Unavailable),
+            ("kvtool_fdb_available 1\n", State::Healthy),
+            ("kvtool_fdb_available 1\nkvtool_disks_full 1\n", State::Full),
+            (
+                "kvtool_fdb_available 1\nkvtool_fdb_free_bytes 9\n",
+                State::LittleSpace(9),
+            ),
+            ("kvtool_disks_full 1\n", State::Hidden),
+        ] {
+            let page = Metrics::parse(page);
+            assert_eq!(State::Hidden.or_from_metrics(Some(&page)), expected);
         }
     }
 

@@ -2,8 +2,9 @@
 
 use super::member::Common;
 use super::refusal;
+use crate::client::foundationdb::State;
 use crate::client::{Client, Dialer};
-use crate::output::Format;
+use crate::output::{Format, progress};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, Member, MemberListRequest};
 use crate::upstream::tenants::warn_of_own_only;
@@ -51,6 +52,7 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
     let client = dialer.connect().await?;
     let alarms = list(&client).await?;
     warn_of_own_only(&dialer, &client).await;
+    warn_of_full_foundationdb(&client).await;
 
     if let Action::Disarm { force, .. } = args.action {
         let members = members(&client).await?;
@@ -77,6 +79,17 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
         list.push(json!({"memberID": id, "alarm": alarm.alarm}));
     }
     common.output.print(&json!({"alarms": list}), |_| text)
+}
+
+/// A full FoundationDB makes puts fail with the error of the NOSPACE alarm, but raises no alarm. So
+/// etcd's remedies for that error would succeed and change nothing.
+pub(super) async fn warn_of_full_foundationdb(client: &Client) {
+    if State::ask(client.transport.clone()).await == Some(State::Full) {
+        progress::warn(
+            "FoundationDB is out of space, and neither `alarm disarm` nor `defrag` frees any: see \
+             `kvtool doctor <connection flags>`",
+        );
+    }
 }
 
 /// Returns whether `kvtool promote` may have raised the alarm, to keep a replaced cluster from

@@ -254,7 +254,10 @@ impl Instance {
     /// voter or the transfer times out.
     pub async fn move_leader(&self, to: u64) -> Result<()> {
         self.check_operator().await?;
-        let raft = self.raft()?;
+        let raft = self.inner.store.member().ok_or(Error::Unsupported(
+            "a transfer of leadership requires a Raft cluster; on FoundationDB, stop the leader, \
+             and another server takes over",
+        ))?;
         if !self.inner.leadership.borrow().leads() {
             return Err(Error::NotLeader);
         }

@@ -5,7 +5,7 @@ use crate::cli::commands::alarm;
 use crate::client::errors::status_message;
 use crate::client::kine::HEALTH_KEY;
 use crate::client::survey::{self, Reached, Survey};
-use crate::client::{Client, Dialer, header, is_compacted, split};
+use crate::client::{Client, Dialer, foundationdb, header, is_compacted, split};
 use crate::error::retry::is_transient;
 use crate::mvcc::check::{Findings, Kind, quoted};
 use crate::pb::etcdserverpb::{HashKvRequest, HashKvResponse, LeaseLeasesRequest, RangeRequest};
@@ -92,6 +92,24 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
     voters
 }
 
+/// Turns the unreachable servers on FoundationDB into notes. One that was killed stays listed for a
+/// while, and has no data that the others lack.
+fn skip_unreachable(survey: &mut Survey, findings: &mut Findings) {
+    // With no server to hash, the check must not pass.
+    if survey.members.iter().all(|member| member.reached.is_err()) {
+        return;
+    }
+
+    for member in &survey.members {
+        if let Err(cause) = &member.reached {
+            let id = member.id.member;
+            let note = format!("member {id:x} has no data of its own, and was skipped: {cause}");
+            findings.notes.push(note);
+        }
+    }
+    survey.members.retain(|member| member.reached.is_ok());
+}
+
 /// Reports the members that cannot serve the latest revision, or that disagree about it.
 ///
 /// The hashes are compared at a revision that all members have. They therefore match although one
@@ -142,7 +160,13 @@ pub(super) async fn compare_members(
     let client = server.dialer.connect().await?;
     findings.add_alarms(&alarm::list(&client).await?);
 
-    let survey = Survey::take(&server.dialer, survey::list(&client).await?, Duration::MAX).await;
+    let list = survey::list(&client).await?;
+    let mut survey = Survey::take(&server.dialer, list, Duration::MAX).await;
+    let has_unreachable = survey.members.iter().any(|member| member.reached.is_err());
+    if has_unreachable && foundationdb::is_store_of(&client).await {
+        skip_unreachable(&mut survey, findings);
+    }
+
     let members = voters(&survey, findings);
     for split in split::find(&survey.servers()).await {
         findings.add(Kind::Member, split.to_string());

@@ -11,7 +11,7 @@ mod replay;
 
 use super::all_tenants::{self, AllTenantsArgs, Reported};
 use crate::client::errors::error_message;
-use crate::client::{ConnectError, ServerKind, kine};
+use crate::client::{ConnectError, ServerKind, foundationdb, kine};
 use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
 use crate::output::encoding::printable;
@@ -194,8 +194,13 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             let (revision, leased) = replay::check(&source, revision, findings).await?;
             cluster::check_leases(server, leased, findings).await?;
             report.revision = Some(revision);
-            let files = "the files on the members' disks: stop a member and use --data-dir";
-            report.not_verified.push(files);
+
+            let stored = if foundationdb::is_store_of(&server.connect().await?).await {
+                "the records in FoundationDB: use --store fdb"
+            } else {
+                "the files on the members' disks: stop a member and use --data-dir"
+            };
+            report.not_verified.push(stored);
             return Ok(());
         }
         Source::Groups(_) => bail!(UsageError::new("check each group by itself")),

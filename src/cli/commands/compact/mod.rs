@@ -18,7 +18,7 @@ use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
 use crate::client::survey::{Reached, Role};
-use crate::client::{Client, Dialer, is_compacted, is_learner};
+use crate::client::{Client, Dialer, foundationdb, is_compacted, is_learner};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
@@ -372,7 +372,8 @@ async fn note_other_members(dialer: &Dialer, client: &Client, defragmented: usiz
     let members = alarm::members(&client).await.unwrap_or_default();
     let voters = members.iter().filter(|member| !member.is_learner).count();
     let remaining = voters.saturating_sub(defragmented);
-    if remaining > 0 {
+    // Servers on FoundationDB share one copy of the data.
+    if remaining > 0 && !foundationdb::is_store_of(&client).await {
         progress::note(format_args!(
             "{remaining} of {voters} members were not defragmented: `kvtool defrag <connection \
              flags>` covers them all"

@@ -35,7 +35,8 @@ JSON and YAML fields:
   members: id, name, outcome (defragmented, planned, little-to-gain, learner, unhealthy or
     not-done), before_bytes, after_bytes (an estimate with --dry-run), seconds
 
-The exit code is 4 if a member is unhealthy or NOSPACE stays.")]
+The exit code is 4 if a member is unhealthy or NOSPACE stays. Servers on FoundationDB need no quorum
+and no defragmentation, so one healthy server is enough to clear the alarm.")]
 pub(crate) struct DefragArgs {
     /// Show the plan, and change nothing
     ///
@@ -93,6 +94,10 @@ impl Row {
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     let dialer = Dialer::new(&args.common.client)?;
     let (mut cluster, mut clients) = survey(&dialer).await?;
+    if let Some(server) = clients.values().next() {
+        alarm::warn_of_full_foundationdb(&server.client).await;
+    }
+
     let next_step = |cluster: &Cluster, done: &[u64]| {
         let step = cluster.next(done, args.min_gain, args.force);
         step.map_err(|obstacle| refusal(&obstacle.to_string()))

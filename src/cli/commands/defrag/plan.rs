@@ -20,6 +20,9 @@ pub(super) struct Member {
     pub(super) is_leader: bool,
     /// Why it is not known to be reachable and up to date.
     pub(super) problem: Option<String>,
+    /// Whether it is an unhealthy server on FoundationDB. It has neither a vote nor data of its own,
+    /// so nothing has to wait for it.
+    pub(super) is_dispensable: bool,
     /// The size of its database, in bytes.
     pub(super) size: u64,
     /// The bytes in use, which is about the size that a defragmentation leaves.
@@ -96,6 +99,7 @@ impl Cluster {
             let name = member.name.clone();
             let is_done = done.contains(&member.id);
             match member.problem.clone() {
+                Some(_) if member.is_dispensable => {}
                 Some(problem) if is_done => return Err(Obstacle::NotRecovered(name, problem)),
                 Some(problem) if !is_forced => return Err(Obstacle::Unhealthy(name, problem)),
                 Some(_) => {}
@@ -164,7 +168,8 @@ impl Cluster {
             ));
         }
 
-        let full = self.members.iter().find(|member| !member.has_space())?;
+        let may_be_full = |member: &&Member| !member.is_dispensable && !member.has_space();
+        let full = self.members.iter().find(may_be_full)?;
         let name = &full.name;
         let size = bytes(full.size);
         Some(match full.quota.map(bytes) {

@@ -5,7 +5,7 @@ use crate::cli::commands::{alarm, refusal};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::survey::{self, Reached, Role, Survey};
-use crate::client::{Client, Dialer, header, is_denied};
+use crate::client::{Client, Dialer, foundationdb, header, is_denied};
 use crate::error::Error;
 use crate::error::retry::is_transient;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
@@ -63,6 +63,9 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     let surveyed = Survey::take(dialer, list, Duration::MAX).await.members;
     let probes = join_all(surveyed.iter().map(|member| probe(dialer, member))).await;
 
+    let may_skip_unhealthy =
+        probes.iter().any(Result::is_err) && foundationdb::is_store_of(&client).await;
+
     let mut members = Vec::new();
     let mut clients = HashMap::new();
     for (surveyed, probed) in surveyed.into_iter().zip(probes) {
@@ -72,6 +75,7 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
         }
         let mut member = probed.unwrap_or_else(|error| Member {
             problem: Some(error_message(&error)),
+            is_dispensable: may_skip_unhealthy,
             ..Member::default()
         });
         member.id = entry.id;

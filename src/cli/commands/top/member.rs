@@ -124,18 +124,18 @@ impl<'a> Poller<'a> {
     pub async fn poll(&mut self) -> Poll {
         let mut poll = self.poll_server().await;
 
-        let is_throttled = self
-            .previous_metrics
-            .as_ref()
-            .is_some_and(|(page, _)| page.sum("kvtool_fdb_throttling") == Some(1.0));
-        // FoundationDB may be the reason for a failed read or for throttling. A server that has no
-        // report on it, such as etcd, is asked only once until it is healthy again.
-        if poll.member.read_ms.is_some() && !is_throttled {
+        let page = self.previous_metrics.as_ref().map(|(page, _)| page);
+        let measured = page.and_then(State::from_metrics);
+        let has_store_problem = measured.is_some_and(|state| state != State::Healthy);
+        // FoundationDB may also be the reason for a failed read. A server that has no report on it,
+        // such as etcd, is asked only once until it is healthy again.
+        if poll.member.read_ms.is_some() && !has_store_problem {
             self.lacks_foundationdb = false;
         } else if !self.lacks_foundationdb
             && let Some(client) = &self.target.client
         {
             let state = State::ask(client.transport.clone()).await;
+            let state = state.map(|state| state.or_from_metrics(page));
             self.lacks_foundationdb = state.is_none();
             if let Some(problem) = state.and_then(|state| state.problem(false)) {
                 poll.problems
