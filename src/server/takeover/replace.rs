@@ -146,9 +146,10 @@ pub(super) fn retired_path(data_dir: &Path) -> PathBuf {
 /// Each restore would otherwise leave a database and a WAL of 64 MB behind. No etcd has run on
 /// them, so they hold nothing but the operator's snapshot.
 pub(super) fn remove_earlier_restores(data_dir: &Path) {
-    for entry in fs::read_dir(data_dir).into_iter().flatten().flatten() {
-        let path = entry.path();
-        if !entry.file_name().to_str().is_some_and(is_retired) || !restored::is_unused(&path) {
+    // A takeover uses the first name that is free. So a number after a gap, such as a date, is that
+    // of an operator's own copy.
+    for path in numbered_paths(data_dir, RETIRED).take_while(|path| is_taken(path)) {
+        if !restored::is_unused(&path) {
             continue;
         }
 
@@ -162,23 +163,22 @@ pub(super) fn remove_earlier_restores(data_dir: &Path) {
     }
 }
 
-/// Returns whether [`retired_path`] can have this name. An operator's own copies have others.
-fn is_retired(name: &str) -> bool {
-    let is_numbered = name
-        .rsplit_once('.')
-        .is_some_and(|(stem, number)| stem == RETIRED && number.parse::<u32>().is_ok());
-    name == RETIRED || is_numbered
+/// Returns the paths of `name`, `name.2`, `name.3` and so on in `directory`, without an end.
+fn numbered_paths(directory: &Path, name: &str) -> impl Iterator<Item = PathBuf> {
+    (1_u64..).map(move |number| match number {
+        1 => directory.join(name),
+        _ => directory.join(format!("{name}.{number}")),
+    })
+}
+
+fn is_taken(path: &Path) -> bool {
+    path.symlink_metadata().is_ok()
 }
 
 /// Returns `name` in `directory`, with a number appended if that exists.
 fn unused_path(directory: &Path, name: &str) -> PathBuf {
-    let mut path = directory.join(name);
-    let mut number = 1;
-    while path.symlink_metadata().is_ok() {
-        number += 1;
-        path = directory.join(format!("{name}.{number}"));
-    }
-    path
+    let unused = numbered_paths(directory, name).find(|path| !is_taken(path));
+    unused.unwrap_or_default()
 }
 
 /// Moves etcd's files in `data_dir` aside, and leaves a placeholder. The subdirectory `kvtool` must

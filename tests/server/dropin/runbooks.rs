@@ -201,6 +201,12 @@ async fn restored_member_directory_replaces_the_keyspace_every_time() {
         // Only the latest restore stays in etcd's form.
         assert!(site.path("m0/member.before-kvtool").is_dir());
         assert!(!site.path("m0/member.before-kvtool.2").exists());
+        // An operator's own copy stays, although its name ends in a number too.
+        if replaced.contains(".2/") {
+            assert!(site.path("m0/member.before-kvtool.20270105").is_dir());
+        } else {
+            site.shell("cp -a m0/member.before-kvtool m0/member.before-kvtool.20270105");
+        }
         // Jobs that work on etcd's files fail, instead of using outdated data.
         for job in [
             &["snapshot", "status", "m0/member/snap/db"],
