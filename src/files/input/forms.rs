@@ -104,7 +104,8 @@ pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
 /// Returns whether the first bytes are text in UTF-8, or in UTF-16 with a byte-order mark or an
 /// ASCII character at its start.
 pub(crate) fn is_text(head: &[u8]) -> bool {
-    let is_printable = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
+    // DEL counts too, because it is the one control character of ASCII that JSON does not escape.
+    let is_printable = |byte: &u8| *byte >= b' ' || byte.is_ascii_whitespace();
     match text::encoding(head) {
         // This looks like UTF-16 without a byte-order mark, as much binary data does too. It counts
         // as text if 8 of the first 16 bytes are printable, as they are for eight ASCII characters.

@@ -44,9 +44,16 @@ impl Sign {
         // Text that is valid base64 by chance rarely decodes to other text.
         let decoded_key = str::from_utf8(&decoded.kv.key);
         let decodes_to_text = decoded_key.is_ok_and(|key| !key.contains(char::is_control));
-        let first_names = object.names().take(2);
-        if decodes_to_text && first_names.eq(["key", "create_revision"]) {
+        let is_in_etcdctl_order = object.names().take(2).eq(["key", "create_revision"]);
+        if decodes_to_text && is_in_etcdctl_order {
             return Self::Base64;
+        }
+
+        // Most keys begin with a slash, and many of those are valid base64, such as `/app/foo`. But
+        // the base64 of a key begins with a slash only if that key has a byte that no text has.
+        let begins_with_slash = matches!(decoded.kv.key.first(), Some(0xfc..));
+        if begins_with_slash && !is_in_etcdctl_order {
+            return Self::Text;
         }
 
         let is_padded = decoded.kv.key.len() % 3 > 0;

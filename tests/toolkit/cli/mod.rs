@@ -21,6 +21,7 @@ mod kine;
 mod kubernetes;
 mod load;
 mod load_formats;
+mod lookalikes;
 mod namespaces;
 mod pages;
 mod process;

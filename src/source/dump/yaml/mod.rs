@@ -29,6 +29,8 @@ pub(super) struct Translator<R> {
     /// The number of lines that were read.
     lines: u64,
     has_ended: bool,
+    /// Whether any line had more than a comment.
+    has_content: bool,
     /// The JSON that the reader has not taken yet.
     json: VecDeque<u8>,
     /// The line on which the JSON so far ends.
@@ -68,6 +70,7 @@ impl<R: BufRead> Translator<R> {
             input,
             lines: 0,
             has_ended: false,
+            has_content: false,
             json: VecDeque::new(),
             json_line: 1,
             document: Document::default(),
@@ -81,6 +84,8 @@ impl<R: BufRead> Translator<R> {
         match limited.read_line(&mut line) {
             Err(error) => return Err(at_line(self.lines + 1, error)),
             Ok(RECORD_BYTES_MAX) => return Err(too_long(self.lines + 1)),
+            // `dump --decode` writes only comments for the values that it cannot decode.
+            Ok(0) if !self.has_content => return Err(at_line(1, NOT_A_DUMP)),
             Ok(0) => {
                 self.has_ended = true;
                 return self.end_document();
@@ -101,6 +106,7 @@ impl<R: BufRead> Translator<R> {
         let content = line.trim_start_matches(' ');
         let indent = line.len() - content.len();
         if let Some(kind) = self.kind_of_new_piece(content, indent) {
+            self.has_content = true;
             if self.document.piece.is_none() {
                 self.document.indent = indent;
             }
