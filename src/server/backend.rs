@@ -5,7 +5,7 @@ use super::fdb_wait::Witness;
 use super::listeners::advertised;
 use super::manager::{Manager, check_sole_voter};
 use super::settings::{ClusterConfig, Settings};
-use super::storage::open_store;
+use super::storage::{check_restore_finished, open_store};
 use super::systemd::extend_start;
 use super::takeover::restore_id;
 use super::{copied_backup, member};
@@ -151,6 +151,12 @@ impl Opener<'_> {
         let name = &self.settings.options.name;
         let blocks = self.settings.blocks;
         let directory = self.settings.home.directory();
+
+        if let Some(path) = directory
+            && !Raft::is_member(path)
+        {
+            check_restore_finished(path, &self.settings.instance).await?;
+        }
 
         if let Some(manager) = self.manager {
             if let Some(path) = directory {

@@ -2,12 +2,14 @@
 
 use super::settings::Backend;
 use crate::error::Error;
-use crate::store::Store;
+use crate::mvcc::keyspace::{Layout, identity};
 use crate::store::disk_cache::{self, DiskCache};
 use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
+use crate::store::{Consistency, Store, StoreError};
 use anyhow::{Context, Result};
+use std::path::Path;
 use std::sync::Arc;
 
 /// Opens the store. A disk store is opened on a blocking thread, because recovery can be slow.
@@ -31,6 +33,38 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
         .await
         .context("the task opening the data directory failed")??;
     Ok(Store::Local(local))
+}
+
+/// Fails if the store in `path`, which is no Raft member yet, has only a part of `instance`.
+///
+/// The server would refuse that instance later too. But the directory would be a member by then,
+/// and no restore writes to a member, so the interrupted one could not be run again.
+pub(super) async fn check_restore_finished(path: &Path, instance: &str) -> Result<()> {
+    let directory = path.to_owned();
+    let opened = crate::runtime::task::spawn_blocking(move || Local::open_read_only(&directory));
+    // Usually there is no store yet. Any other cause is reported when the member opens the store.
+    let Ok(local) = opened.await? else {
+        return Ok(());
+    };
+
+    let found = is_unfinished(&Store::Local(local), instance).await;
+    if matches!(found, Ok(true)) {
+        let message = format!(
+            "a restore or migration of the instance {instance} into {} was interrupted: run that \
+             command again",
+            path.display()
+        );
+        return Err(Error::Store(StoreError::Unreadable(message.into())).into());
+    }
+    Ok(())
+}
+
+async fn is_unfinished(store: &Store, instance: &str) -> crate::error::Result<bool> {
+    let Some(prefix) = store.find_instance(instance).await? else {
+        return Ok(false);
+    };
+    let view = store.view(Consistency::Linearizable).await?;
+    identity::is_unfinished(&view, &Layout::new(prefix)).await
 }
 
 /// Opens the cache of `--cache-dir`.

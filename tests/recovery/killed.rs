@@ -191,17 +191,8 @@ async fn instance_in_an_existing_store_is_refused_from_the_download_on() {
     source.fail(&format!("{as_reader} --dry-run"), "needs the root role");
     source.fail(as_reader, "nothing was copied");
 
-    // The server would make the original a cluster member, which no migration writes to.
-    let (is_copied, output) = run(
-        "cp",
-        &[
-            "-a",
-            text(&source.path("copy")),
-            text(&source.path("tried")),
-        ],
-    );
-    assert!(is_copied, "{output}");
-    assert_server_refuses(&source.path("tried"), "was interrupted");
+    // The server must not make the directory a cluster member, which no migration writes to.
+    assert_server_refuses(&source.path("copy"), "was interrupted");
 
     source.succeed("migrate --data-dir copy --user root:secret");
     assert!(has_key("--data-dir", &source.path("copy")));
