@@ -1,7 +1,8 @@
 //! Writes a file so that its name never stands for a part of it.
 
+use super::permissions::create_private;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
@@ -47,7 +48,6 @@ impl PartialFile {
     }
 
     /// Like [`replace`](Self::replace), but fails if another file has the name.
-    #[cfg(any(feature = "backup", test))]
     pub(crate) fn finish_new(self) -> io::Result<u64> {
         self.file.as_file().sync_all()?;
         let file = match self.file.persist_noclobber(&self.path) {
@@ -59,6 +59,31 @@ impl PartialFile {
         };
         sync_name(&self.path)?;
         Ok(file.metadata()?.len())
+    }
+}
+
+/// Writes a private file, which replaces an existing one only when it is complete.
+///
+/// What cannot be replaced is written in place: a device, a link such as `/dev/stdout`, a file that
+/// is mounted into a container, and one in a directory that this user may not change.
+pub(crate) fn write_private(path: &Path, contents: &[u8]) -> io::Result<()> {
+    const IRREPLACEABLE: [ErrorKind; 3] = [
+        ErrorKind::PermissionDenied,
+        ErrorKind::ReadOnlyFilesystem,
+        ErrorKind::ResourceBusy,
+    ];
+    let write_in_place = || create_private(path)?.write_all(contents);
+    if path.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+        return write_in_place();
+    }
+
+    let replaced = PartialFile::create(path).and_then(|partial| {
+        partial.open()?.write_all(contents)?;
+        partial.replace()
+    });
+    match replaced {
+        Err(error) if IRREPLACEABLE.contains(&error.kind()) => write_in_place(),
+        replaced => replaced.map(drop),
     }
 }
 

@@ -5,7 +5,7 @@
 use crate::recovery::snapshots::{run, text};
 use crate::support::client::Client;
 use crate::support::keyspace::put;
-use crate::support::kill::at_each_stage;
+use crate::support::kill::{at_each_stage, at_each_stage_of_any_thread};
 use crate::support::mount::Mount;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::{self, KVTOOL};
@@ -134,6 +134,29 @@ async fn migration() {
 async fn saving_of_a_snapshot() {
     let source = Source::start().await;
     source.kill_while_writing_file("snapshot save out/saved.db.gz", "saved.db.gz");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn writing_of_a_page() {
+    const EARLIER: &str = "an earlier page";
+    let source = Source::start().await;
+    let directory = source.path("out");
+    let file = directory.join("page.html");
+    fs::create_dir(&directory).unwrap();
+    fs::write(&file, EARLIER).unwrap();
+
+    let line = "inspect-keyspace --html out/page.html";
+    at_each_stage_of_any_thread(line, &source.command(line), || {
+        if fs::read_to_string(&file).unwrap() == EARLIER {
+            source.succeed(line);
+        }
+        assert!(fs::read_to_string(&file).unwrap().ends_with("</html>\n"));
+        assert_eq!(directory.read_dir().unwrap().count(), 1);
+        fs::write(&file, EARLIER).unwrap();
+    });
+
+    let piped = source.command("inspect-keyspace --html /dev/stdout").output();
+    assert!(String::from_utf8_lossy(&piped.unwrap().stdout).contains("</html>"));
 }
 
 #[cfg(feature = "backup")]

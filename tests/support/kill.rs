@@ -33,9 +33,32 @@ const SERIES: [Series; 3] = [
     },
 ];
 
+/// A command that writes no store has so few renames and syncs that all of them can be tried.
+const SERIES_OF_ALL_THREADS: [Series; 2] = [
+    Series {
+        calls: "/^rename",
+        has_all_threads: true,
+        next: |number| number + 1,
+    },
+    Series {
+        calls: "fsync",
+        has_all_threads: true,
+        next: |number| number + 1,
+    },
+];
+
 /// Runs `command` again and again, and kills it at another stage each time. `check` is called after
 /// each run, including those that reach their end, and must remove what the command has written.
-pub fn at_each_stage(test: &str, command: &Command, mut check: impl FnMut()) {
+pub fn at_each_stage(test: &str, command: &Command, check: impl FnMut()) {
+    run_series(test, command, &SERIES, check);
+}
+
+/// Like [`at_each_stage`], for a command that writes a few plain files on any of its threads.
+pub fn at_each_stage_of_any_thread(test: &str, command: &Command, check: impl FnMut()) {
+    run_series(test, command, &SERIES_OF_ALL_THREADS, check);
+}
+
+fn run_series(test: &str, command: &Command, all_series: &[Series], mut check: impl FnMut()) {
     let probe = Command::new("strace")
         .args(["-qq", "-o", "/dev/null", "true"])
         .status();
@@ -44,7 +67,7 @@ pub fn at_each_stage(test: &str, command: &Command, mut check: impl FnMut()) {
     }
 
     let mut kills = 0;
-    for series in &SERIES {
+    for series in all_series {
         let mut number = 1;
         while is_killed(command, series, number) {
             println!("killed at call {number} of {}", series.calls);
