@@ -155,7 +155,9 @@ async fn writing_of_a_page() {
         fs::write(&file, EARLIER).unwrap();
     });
 
-    let piped = source.command("inspect-keyspace --html /dev/stdout").output();
+    let piped = source
+        .command("inspect-keyspace --html /dev/stdout")
+        .output();
     assert!(String::from_utf8_lossy(&piped.unwrap().stdout).contains("</html>"));
 }
 

@@ -3,6 +3,7 @@
 use super::Plane;
 use super::nodes::{registered, scan};
 use crate::support;
+use crate::support::kill::at_each_stage_of_any_thread;
 use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::eventually;
 use kvtool::client::sharded::{ShardClient, default_args};
@@ -307,4 +308,48 @@ async fn snapshot_restores_keys_and_partitions_and_spares_another_service() {
     report(&service.run(&restore));
     assert_eq!(service.contents().await, fruit());
     assert!(service.plane.changed(&["list"])["restores"].is_null());
+}
+
+/// Kills `save`, which writes to the directory `out`. Its result must be one that `restore` refuses
+/// or that is complete, and a second run must leave exactly the entries `expected`.
+async fn kill_while_saving(save: &str, restore: &str, expected: &[&str]) {
+    let service = Service::start(&["a"]).await;
+    service.plane.done(&["put", "apple", "saved"]);
+    let files = tempfile::tempdir().unwrap();
+    let directory = files.path().join("out");
+    fs::create_dir(&directory).unwrap();
+    let command = |line: &str| {
+        let mut command = support::kvtool();
+        command.args(line.split(' ')).current_dir(&files);
+        command.args(["--endpoints", &service.plane.0, "-o", "json"]);
+        command
+    };
+
+    at_each_stage_of_any_thread(save, &command(save), || {
+        let mut restored = command(restore).output().unwrap();
+        if !restored.status.success() {
+            report(&command(save).output().unwrap());
+            restored = command(restore).output().unwrap();
+        }
+        assert_eq!(report(&restored)["keys"], 1);
+
+        let entries = directory.read_dir().unwrap();
+        let mut names = Vec::from_iter(entries.map(|entry| entry.unwrap().file_name()));
+        names.sort();
+        assert_eq!(names, expected);
+        fs::remove_dir_all(&directory).unwrap();
+        fs::create_dir(&directory).unwrap();
+    });
+}
+
+#[tokio::test]
+async fn killed_snapshot_of_a_partition_can_be_run_again() {
+    kill_while_saving("shard snapshot 1 out/a", "shard restore out/a", &["a"]).await;
+}
+
+#[tokio::test]
+async fn killed_snapshot_of_all_groups_can_be_run_again() {
+    let save = "snapshot save out --all-groups";
+    let restore = "shard restore out --all-groups";
+    kill_while_saving(save, restore, &["configuration.json", "partitions"]).await;
 }

@@ -6,6 +6,7 @@
 use super::file::{Header, Reader, Writer};
 use super::file_error;
 use crate::error;
+use crate::files::output::sync_name;
 use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::pb::mvccpb::KeyValue;
@@ -13,14 +14,15 @@ use crate::shard::config::Configuration;
 use crate::shard::layout::{data_range, fence_range, user_key};
 use crate::shard::{Error, Result};
 use serde::{Deserialize, Serialize};
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, ErrorKind, Read, Write};
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use tempfile::{NamedTempFile, TempDir};
 use tonic::Code;
 
 const MANIFEST: &str = "configuration.json";
+/// The name of the manifest until the snapshot is complete.
+const PARTIAL_MANIFEST: &str = "configuration.json.partial";
 const PARTITIONS: &str = "partitions";
 const FORMAT: u32 = 1;
 /// The limit on the manifest, far above the size of a configuration that a master can store.
@@ -91,11 +93,78 @@ fn header_of(configuration: &Configuration, id: u64) -> Result<Header> {
     })
 }
 
+/// A directory whose manifest still has its temporary name. By that name, the next run recognizes
+/// what a killed one has left, and starts over.
+struct PartialDirectory {
+    path: PathBuf,
+    /// The manifest, whose lock keeps other runs out.
+    manifest: File,
+}
+
+impl PartialDirectory {
+    /// Returns `None` if `path` has other files, or another process is writing to it.
+    fn begin(path: &Path) -> io::Result<Option<Self>> {
+        let partial = path.join(PARTIAL_MANIFEST);
+        let is_empty = path
+            .read_dir()
+            .is_ok_and(|mut entries| entries.next().is_none());
+        if path.exists() && !is_empty && !partial.is_file() {
+            return Ok(None);
+        }
+
+        let mut builder = DirBuilder::new();
+        builder.recursive(true).mode(0o700).create(path)?;
+        let mut options = File::options();
+        let manifest = options
+            .create(true)
+            .append(true)
+            .mode(0o600)
+            .open(partial)?;
+        // Another run may also have finished since the first check.
+        let is_in_use = matches!(manifest.try_lock(), Err(TryLockError::WouldBlock));
+        if is_in_use || path.join(MANIFEST).exists() {
+            return Ok(None);
+        }
+
+        let partitions = path.join(PARTITIONS);
+        if partitions.exists() {
+            fs::remove_dir_all(&partitions)?;
+        }
+        builder.create(partitions)?;
+        Ok(Some(Self {
+            path: path.to_owned(),
+            manifest,
+        }))
+    }
+
+    /// Writes the manifest, and so makes the directory available to readers.
+    fn finish(&self, text: &str) -> io::Result<()> {
+        let mut file = &self.manifest;
+        file.set_len(0)?;
+        writeln!(file, "{text}")?;
+        file.sync_all()?;
+
+        let manifest = self.path.join(MANIFEST);
+        fs::rename(self.path.join(PARTIAL_MANIFEST), &manifest)?;
+        sync_name(&manifest)?;
+        sync_name(&self.path)
+    }
+}
+
+impl Drop for PartialDirectory {
+    fn drop(&mut self) {
+        // The error that has ended the snapshot is more useful than one of the removal.
+        let partial = self.path.join(PARTIAL_MANIFEST);
+        let is_unfinished = !self.path.join(MANIFEST).exists() && partial.exists();
+        if is_unfinished && fs::remove_dir_all(self.path.join(PARTITIONS)).is_ok() {
+            let _ = fs::remove_file(partial);
+        }
+    }
+}
+
 /// Writes the snapshot of a service. If it is dropped unfinished, the directory is left empty.
 pub(crate) struct DirectoryWriter {
-    path: PathBuf,
-    /// Holds the files of the partitions until all are complete.
-    partial: TempDir,
+    partial: PartialDirectory,
     configuration: Configuration,
     contents: Contents,
 }
@@ -122,23 +191,22 @@ impl DirectoryWriter {
     /// Starts a snapshot in a new or empty directory, so that two snapshots never get mixed.
     pub(crate) fn create(path: &Path, configuration: Configuration) -> Result<Self> {
         let contents = Contents::new(path);
-        let is_empty = path
-            .read_dir()
-            .is_ok_and(|mut entries| entries.next().is_none());
-        if path == Path::new("-") || (path.exists() && !is_empty) {
+        let begun = if path == Path::new("-") {
+            None
+        } else {
+            PartialDirectory::begin(path).map_err(|error| file_error(&contents.directory, error))?
+        };
+        let Some(partial) = begun else {
             let problem = "it is not a new or empty directory: choose another one";
             return Err(Error::rejected(
                 contents.directory,
                 Code::InvalidArgument,
                 problem,
             ));
-        }
+        };
 
-        let created = DirBuilder::new().recursive(true).mode(0o700).create(path);
-        let partial = created.and_then(|()| TempDir::new_in(path));
         Ok(Self {
-            path: path.to_owned(),
-            partial: partial.map_err(|error| file_error(&contents.directory, error))?,
+            partial,
             configuration,
             contents,
         })
@@ -157,7 +225,7 @@ impl DirectoryWriter {
             ..header_of(&self.configuration, partition)?
         };
         let name = self.contents.directory.clone();
-        let path = self.partial.path().join(file_name(partition));
+        let path = partition_path(&self.partial.path, partition);
         Ok(PartitionWriter {
             writer: Writer::create(&path, &header).map_err(|error| file_error(&name, error))?,
             header,
@@ -234,13 +302,8 @@ impl DirectoryWriter {
             format: FORMAT,
             configuration: &self.configuration,
         };
-        let mut file = NamedTempFile::new_in(&self.path)?;
-        writeln!(file, "{}", serde_json::to_string_pretty(&manifest)?)?;
-        file.as_file().sync_all()?;
-
-        fs::rename(self.partial.path(), self.path.join(PARTITIONS))?;
-        file.persist_noclobber(self.path.join(MANIFEST))?;
-        File::open(&self.path)?.sync_all()
+        self.partial
+            .finish(&serde_json::to_string_pretty(&manifest)?)
     }
 }
 

@@ -4,12 +4,12 @@
 //! and a SHA-256 hash of all that. The header, keys and values are *fields*: bytes that follow
 //! their length.
 
+use crate::files::output::PartialFile;
 use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use bytes::Bytes;
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, ErrorKind, Read, Seek, Write};
-use std::path::{Path, PathBuf};
-use tempfile::NamedTempFile;
+use std::path::Path;
 
 /// The start of every file, which is followed by the format number in one byte.
 const MAGIC: &[u8; 15] = b"kvtool-shard-sn";
@@ -40,16 +40,9 @@ pub(crate) struct Header {
 
 /// Writes a file under a temporary name, which is removed unless the file is finished.
 pub(super) struct Writer {
-    file: BufWriter<NamedTempFile>,
-    path: PathBuf,
+    file: BufWriter<File>,
+    partial: PartialFile,
     hash: Context,
-}
-
-fn directory_of(path: &Path) -> &Path {
-    let parent = path
-        .parent()
-        .filter(|parent| !parent.as_os_str().is_empty());
-    parent.unwrap_or(Path::new("."))
 }
 
 impl Writer {
@@ -58,9 +51,10 @@ impl Writer {
             return Err(ErrorKind::AlreadyExists.into());
         }
 
+        let partial = PartialFile::create(path)?;
         let mut writer = Self {
-            file: BufWriter::new(NamedTempFile::new_in(directory_of(path))?),
-            path: path.to_owned(),
+            file: BufWriter::new(partial.open()?),
+            partial,
             hash: Context::new(&SHA256),
         };
         writer.write(MAGIC)?;
@@ -94,11 +88,8 @@ impl Writer {
     /// Makes the file durable and gives it its name. An existing file is never replaced.
     pub(super) fn finish(mut self) -> io::Result<()> {
         self.file.write_all(self.hash.finish().as_ref())?;
-        let file = self.file.into_inner().map_err(|error| error.into_error())?;
-        file.as_file().sync_all()?;
-        file.persist_noclobber(&self.path)
-            .map_err(|error| error.error)?;
-        File::open(directory_of(&self.path))?.sync_all()
+        self.file.flush()?;
+        self.partial.finish_new().map(drop)
     }
 }
 

@@ -14,7 +14,10 @@ async fn record_with_sorted_fields_is_text_if_its_key_is_a_path() {
 
     keyspace.warned(&["load", &file]);
     let dump = keyspace.run(&["dump"]);
-    assert!(dump.contains(r#""key":"/app/foo","value":"true""#), "{dump}");
+    assert!(
+        dump.contains(r#""key":"/app/foo","value":"true""#),
+        "{dump}"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
