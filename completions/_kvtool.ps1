@@ -268,6 +268,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
             [CompletionResult]::new('--check', '--check', [CompletionResultType]::ParameterName, 'Exit with code 3 if an endpoint is unhealthy')
             [CompletionResult]::new('--cluster', '--cluster', [CompletionResultType]::ParameterName, 'Query every member of the cluster')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Query the master at --endpoints and each group of its sharded service')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -456,7 +457,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;dump' {
-            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Dump only keys with this prefix [default: all keys]')
+            [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Dump only keys that begin with TEXT, or with KEY [default: all keys]')
             [CompletionResult]::new('--from', '--from', [CompletionResultType]::ParameterName, 'Start of the range (inclusive)')
             [CompletionResult]::new('--to', '--to', [CompletionResultType]::ParameterName, 'End of the range (exclusive)')
             [CompletionResult]::new('--namespace', '--namespace', [CompletionResultType]::ParameterName, 'Read only this Kubernetes namespace and the objects in it')
@@ -509,6 +510,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--show-managed-fields', '--show-managed-fields', [CompletionResultType]::ParameterName, 'Show the managedFields of Kubernetes objects')
             [CompletionResult]::new('--keys-only', '--keys-only', [CompletionResultType]::ParameterName, 'Omit values')
             [CompletionResult]::new('--skip-hash-check', '--skip-hash-check', [CompletionResultType]::ParameterName, 'Read a snapshot even if it does not match its hash')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Read the whole sharded service whose master is at --endpoints')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
@@ -519,6 +521,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;load' {
+            [CompletionResult]::new('--input-format', '--input-format', [CompletionResultType]::ParameterName, 'What the file contains [default: detected]')
             [CompletionResult]::new('--rewrite-prefix', '--rewrite-prefix', [CompletionResultType]::ParameterName, 'Replace the prefix OLD of keys with NEW')
             [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
             [CompletionResult]::new('--batch-size', '--batch-size', [CompletionResultType]::ParameterName, 'Maximum number of keys per transaction')
@@ -610,6 +613,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--etcd-prefix', '--etcd-prefix', [CompletionResultType]::ParameterName, 'The --etcd-prefix of kube-apiserver')
             [CompletionResult]::new('--rev', '--rev', [CompletionResultType]::ParameterName, 'Revision of a side without @REVISION [default: its latest]')
             [CompletionResult]::new('--revision', '--revision', [CompletionResultType]::ParameterName, 'Revision of a side without @REVISION [default: its latest]')
+            [CompletionResult]::new('--input-format', '--input-format', [CompletionResultType]::ParameterName, 'What a file of keys contains [default: detected]')
             [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
@@ -734,6 +738,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--no-wait', '--no-wait', [CompletionResultType]::ParameterName, 'Do not wait for the old versions to be deleted')
             [CompletionResult]::new('--defrag', '--defrag', [CompletionResultType]::ParameterName, 'Defragment every endpoint afterwards')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Estimate the space freed, without compacting')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Compact the master at --endpoints and each group of its sharded service')
             [CompletionResult]::new('--all-tenants', '--all-tenants', [CompletionResultType]::ParameterName, 'Cover all instances of a server that has tenants')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
@@ -897,6 +902,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
             [CompletionResult]::new('--kubernetes', '--kubernetes', [CompletionResultType]::ParameterName, 'Group by Kubernetes resource and namespace')
             [CompletionResult]::new('--versions', '--versions', [CompletionResultType]::ParameterName, 'Also count and size retained versions and deletions')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Read the whole sharded service whose master is at --endpoints')
             [CompletionResult]::new('--raw', '--raw', [CompletionResultType]::ParameterName, 'Show the size of each subspace of the store')
             [CompletionResult]::new('--all-instances', '--all-instances', [CompletionResultType]::ParameterName, 'Show all instances (the default)')
             [CompletionResult]::new('--count', '--count', [CompletionResultType]::ParameterName, 'Count exactly instead of using FoundationDB''s estimates')
@@ -1436,6 +1442,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Save all keys of the sharded service whose master is at --endpoints')
             [CompletionResult]::new('--all-tenants', '--all-tenants', [CompletionResultType]::ParameterName, 'Cover all instances of a server that has tenants')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
@@ -1545,6 +1552,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Back up the whole sharded service whose master is at --endpoints')
             [CompletionResult]::new('--all-tenants', '--all-tenants', [CompletionResultType]::ParameterName, 'Cover all instances of a server that has tenants')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
@@ -1565,6 +1573,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use the archive of this instance')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'List the base and the segments that the restore needs, and write nothing')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Restore a sharded service, from an archive of `backup run --all-groups`')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
@@ -1577,6 +1586,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use the archive of this instance')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'List each group of a sharded service, and the last complete point')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
@@ -1591,6 +1601,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use the archive of this instance')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--all-tenants', '--all-tenants', [CompletionResultType]::ParameterName, 'Verify the archive of each instance that `backup run --all-tenants` has recorded')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Verify each group of a sharded service, and that it has the last complete point')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
@@ -1607,6 +1618,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use the archive of this instance')
             [CompletionResult]::new('--instance-credentials', '--instance-credentials', [CompletionResultType]::ParameterName, 'Allow asking the cloud''s metadata service for credentials')
             [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Show what would be deleted and merged')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Prune each group of a sharded service')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
             [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
@@ -1763,6 +1775,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('remove-partition', 'remove-partition', [CompletionResultType]::ParameterValue, 'Give a partition''s range and keys to an adjacent partition')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save one partition to a file')
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Replace a key range with the keys of a snapshot')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Rebuild a lost or outdated master from the groups')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Finish an interrupted change, and clean up after moves')
             [CompletionResult]::new('cancel', 'cancel', [CompletionResultType]::ParameterValue, 'Cancel the change in progress, or else the unfinished restores')
             [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Print the value of a key, or nothing if it is missing')
@@ -2047,7 +2060,35 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
+            [CompletionResult]::new('--all-groups', '--all-groups', [CompletionResultType]::ParameterName, 'Replace all keys of the service')
             [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Accept a snapshot of another sharded service')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
+            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
+        'kvtool;shard;rebuild' {
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
+            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
+            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
+            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
+            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
+            [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the configuration that was found, and do not store it')
+            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Go on without the groups that do not respond')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'Also read etcdctl''s ETCDCTL_* connection variables')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -2252,6 +2293,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('remove-partition', 'remove-partition', [CompletionResultType]::ParameterValue, 'Give a partition''s range and keys to an adjacent partition')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save one partition to a file')
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Replace a key range with the keys of a snapshot')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Rebuild a lost or outdated master from the groups')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Finish an interrupted change, and clean up after moves')
             [CompletionResult]::new('cancel', 'cancel', [CompletionResultType]::ParameterValue, 'Cancel the change in progress, or else the unfinished restores')
             [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Print the value of a key, or nothing if it is missing')
@@ -2294,6 +2336,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;shard;help;restore' {
+            break
+        }
+        'kvtool;shard;help;rebuild' {
             break
         }
         'kvtool;shard;help;resume' {
@@ -2368,6 +2413,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2432,6 +2479,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2495,6 +2544,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2559,6 +2610,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2627,6 +2680,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2693,6 +2748,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2760,6 +2817,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2824,6 +2883,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2889,6 +2950,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -2950,6 +3013,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--rounds', '--rounds', [CompletionResultType]::ParameterName, 'Number of runs per server')
             [CompletionResult]::new('--rest', '--rest', [CompletionResultType]::ParameterName, 'Idle time before each run [default: none]')
             [CompletionResult]::new('--fail-below', '--fail-below', [CompletionResultType]::ParameterName, 'Fail if a throughput ratio is below this value')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of requests fails')
             [CompletionResult]::new('--pid', '--pid', [CompletionResultType]::ParameterName, 'Report memory and CPU time of a local server process')
             [CompletionResult]::new('--watch-pid', '--watch-pid', [CompletionResultType]::ParameterName, 'Report resource use of another local process')
@@ -3003,6 +3068,8 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--max-nodes', '--max-nodes', [CompletionResultType]::ParameterName, 'Largest number of nodes that the search tries')
             [CompletionResult]::new('--prefix', '--prefix', [CompletionResultType]::ParameterName, 'Prefix of all keys, to which kubernetes/ is added')
             [CompletionResult]::new('--max-error-rate', '--max-error-rate', [CompletionResultType]::ParameterName, 'Fail if more than this percentage of operations fails')
+            [CompletionResult]::new('--fail-below-rate', '--fail-below-rate', [CompletionResultType]::ParameterName, 'Fail if fewer operations per second succeed')
+            [CompletionResult]::new('--fail-above-p99', '--fail-above-p99', [CompletionResultType]::ParameterName, 'Fail if the 99th percentile of the latency is higher')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
@@ -3374,6 +3441,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('remove-partition', 'remove-partition', [CompletionResultType]::ParameterValue, 'Give a partition''s range and keys to an adjacent partition')
             [CompletionResult]::new('snapshot', 'snapshot', [CompletionResultType]::ParameterValue, 'Save one partition to a file')
             [CompletionResult]::new('restore', 'restore', [CompletionResultType]::ParameterValue, 'Replace a key range with the keys of a snapshot')
+            [CompletionResult]::new('rebuild', 'rebuild', [CompletionResultType]::ParameterValue, 'Rebuild a lost or outdated master from the groups')
             [CompletionResult]::new('resume', 'resume', [CompletionResultType]::ParameterValue, 'Finish an interrupted change, and clean up after moves')
             [CompletionResult]::new('cancel', 'cancel', [CompletionResultType]::ParameterValue, 'Cancel the change in progress, or else the unfinished restores')
             [CompletionResult]::new('get', 'get', [CompletionResultType]::ParameterValue, 'Print the value of a key, or nothing if it is missing')
@@ -3415,6 +3483,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;shard;restore' {
+            break
+        }
+        'kvtool;help;shard;rebuild' {
             break
         }
         'kvtool;help;shard;resume' {

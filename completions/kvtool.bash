@@ -472,6 +472,9 @@ _kvtool() {
             kvtool__subcmd__help__subcmd__shard,put)
                 cmd="kvtool__subcmd__help__subcmd__shard__subcmd__put"
                 ;;
+            kvtool__subcmd__help__subcmd__shard,rebuild)
+                cmd="kvtool__subcmd__help__subcmd__shard__subcmd__rebuild"
+                ;;
             kvtool__subcmd__help__subcmd__shard,remove)
                 cmd="kvtool__subcmd__help__subcmd__shard__subcmd__remove"
                 ;;
@@ -625,6 +628,9 @@ _kvtool() {
             kvtool__subcmd__shard,put)
                 cmd="kvtool__subcmd__shard__subcmd__put"
                 ;;
+            kvtool__subcmd__shard,rebuild)
+                cmd="kvtool__subcmd__shard__subcmd__rebuild"
+                ;;
             kvtool__subcmd__shard,remove)
                 cmd="kvtool__subcmd__shard__subcmd__remove"
                 ;;
@@ -684,6 +690,9 @@ _kvtool() {
                 ;;
             kvtool__subcmd__shard__subcmd__help,put)
                 cmd="kvtool__subcmd__shard__subcmd__help__subcmd__put"
+                ;;
+            kvtool__subcmd__shard__subcmd__help,rebuild)
+                cmd="kvtool__subcmd__shard__subcmd__help__subcmd__rebuild"
                 ;;
             kvtool__subcmd__shard__subcmd__help,remove)
                 cmd="kvtool__subcmd__shard__subcmd__help__subcmd__remove"
@@ -1111,7 +1120,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__list)
-            opts="-w -o -h -V --instance-credentials --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --all-groups --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1141,7 +1150,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__prune)
-            opts="-w -o -h -V --instance-credentials --retention --keep --expire-timeline --dry-run --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --retention --keep --expire-timeline --dry-run --all-groups --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1183,7 +1192,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__restore)
-            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --dry-run --identity --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --dry-run --all-groups --identity --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1240,7 +1249,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__run)
-            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --retention --keep --new-cluster-id --take-over --listen-metrics --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --retention --keep --new-cluster-id --take-over --listen-metrics --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1376,7 +1385,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__verify)
-            opts="-w -o -h -V --instance-credentials --identity --all-tenants --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --identity --all-tenants --all-groups --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1435,7 +1444,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__all)
-            opts="-w -o -h -V --only --duration --keys --overwrites --large-keys --list-keys --steady-keys --steady-duration --compact-interval --prefix --html --output --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --only --duration --keys --overwrites --large-keys --list-keys --steady-keys --steady-duration --compact-interval --prefix --html --output --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1518,6 +1527,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1717,7 +1734,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__catch__subcmd__up)
-            opts="-w -o -h -V --revisions --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --revisions --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1812,6 +1829,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2003,7 +2028,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__get)
-            opts="-w -o -h -V --serializable --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --serializable --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2094,6 +2119,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2495,7 +2528,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__kubernetes)
-            opts="-w -o -h -V --nodes --pods-per-node --api-servers --watches --tenants --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --reuse --cleanup --max-error-rate --output --kubernetes-version --only --rate --clients --list-interval --whole-lists --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --nodes --pods-per-node --api-servers --watches --tenants --duration --compact-interval --event-ttl --max-p99 --precision --max-nodes --prefix --reuse --cleanup --max-error-rate --fail-below-rate --fail-above-p99 --output --kubernetes-version --only --rate --clients --list-interval --whole-lists --name --compare --pid --watch-pid --data-dir --settle --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2550,6 +2583,14 @@ _kvtool() {
                     return 0
                     ;;
                 --max-error-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2684,7 +2725,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__lease)
-            opts="-w -o -h -V --ttl --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --ttl --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2779,6 +2820,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3107,7 +3156,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__mixed)
-            opts="-w -o -h -V --reads-per-write --serializable --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --reads-per-write --serializable --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3202,6 +3251,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3423,7 +3480,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__page)
-            opts="-w -o -h -V --limit --walk --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --limit --walk --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3518,6 +3575,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3709,7 +3774,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__put)
-            opts="-w -o -h -V --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3800,6 +3865,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -3991,7 +4064,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__range)
-            opts="-w -o -h -V --serializable --keys-only --count-only --stream --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --serializable --keys-only --count-only --stream --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4082,6 +4155,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4273,7 +4354,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__txn__subcmd__put)
-            opts="-w -o -h -V --create-percent --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --create-percent --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4368,6 +4449,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -4559,7 +4648,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__bench__subcmd__watch)
-            opts="-w -o -h -V --watchers --streams --distinct --prev-kv --apart --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
+            opts="-w -o -h -V --watchers --streams --distinct --prev-kv --apart --html --output --clients --conns --threads --rate --total --duration --warmup --prefix --key-size --value-size --pods --key-space --sequential --seed --prefill --target --name --compare --rounds --rest --fail-below --fail-below-rate --fail-above-p99 --max-error-rate --cleanup --pid --watch-pid --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --ignore-quota --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4658,6 +4747,14 @@ _kvtool() {
                     return 0
                     ;;
                 --fail-below)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-below-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --fail-above-p99)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5111,7 +5208,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__compact)
-            opts="-w -o -h -V --rev --revision --keep-last --older-than --bump-revision --state --no-wait --defrag --dry-run --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --rev --revision --keep-last --older-than --bump-revision --state --no-wait --defrag --dry-run --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5443,7 +5540,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__diff)
-            opts="-w -o -h -V --prefix --namespace --etcd-prefix --revision --rev --keys-only --skip-hash-check --show-secrets --show-managed-fields --encryption-config --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --namespace --etcd-prefix --revision --rev --keys-only --input-format --skip-hash-check --show-secrets --show-managed-fields --encryption-config --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5467,6 +5564,10 @@ _kvtool() {
                     ;;
                 --revision)
                     COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --input-format)
+                    COMPREPLY=($(compgen -W "dump etcdctl map" -- "${cur}"))
                     return 0
                     ;;
                 --encryption-config)
@@ -6010,7 +6111,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__dump)
-            opts="-w -o -h -V --prefix --from --to --namespace --etcd-prefix --revision --rev --history --decode --show-secrets --show-managed-fields --encryption-config --keys-only --limit --page-size --format --output --encoding --skip-hash-check --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from --to --namespace --etcd-prefix --revision --rev --history --decode --show-secrets --show-managed-fields --encryption-config --keys-only --limit --page-size --format --output --encoding --skip-hash-check --all-groups --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7394,7 +7495,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__help__subcmd__shard)
-            opts="list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo"
+            opts="list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7562,6 +7663,20 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__help__subcmd__shard__subcmd__put)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        kvtool__subcmd__help__subcmd__shard__subcmd__rebuild)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -7786,7 +7901,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__inspect__subcmd__keyspace)
-            opts="-w -o -h -V --prefix --revision --rev --kubernetes --etcd-prefix --depth --separator --top --groups --sort --versions --growth --html --output --raw --all-instances --count --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --revision --rev --kubernetes --etcd-prefix --depth --separator --top --groups --sort --versions --growth --html --all-groups --output --raw --all-instances --count --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9043,12 +9158,16 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__load)
-            opts="-w -o -h -V --overwrite --skip-existing --rewrite-prefix --no-leases --dry-run --force --encryption-config --batch-size --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --input-format --overwrite --skip-existing --rewrite-prefix --no-leases --dry-run --force --encryption-config --batch-size --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --input-format)
+                    COMPREPLY=($(compgen -W "dump etcdctl map" -- "${cur}"))
+                    return 0
+                    ;;
                 --rewrite-prefix)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
@@ -11184,7 +11303,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard)
-            opts="-h -V --help --version list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help"
+            opts="-h -V --help --version list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -11669,7 +11788,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__help)
-            opts="list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help"
+            opts="list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -11851,6 +11970,20 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__help__subcmd__put)
+            opts=""
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
+        kvtool__subcmd__shard__subcmd__help__subcmd__rebuild)
             opts=""
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 4 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
@@ -12488,6 +12621,95 @@ _kvtool() {
             COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
             return 0
             ;;
+        kvtool__subcmd__shard__subcmd__rebuild)
+            opts="-w -o -h -V --dry-run --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
+                COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+                return 0
+            fi
+            case "${prev}" in
+                --output)
+                    COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
+                    return 0
+                    ;;
+                -o)
+                    COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
+                    return 0
+                    ;;
+                -w)
+                    COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
+                    return 0
+                    ;;
+                --endpoints)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cacert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --cert)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --key)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --user)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --password)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --dial-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keepalive-time)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --keepalive-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --node)
+                    COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
+                    return 0
+                    ;;
+                --password-file)
+                    local oldifs
+                    if [ -n "${IFS+x}" ]; then
+                        oldifs="$IFS"
+                    fi
+                    IFS=$'\n'
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    if [ -n "${oldifs+x}" ]; then
+                        IFS="$oldifs"
+                    fi
+                    if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
+                        compopt -o filenames
+                    fi
+                    return 0
+                    ;;
+                --tenant)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                *)
+                    COMPREPLY=()
+                    ;;
+            esac
+            COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
+            return 0
+            ;;
         kvtool__subcmd__shard__subcmd__remove)
             opts="-h -V --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
@@ -12655,7 +12877,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__restore)
-            opts="-w -o -h -V --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --all-groups --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13374,7 +13596,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__snapshot__subcmd__save)
-            opts="-w -o -h -V --data-dir --instance --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --data-dir --instance --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13500,7 +13722,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__status)
-            opts="-w -o -h -V --check --wait --cluster --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --check --wait --cluster --all-groups --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -291,6 +291,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l password-file -
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l check -d 'Exit with code 3 if an endpoint is unhealthy'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l cluster -d 'Query every member of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-groups -d 'Query the master at --endpoints and each group of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -459,7 +460,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l insecure-skip-tl
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys with this prefix [default: all keys]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys that begin with TEXT, or with KEY [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l from -d 'Start of the range (inclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l to -d 'End of the range (exclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
@@ -472,7 +473,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l page-size -d 'Max
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s o -s w -l output -l format -d 'Output format' -r -f -a "jsonl\t'One JSON record per line'
 json\t'One JSON document'
 yaml\t'One YAML document'
-table\t'Aligned columns; long keys and values are truncated'"
+table\t'Aligned columns; long values are truncated'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l encoding -d 'Encoding of keys and values in jsonl, json and yaml' -r -f -a "auto\t'Text if valid UTF-8, otherwise base64'
 text\t'Text; fail on a key or value that is not UTF-8'
 base64\t'Always base64'
@@ -519,11 +520,15 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-secrets -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l keys-only -d 'Omit values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-groups -d 'Read the whole sharded service whose master is at --endpoints'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l input-format -d 'What the file contains [default: detected]' -r -f -a "dump\t'Records whose key and value are text, as from `kvtool dump`'
+etcdctl\t'Records whose key and value are base64, as from `etcdctl get -w json`'
+map\t'A map from keys to values'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l rewrite-prefix -d 'Replace the prefix OLD of keys with NEW' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l batch-size -d 'Maximum number of keys per transaction' -r
@@ -609,6 +614,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l prefix -d 'Compar
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l rev -l revision -d 'Revision of a side without @REVISION [default: its latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l input-format -d 'What a file of keys contains [default: detected]' -r -f -a "dump\t'Records whose key and value are text, as from `kvtool dump`'
+etcdctl\t'Records whose key and value are base64, as from `etcdctl get -w json`'
+map\t'A map from keys to values'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -733,6 +741,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l tenant -d 'Use
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l no-wait -d 'Do not wait for the old versions to be deleted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l defrag -d 'Defragment every endpoint afterwards'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l dry-run -d 'Estimate the space freed, without compacting'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-groups -d 'Compact the master at --endpoints and each group of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-tenants -d 'Cover all instances of a server that has tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
@@ -874,6 +883,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l passw
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l kubernetes -d 'Group by Kubernetes resource and namespace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l versions -d 'Also count and size retained versions and deletions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-groups -d 'Read the whole sharded service whose master is at --endpoints'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l raw -d 'Show the size of each subspace of the store'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-instances -d 'Show all instances (the default)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l count -d 'Count exactly instead of using FoundationDB\'s estimates'
@@ -1304,6 +1314,7 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-groups -d 'Save all keys of the sharded service whose master is at --endpoints'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-tenants -d 'Cover all instances of a server that has tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
@@ -1382,6 +1393,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-groups -d 'Back up the whole sharded service whose master is at --endpoints'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-tenants -d 'Cover all instances of a server that has tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
@@ -1397,6 +1409,7 @@ yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l dry-run -d 'List the base and the segments that the restore needs, and write nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l all-groups -d 'Restore a sharded service, from an archive of `backup run --all-groups`'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1404,6 +1417,7 @@ json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l all-groups -d 'List each group of a sharded service, and the last complete point'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
@@ -1413,6 +1427,7 @@ yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-tenants -d 'Verify the archive of each instance that `backup run --all-tenants` has recorded'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-groups -d 'Verify each group of a sharded service, and that it has the last complete point'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -l retention -d 'How far back restores must still reach' -r
@@ -1423,6 +1438,7 @@ yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would be deleted and merged'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l all-groups -d 'Prune each group of a sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "run" -d 'Keep an archive up to date with a running server'
@@ -1532,28 +1548,29 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l insecure-skip-t
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "list" -d 'List the partitions and groups'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "join" -d 'Add a group or update its URLs'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "leave" -d 'Move all partitions off a group and remove it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "move" -d 'Move a partition to another group'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "balance" -d 'Spread the partitions evenly across the groups'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "split" -d 'Split a partition in two'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "merge" -d 'Merge a partition with the next one'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "add-partition" -d 'Make a key range a partition of its own'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "snapshot" -d 'Save one partition to a file'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "put" -d 'Set the value of a key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "append" -d 'Append to the value of a key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "remove" -d 'Delete a key if it exists'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore resume cancel get put append remove serve demo help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "list" -d 'List the partitions and groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "join" -d 'Add a group or update its URLs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "leave" -d 'Move all partitions off a group and remove it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "move" -d 'Move a partition to another group'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "balance" -d 'Spread the partitions evenly across the groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "split" -d 'Split a partition in two'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "merge" -d 'Merge a partition with the next one'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "add-partition" -d 'Make a key range a partition of its own'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "snapshot" -d 'Save one partition to a file'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "rebuild" -d 'Rebuild a lost or outdated master from the groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "put" -d 'Set the value of a key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "append" -d 'Append to the value of a key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "remove" -d 'Delete a key if it exists'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l number -d 'Show the configuration with this number' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -1798,11 +1815,36 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l all-groups -d 'Replace all keys of the service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l force -d 'Accept a snapshot of another sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l dry-run -d 'Print the configuration that was found, and do not store it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l force -d 'Go on without the groups that do not respond'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1972,6 +2014,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "snapshot" -d 'Save one partition to a file'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "rebuild" -d 'Rebuild a lost or outdated master from the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
@@ -2025,6 +2068,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2092,6 +2137,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2158,6 +2205,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2225,6 +2274,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2296,6 +2347,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2365,6 +2418,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2435,6 +2490,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2502,6 +2559,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2570,6 +2629,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2634,6 +2695,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l rounds -d 'Number of runs per server' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l rest -d 'Idle time before each run [default: none]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l fail-below -d 'Fail if a throughput ratio is below this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l max-error-rate -d 'Fail if more than this percentage of requests fails' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l pid -d 'Report memory and CPU time of a local server process' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l watch-pid -d 'Report resource use of another local process' -r
@@ -2685,6 +2748,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-nodes -d 'Largest number of nodes that the search tries' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l prefix -d 'Prefix of all keys, to which kubernetes/ is added' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-error-rate -d 'Fail if more than this percentage of operations fails' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l fail-below-rate -d 'Fail if fewer operations per second succeed' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l fail-above-p99 -d 'Fail if the 99th percentile of the latency is higher' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -2851,6 +2916,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "snapshot" -d 'Save one partition to a file'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "rebuild" -d 'Rebuild a lost or outdated master from the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
