@@ -1,13 +1,14 @@
 //! What servers on FoundationDB do about its space, its coordinators and their own names.
 
-use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::put_request;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
 use crate::support::wait::{eventually, retry};
+use crate::support::{self, advice};
 use kvtool::pb::etcdserverpb::{DeleteRangeRequest, RangeRequest, StatusRequest, StatusResponse};
+use serde_json::Value;
 use std::process::Output;
 
 async fn start(cluster: &Cluster, instance: &str, name: &str) -> (Server, Client) {
@@ -80,6 +81,7 @@ async fn history_does_not_fill_the_memory_engine_for_good() {
 
     let mut random = Random::new(1);
     let value = Vec::from_iter((0..100_000).flat_map(|_| random.next().to_le_bytes()));
+    let value_bytes = value.len() as u64;
     let put = put_request("large", value);
     eventually("a put is rejected", async || {
         let outcome = client.kv.put(put.clone()).await;
@@ -98,13 +100,17 @@ async fn history_does_not_fill_the_memory_engine_for_good() {
     };
     retry(async || client.kv.delete_range(delete.clone()).await).await;
 
-    let advice = "kvtool compact --keep-last 1";
-    eventually("doctor advises a compaction", async || {
-        let report = run(&server, &["doctor", "--no-keys"]).stdout;
-        String::from_utf8_lossy(&report).contains(advice)
+    let proposed = retry(async || {
+        let output = run(&server, &["doctor", "--no-keys", "-o", "json"]);
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+        let findings = report["findings"].as_array().into_iter().flatten();
+        let mut commands = findings.filter_map(|finding| finding["command"].as_str());
+        let compaction = commands.find(|command| command.contains("kvtool compact"));
+        compaction.map(str::to_owned).ok_or(report.to_string())
     })
     .await;
-    let arguments = Vec::from_iter(advice.split(' ').skip(1));
-    eventually(advice, async || run(&server, &arguments).status.success()).await;
+    let directory = tempfile::tempdir().expect("a directory");
+    let saved = advice::paste(&proposed, directory.path());
+    assert!(saved.metadata().expect("a snapshot").len() > value_bytes);
     retry(async || client.kv.put(put.clone()).await).await;
 }

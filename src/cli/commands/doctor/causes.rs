@@ -8,6 +8,7 @@ use super::findings::{Finding, Kind, Remedy, STATUS, TOP, finding};
 use super::measures::{HEARTBEAT_MS, Latency, Period};
 use super::members::{LEADERLESS, Member};
 use super::symptoms::{self, FIND_LOAD};
+use crate::advice::save_snapshot;
 use crate::output::{bytes, time};
 
 const SYNC_P50_MS_MAX: f64 = 10.0;
@@ -33,10 +34,10 @@ const ASK_FOUNDATIONDB: Remedy<'_> = (
     "kvtool status",
 );
 const FREE_FOUNDATIONDB: Remedy<'_> = (
-    "Give FoundationDB more disk space or storage memory. Or save a snapshot, delete the keys that you \
-     do not need, and discard the history. Puts then resume. If they do not on a new cluster, \
-     restart its log process.",
-    "kvtool compact --keep-last 1",
+    "Give FoundationDB more disk space or storage memory. Or save a snapshot and discard the history, \
+     which cannot be undone. If puts do not resume, delete keys and compact again. On a new cluster, \
+     also restart FoundationDB's log process.",
+    concat!(save_snapshot!(), " && kvtool compact --keep-last 1"),
 );
 const FIND_READER: Remedy<'_> = (
     "Find the client in the server's log or in an audit log, and make it watch or read in pages.",
