@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from .plot import plot
-from .rows import GOALS, HEADLINES, TABLES, Row, number, rate
+from .rows import GOALS, HEADLINES, RAW_COMMIT, TABLES, Row, number, rate
 from .workloads import DEGRADED, ON_FOUNDATIONDB, STORES, WORKLOADS
 
 PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/adr/0018-speed-goals.md")
@@ -137,6 +137,11 @@ class Results:
             lines.append([row.title, f"{goal}x", verdict])
         return table(["Measurement", "Goal for the advantage", "Result"], lines)
 
+    def raw_commit(self) -> str:
+        figure = self.figure(RAW_COMMIT, RAW_COMMIT.store)
+        text = MISSING if figure is None else RAW_COMMIT.unit(figure)
+        return f"The {RAW_COMMIT.title} is {text}."
+
     def setup(self) -> str:
         def listed(texts: Iterable[str]) -> str:
             *others, last = dict.fromkeys(texts)
@@ -175,6 +180,7 @@ def print_tables(directory: Path) -> None:
         f"## {name}\n\n{results.section(rows)}" for name, rows in TABLES.items()
     )
     print(results.setup(), results.degraded(), *sections, sep="\n\n")
+    print(f"\n{results.raw_commit()}")
     for problem in results.problems():
         print(f"warning: {problem}", file=sys.stderr)
 
@@ -187,6 +193,7 @@ def write_pages(directory: Path, root: Path) -> None:
     blocks = {name: results.section(rows) for name, rows in TABLES.items()} | {
         "setup": results.setup(),
         "degraded": results.degraded(),
+        "raw-commit": results.raw_commit(),
         "headlines": results.headlines(),
         "goals": results.goals(),
     }

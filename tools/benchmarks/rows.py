@@ -76,6 +76,8 @@ POD_WRITES = Row("Updates of pods", "pods.write.operations_per_second", rate)
 POD_PAGE = Row("P50 of a cached page of 500 pods", "pods.read.latency.p50_us", micros)
 PUTS = Row("Puts of 256 bytes", "small.write.operations_per_second", rate)
 GETS = Row("Gets of 256 bytes", "small.read.operations_per_second", rate)
+SINGLE_PUT = Row("P50 of one client's puts", "one-client.write.latency.p50_us", micros)
+RAW_COMMIT = Row("P50 of a raw commit", "one-client.raw_commit.p50_us", micros, "fdb")
 LARGE_FILL = large_rate("Puts of new keys with 4 KiB", "fill")
 LARGE_GETS = large_rate("Gets of 4 KiB", "get")
 LARGE_WRITES = large_rate("Updates of 4 KiB", "steady")
@@ -130,7 +132,9 @@ TABLES = {
         LARGE_WRITES,
         ANONYMOUS,
     ],
-    "foundationdb": [it.on_foundationdb() for it in (POD_WRITES, POD_PAGE, PUTS, GETS)],
+    "foundationdb": [
+        row.on_foundationdb() for row in (POD_WRITES, POD_PAGE, PUTS, GETS, SINGLE_PUT)
+    ],
     "memory": [
         IDLE,
         cost("A connection, after one request", "connection"),

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import subprocess
+import sys
 import time
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -80,6 +81,16 @@ class Run:
             f"--listen-client-urls={url(client_port(0))}",
         )
         await self.cluster.ready()
+
+    def raw_commit_micros(self, seconds: float) -> float:
+        """Returns the median time of one client's commits to FoundationDB."""
+        script = Path(__file__).with_name("raw_commits.py")
+        arguments = [str(self.cluster.root / "fdb.cluster"), str(seconds * self.scale)]
+        output = subprocess.check_output(
+            [sys.executable, script, *arguments],
+            timeout=seconds * self.scale + SETUP_SECONDS_MAX,
+        )
+        return float(output)
 
     def certificate(self, name: str, *flags: object) -> tuple[Path, Path]:
         pem, key = self.cluster.root / f"{name}.pem", self.cluster.root / f"{name}.key"

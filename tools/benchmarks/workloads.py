@@ -110,6 +110,14 @@ async def small(run: Run) -> Result:
     }
 
 
+async def one_client(run: Run) -> Result:
+    await run.start_single()
+    result = {"write": await run.bench("put --clients 1", 10)}
+    if run.store == "fdb":
+        result["raw_commit"] = {"p50_us": run.raw_commit_micros(10)}
+    return result
+
+
 async def large(run: Run) -> Result:
     await run.start_single()
     keys = run.count(100_000, least=64)
@@ -150,9 +158,10 @@ WORKLOADS: dict[str, Callable[[Run], Awaitable[Result]]] = {
     "api-server": api_server,
     "pods": pods,
     "small": small,
+    "one-client": one_client,
     "large": large,
     "memory": memory,
     "tenants": tenants,
 }
 STORES = ("kvtool", "etcd", "fdb")
-ON_FOUNDATIONDB = ("pods", "small")
+ON_FOUNDATIONDB = ("pods", "small", "one-client")
