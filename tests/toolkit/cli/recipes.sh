@@ -20,7 +20,7 @@ fail() {
 # Runs the shell blocks under a heading of the guide. The output must contain each further argument.
 ran=0
 recipe() {
-  local heading=$1 script text
+  local heading=$1 script text blocks
   shift
   script=$(awk -v heading="## $heading" '
     /^## / { inside = ($0 == heading) }
@@ -30,7 +30,11 @@ recipe() {
   for text in "$@"; do
     grep -qF -- "$text" output || fail "$heading: the output lacks '$text': $(cat output)"
   done
-  ran=$((ran + 1))
+  blocks=$(awk -v heading="## $heading" '
+    /^## / { inside = ($0 == heading) }
+    inside && $0 == "```sh" { count++ }
+    END { print count + 0 }' "$guide")
+  ran=$((ran + blocks))
 }
 
 # The backup has the namespace shop, which the server has lost.
@@ -49,7 +53,8 @@ recipe "Read, write and watch keys" "hello" "PUT" "kind: Namespace"
 recipe "Verify a backup" "no problems found"
 recipe "Find what fills the database" "carts.example.com" "MOST REWRITTEN" "/registry/clusterroles/"
 recipe "Read an object from a backup" "kind: Deployment" "replicas: 0" "password: \"(redacted)\""
-recipe "See the history of a key" "v1 Endpoints"
+{ kvtool put /app/color blue && kvtool put /app/color green && kvtool del /app/color; } >/dev/null
+recipe "See the history of a key" "green" "(deleted)" "v1 Endpoints"
 recipe "Compare a backup with the cluster" "- /registry/deployments/shop/web" "the deployments differ"
 recipe "Bring back a deleted namespace" "dry run" "create     /registry/namespaces/shop"
 kvtool diff backup.db.gz --prefix /registry/deployments/ >/dev/null || fail "no deployment is back"

@@ -21,11 +21,12 @@ install_package
 start source kvtool serve --data-dir source --listen-client-urls http://10.0.0.5:2379
 ready 10.0.0.5:2379
 etcdctl --endpoints 10.0.0.5:2379 put greeting hello
-block Steps
+block Steps "would copy a snapshot"
 terminal Steps
 eventually grep -qi 'following\|caught up' "$output"
 kill $!
 wait $!
+shows "the hashes match"
 block Steps
 service=$!
 ready 127.0.0.1:2379
