@@ -7,8 +7,25 @@ for member in b:6 c:7; do
     start "$member" kvtool serve --name "${member%:*}" --data-dir "${member%:*}" \
         --listen-client-urls "$url:2379" --listen-peer-urls "$url:2380" --initial-cluster $members
 done
-export KVTOOL_ENDPOINTS=http://10.0.0.5:2379,http://10.0.0.6:2379,http://10.0.0.7:2379
-ready $KVTOOL_ENDPOINTS
+block "Bootstrap three members" LEADER
+
+accepts_members http://10.0.0.8:2380
+block "Add and remove members" learner "--initial-cluster-state existing"
+start d kvtool serve --name d --data-dir d --initial-cluster-state existing \
+    --listen-client-urls http://10.0.0.8:2379 --listen-peer-urls http://10.0.0.8:2380 \
+    --initial-cluster $members,d=http://10.0.0.8:2380
+added=$!
+# The learner has caught up once it has a key that was written after it was added.
+eventually kvtool put added d
+eventually sh -c 'etcdctl --endpoints 10.0.0.8:2379 get added --consistency s | grep added'
+fill ID "$(member_id 10.0.0.8)"
+block "Add and remove members"
+! grep learner "$output" || fail "the new member does not vote"
+fill ID "$(member_id 10.0.0.7)"
+block "Add and remove members"
+[ -z "$(member_id 10.0.0.7)" ]
+# The next cluster lists this address too, and would mistake its server for a running cluster.
+stop $added
 
 terminal "Let the cluster manage its members"
 managed=($!)
@@ -20,10 +37,9 @@ done
 ready 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
 stop "${managed[@]}"
 
-accepts_members http://10.0.0.8:2380
-fill ID "$(member_id 10.0.0.7)"
-block "Add and remove members" --initial-cluster
-[ -z "$(member_id 10.0.0.7)" ]
+fill ID "$(member_id 10.0.0.6)"
+export KVTOOL_ENDPOINTS=http://10.0.0.5:2379,http://10.0.0.6:2379
+block "When the leader hands over" "leadership moved"
 stop "$first"
 unset KVTOOL_ENDPOINTS
 
