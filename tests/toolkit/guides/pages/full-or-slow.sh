@@ -6,8 +6,9 @@ for value in 1 2 3; do
 done
 kvtool snapshot save backup.db
 
-block "My etcd is full or slow" cart-state
 block "It is full" HISTORY cart-state
+block "It is full" configmaps
 grep -q 'of history' keyspace.html
+block "It is full" HISTORY cart-state
 block "It is slow" "no findings"
 block "In a script" '"findings": []'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-block "envtest"
+block "envtest" "Git SHA: kvtool"
 # envtest passes the flag only if a line of the help begins with it.
 "$TEST_ASSET_ETCD" --help >flags
 grep -qE '^\s*--unsafe-no-fsync\b' flags || fail "envtest would not find --unsafe-no-fsync"
