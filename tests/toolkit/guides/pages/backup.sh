@@ -8,6 +8,7 @@ etcdctl put $key '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a","
 block "Start a backup"
 terminal "Start a backup"
 eventually kvtool backup list archive
+block "Start a backup" TIMELINE
 before=$(date --iso-8601=ns)
 etcdctl del $key
 eventually kvtool dump --backup archive --identity backup.key --at 3
@@ -15,6 +16,9 @@ eventually kvtool dump --backup archive --identity backup.key --at "$before"
 
 fill "10m ago" "$before"
 block "Bring back a namespace" "- $key"
+fill "10m ago" "$before"
+block "Bring back a namespace"
 etcdctl get $key | grep ConfigMap
-block "Keep the archive small" "would delete 0 objects"
+block "Verify and monitor"
 block "Verify and monitor" kvtool_backup_age_seconds
+block "Keep the archive small" "would delete 0 objects"

@@ -23,5 +23,8 @@ for member in a:5 b:6 c:7; do
         --listen-peer-urls "https://$IP:2380" --peer-cert-file peer.crt --peer-key-file peer.key \
         --peer-trusted-ca-file ca.crt
 done
-ready 10.0.0.7:2379
+for host in 5 6 7; do
+    ready 10.0.0.$host:2379
+done
+block "Restore every member"
 etcdctl --endpoints 10.0.0.7:2379 get key -w fields | grep -E '"Revision" : [0-9]{13}'
