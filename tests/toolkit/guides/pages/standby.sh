@@ -1,4 +1,14 @@
 # shellcheck shell=bash disable=SC2154
+start trial-source kvtool serve --data-dir trial-source
+source=$!
+ready 127.0.0.1:2379
+block "Try it" "behind its source" OK
+trial=$!
+[ "$(etcdctl get greeting --print-value-only)" = hello ]
+block "Try it" "promoted the standby"
+! etcdctl put greeting refused 2>/dev/null || fail "the source is not fenced"
+stop "$source" "$trial"
+
 # This machine is node a. Members b and c use its settings with their own addresses.
 "$root/packaging/debian/postinst" configure >/dev/null
 systemctl() {
