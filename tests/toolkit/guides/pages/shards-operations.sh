@@ -11,7 +11,7 @@ kvtool shard put zebra stripes
 kvtool shard split m
 kvtool shard balance
 
-block "Operating a sharded service" '"key":"greeting"' zebra
+block "Operating a sharded service" '"key":"greeting"'
 block "Monitor the service" "configuration"
 block "Save a snapshot" "2 keys in 2 partitions"
 terminal "Back up continuously"
@@ -20,5 +20,20 @@ block "Back up continuously" "last complete point"
 
 block "Restore the whole service" "2 keys in 2 partitions"
 block "Restore the whole service"
+# The block has started the master, node a and node b, in this order.
+mapfile -t servers < <(jobs -p | tail -n 3)
 block "Restore the whole service" hello
 [ "$(kvtool shard get zebra)" = stripes ]
+
+stop "${servers[0]}"
+start empty-master kvtool serve --data-dir empty-master --listen-client-urls http://127.0.0.1:4379
+eventually kvtool shard rebuild --dry-run
+block "Rebuild the master"
+[ "$(kvtool shard get zebra)" = stripes ]
+
+stop "${servers[2]}"
+start moved-b kvtool serve --data-dir new-b --listen-client-urls http://127.0.0.1:4412 \
+    --shard-group b --shard-master 127.0.0.1:4379
+eventually grep -a "kvtool shard join b http://127.0.0.1:4412" /run/logs/moved-b
+block "Move a group to new addresses"
+eventually curl --fail http://127.0.0.1:4412/v1/kv/zebra

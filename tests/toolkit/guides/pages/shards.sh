@@ -4,9 +4,14 @@ block "Start a service"
 eventually curl --fail http://127.0.0.1:2390/health
 block "Start a service"
 kvtool shard list -o json | grep -q '"group": "b"'
+block "Change the assignment" users/
+
+block "REST API" "apple, pear"
+block "Conditions and retries"
+block Listing '"value":"plum, cherry"'
 
 if needs grpcurl gRPC; then
-    block gRPC "rpc Scan" aGVsbG8= c3RyaXBlcw==
+    block gRPC aGVsbG8=
 fi
 if needs grpcurl "Compare-and-swap"; then
     block "Compare-and-swap" '"succeeded": true'
@@ -18,10 +23,6 @@ fi
 if needs python-grpc-tools-protoc Python; then
     block Python "duplicate: True"
 fi
-
-block "REST API"
-block "Conditions and retries"
-block Listing '"value":"hi, world"'
 
 # With the default cost, a login to a debug build can time out on a busy machine.
 export KVTOOL_BCRYPT_COST=4
@@ -49,8 +50,8 @@ kvtool shard split m
 kvtool shard balance
 [ "$(kvtool shard get greeting)" = hello ]
 
-if needs grpcurl "Change the assignment"; then
-    block "Change the assignment" '"keysTotal": "1"'
+if needs grpcurl "The control plane"; then
+    block "The control plane" '"keysTotal": "1"'
     eventually test -e backups/one.snapshot
 fi
 ! grep -a "NO AUTHENTICATION" "$gateway" || fail "the gateway has found an open keyspace"
