@@ -16,8 +16,10 @@ mv s.crt s.pem
 terminal "Set up"
 eventually kvtool instance list --control-url unix:///run/kvtool-control.sock
 block "Manage instances" team-a
+block "Manage instances" team-a
+block Limits team-b
 block "Work as an operator" "team-b:"
 terminal "Back up and restore"
 eventually kvtool backup list fleet --tenant team-b
-block "Back up and restore" "restored 0 keys"
-block "Back up and restore" "restored 0 keys"
+block "Back up and restore" "restored 1 keys"
+block "Back up and restore" "restored 1 keys"
