@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from .plot import plot
-from .rows import GOALS, HEADLINES, RAW_COMMIT, TABLES, Row, number, rate
+from .rows import HEADLINES, RAW_COMMIT, TABLES, Row, number, rate
 from .workloads import DEGRADED, ON_FOUNDATIONDB, STORES, WORKLOADS
 
-PAGES = ("README.md", "docs/BENCHMARKS.md", "docs/adr/0018-speed-goals.md")
+PAGES = ("README.md", "docs/BENCHMARKS.md")
 PLOT = "docs/failures.svg"
 BLOCK = re.compile(r"(<!-- figures: (\S+) -->\n).*?(<!-- end -->)", re.DOTALL)
 COMPARED = ("kvtool", "etcd")
@@ -129,14 +129,6 @@ class Results:
         notes = self.notes(row for rows in HEADLINES.values() for row in rows)
         return "\n\n".join([table(["Setup", *COLUMNS], lines), *notes])
 
-    def goals(self) -> str:
-        lines = []
-        for row, goal in GOALS.items():
-            found = self.advantage(row)
-            verdict = MISSING if not found else "met" if found >= goal else "missed"
-            lines.append([row.title, f"{goal}x", verdict])
-        return table(["Measurement", "Goal for the advantage", "Result"], lines)
-
     def raw_commit(self) -> str:
         figure = self.figure(RAW_COMMIT, RAW_COMMIT.store)
         text = MISSING if figure is None else RAW_COMMIT.unit(figure)
@@ -195,7 +187,6 @@ def write_pages(directory: Path, root: Path) -> None:
         "degraded": results.degraded(),
         "raw-commit": results.raw_commit(),
         "headlines": results.headlines(),
-        "goals": results.goals(),
     }
     for page in PAGES:
         old = (root / page).read_text()

@@ -154,13 +154,3 @@ HEADLINES = {
     "Three members, five minutes of Kubernetes traffic": [UPDATE_P50, CPU],
     "One member": [POD_WRITES.named("Updates of pods, 64 clients"), IDLE, ANONYMOUS],
 }
-# The advantage over etcd that ADR 18 aims for.
-GOALS = {
-    POD_WRITES: 6,
-    POD_PAGE: 2,
-    PUTS: 1.5,
-    GETS: 4,
-    LARGE_FILL: 3,
-    LARGE_GETS: 3,
-    LARGE_WRITES: 3,
-}
