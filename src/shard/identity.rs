@@ -4,7 +4,7 @@
 //! even have the same cluster ID. So only one fact can identify the group: its URLs in the
 //! configuration lead there. If the group does not respond at them, it may have moved, or be
 //! restarting, or be behind a firewall. Only an operator knows which, so only a command gives the
-//! group another keyspace.
+//! group another keyspace in a master that others use.
 
 use super::backend::{Keyspace, delete, get, get_results, put, when};
 use super::config::Configuration;

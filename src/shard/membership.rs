@@ -137,7 +137,8 @@ impl<K: Keyspace> Operator<K> {
     /// URLs that were replaced stay out, and for a group that has left, this fails with
     /// [`Error::NoSuchGroup`]. If the keyspace is a copy of a group that still serves, this stops it
     /// from serving, and fails with an error that [`is_copy`](Error::is_copy). New URLs are stored
-    /// only if the listed ones lead to this keyspace too.
+    /// only if the listed ones lead to this keyspace too, or if they are silent and this keyspace is
+    /// the master.
     pub(crate) async fn register(
         &self,
         own_urls: &[String],
@@ -208,7 +209,8 @@ impl<K: Keyspace> Operator<K> {
         let patience = if is_newcomer { ABSENCE } else { PROBE_TIMEOUT };
         match self.0.compare_with_listed(known, &home, patience).await {
             Ok(Listed::Other) => {}
-            Ok(Listed::Gone) if is_newcomer => {
+            // A master that has moved with its group replaces the URLs only in its own records.
+            Ok(Listed::Gone) if is_newcomer && !self.is_own_master().await? => {
                 self.0.suspend_home(own_urls);
                 return Err(not_listed(&home.name, urls, own_urls));
             }
@@ -231,12 +233,18 @@ impl<K: Keyspace> Operator<K> {
     /// If such a node loses its disk, neither it nor the master remembers the service. The other
     /// nodes and the gateways do, and need a moment to record the loss in the master.
     async fn wait_for_survivors(&self) -> Result<()> {
-        if let Some(home) = self.0.home_group()
-            && are_same_keyspace(&home, &self.0.master().0).await?
-        {
+        if self.is_own_master().await? {
             sleep(FOUNDING_DELAY).await;
         }
         Ok(())
+    }
+
+    /// Returns whether this node's keyspace is also the master.
+    async fn is_own_master(&self) -> Result<bool> {
+        match self.0.home_group() {
+            Some(home) => are_same_keyspace(&home, &self.0.master().0).await,
+            None => Ok(false),
+        }
     }
 
     /// Verifies that a keyspace belongs to its group, or claims it for the group. Claiming needs
