@@ -56,8 +56,11 @@ impl Sign {
             return Self::Text;
         }
 
+        // A word of four letters often decodes to text, as `city` does. Its value must then agree.
+        let is_long_key = decoded.kv.key.len() > 3;
+        let has_text_value = str::from_utf8(&decoded.kv.value).is_ok();
         let is_padded = decoded.kv.key.len() % 3 > 0;
-        if decodes_to_text || is_padded || object.has("create_revision") {
+        if is_padded || (decodes_to_text && (is_long_key || has_text_value)) {
             return Self::Doubtful;
         }
         Self::Text

@@ -21,6 +21,25 @@ async fn record_with_sorted_fields_is_text_if_its_key_is_a_path() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn record_with_short_words_is_text() {
+    let keyspace = Keyspace::new(&Program::Kvtool).await;
+    let file = path_in(&keyspace.data, "words.jsonl");
+    // All of these keys and values are valid base64.
+    for (record, loaded) in [
+        (r#"{"key":"city","value":"Oslo"}"#, r#""key":"city""#),
+        (
+            r#"{"create_revision":2,"key":"test","value":"name"}"#,
+            r#""key":"test""#,
+        ),
+    ] {
+        fs::write(&file, record).unwrap();
+        keyspace.warned(&["load", &file]);
+        let dump = keyspace.run(&["dump"]);
+        assert!(dump.contains(loaded), "{dump}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn dump_with_the_character_del_is_no_snapshot() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     keyspace.put("a", "\x7f").await;
