@@ -191,7 +191,7 @@ stage_tests_fdb_idle() { rerun fdb 'needs idle FoundationDB' '' RUST_TEST_THREAD
 stage_build_older() {
     local release
     # The stored samples cover earlier releases, whose upgrades run only if they are on the PATH.
-    for release in 2305fb2b c5c5efa0; do
+    for release in 2cff8151 2305fb2b; do
         have "kvtool-$release" || tests/released/build "$cache/releases" "$release"
     done
     have etcd35 etcd359 etcd36 || build_once tests/etcd/build-older "$(older_etcd_directory)"

@@ -148,7 +148,7 @@ impl crate::server::settings::ClusterConfig {
 #[cfg(test)]
 mod tests {
     /// Each line of these files has a subcommand, a colon, and the subcommand's long flags.
-    const RELEASED_FLAGS: [&str; 7] = [
+    const RELEASED_FLAGS: [&str; 8] = [
         include_str!("../../tests/released/6bc1a0a/flags.txt"),
         include_str!("../../tests/released/6b4aa21/flags.txt"),
         include_str!("../../tests/released/6e229727/flags.txt"),
@@ -156,6 +156,7 @@ mod tests {
         include_str!("../../tests/released/cf98221e/flags.txt"),
         include_str!("../../tests/released/c5c5efa0/flags.txt"),
         include_str!("../../tests/released/2305fb2b/flags.txt"),
+        include_str!("../../tests/released/2cff8151/flags.txt"),
     ];
 
     #[test]

@@ -16,7 +16,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 const FIRST_RELEASE: &str = "6bc1a0a";
-const RELEASES: [&str; 7] = [
+const RELEASES: [&str; 8] = [
     FIRST_RELEASE,
     "6b4aa21",  // 0.1.0
     "6e229727", // 0.2.0
@@ -24,6 +24,7 @@ const RELEASES: [&str; 7] = [
     "cf98221e", // 0.4.0
     "c5c5efa0", // 0.5.0
     "2305fb2b", // 0.6.0
+    "2cff8151", // 0.7.0
 ];
 
 fn sample(name: &str) -> PathBuf {

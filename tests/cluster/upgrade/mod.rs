@@ -27,7 +27,8 @@ const THIRD_RELEASE: &str = "6e229727";
 const FOURTH_RELEASE: &str = "6e578f9e";
 const FIFTH_RELEASE: &str = "cf98221e";
 const SIXTH_RELEASE: &str = "c5c5efa0";
-const LAST_RELEASE: &str = "2305fb2b";
+const SEVENTH_RELEASE: &str = "2305fb2b";
+const LAST_RELEASE: &str = "2cff8151";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -132,6 +133,11 @@ async fn managed_members_are_upgraded_from_the_sixth_release() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn managed_members_are_upgraded_from_the_seventh_release() {
+    upgrade_members(SEVENTH_RELEASE, &["--cluster-size=3"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn managed_members_are_upgraded_from_the_last_release() {
     upgrade_members(LAST_RELEASE, &["--cluster-size=3"]).await;
 }
@@ -222,6 +228,11 @@ async fn foundationdb_servers_are_upgraded_from_the_fifth_release() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_sixth_release() {
     upgrade_servers(SIXTH_RELEASE).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn foundationdb_servers_are_upgraded_from_the_seventh_release() {
+    upgrade_servers(SEVENTH_RELEASE).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
