@@ -142,7 +142,7 @@ async fn advice_of_a_server_is_passed_on_whole() {
             let output = kvtool(&[args, at].concat()).output().unwrap();
             let text = String::from_utf8(output.stdout).unwrap();
             let is_whole = |line: &str| {
-                line.contains("force-new-cluster --online") && line.contains("This discards")
+                line.contains("force-new-cluster --online") && line.contains("Step 2 discards")
             };
             text.lines().any(is_whole).then_some(()).ok_or(text)
         })

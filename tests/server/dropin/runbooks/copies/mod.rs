@@ -161,8 +161,8 @@ async fn proposed_command_completes_an_interrupted_rollback() {
     write_and_stop(&site, "c").await;
     site.shell("cp -r backup/. m0; touch m0/ROLLED_BACK");
 
-    let refusal = refusal_of(&site).replace("<directory>", "m0");
-    let served = choose(&site, &refusal, "if the other members are lost").await;
+    let refusal = refusal_of(&site);
+    let served = choose(&site, &refusal, "If they are lost").await;
     assert!(
         served.keys == "a" && served.is_raised_above(4),
         "{served:?}"
