@@ -59,8 +59,10 @@ impl Sign {
         // A word of four letters often decodes to text, as `city` does. Its value must then agree.
         let is_long_key = decoded.kv.key.len() > 3;
         let has_text_value = str::from_utf8(&decoded.kv.value).is_ok();
+        let reads_like_base64 = decodes_to_text && (is_long_key || has_text_value);
+
         let is_padded = decoded.kv.key.len() % 3 > 0;
-        if is_padded || (decodes_to_text && (is_long_key || has_text_value)) {
+        if reads_like_base64 || is_padded || is_in_etcdctl_order {
             return Self::Doubtful;
         }
         Self::Text
