@@ -1,4 +1,8 @@
-"""Times commits of FoundationDB itself, through its C API and without kvtool."""
+"""Times commits of FoundationDB itself, through its C API and without kvtool.
+
+`kvtool bench --target fdb-per-put` also waits for a read version and a read, so it is no
+lower limit.
+"""
 
 import ctypes
 import os
