@@ -4,6 +4,7 @@ use super::{Options, errors, network, probe};
 use crate::store::StoreError;
 use foundationdb::options::{DatabaseOption, TransactionOption};
 use foundationdb::{Database, FdbError};
+use parking_lot::Mutex;
 use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -22,6 +23,8 @@ pub struct Connection {
     _file: Option<NamedTempFile>,
     /// The operator's cluster file, and what it held before the connection was made.
     pub(super) read_from: Option<(PathBuf, Vec<u8>)>,
+    /// The connection string that the client library had before the last successful probe.
+    pub(super) last_working: Mutex<Option<Vec<u8>>>,
 }
 
 impl Drop for Connection {
@@ -91,6 +94,7 @@ impl Connection {
             database,
             _file: file,
             read_from,
+            last_working: Mutex::default(),
         })
     }
 

@@ -30,21 +30,28 @@ pub(super) fn read_cluster_file(configured: Option<&Path>) -> Option<(PathBuf, V
 impl Fdb {
     /// Reads `key` without a retry.
     pub(crate) async fn probe(&self, key: &[u8]) -> Probed {
+        let in_use = self.connection_string().await;
         let read = async {
             let transaction = self.0.new_transaction(Mode::Urgent)?;
             let record = transaction.get(key, true).await?;
             Ok::<_, foundationdb::FdbError>(record.map(|value| Bytes::copy_from_slice(&value)))
         };
         match timeout(PROBE_TIMEOUT, read).await {
-            Ok(Ok(record)) => Probed::Read(record),
+            Ok(Ok(record)) => {
+                *self.0.connection.last_working.lock() = in_use;
+                Probed::Read(record)
+            }
             Ok(Err(error)) if error.code() == errors::LOCKED => Probed::Locked,
             Err(_) if self.has_other_cluster_file().await => Probed::Moved,
             _ => Probed::Unavailable,
         }
     }
 
-    /// Returns whether the cluster file has changed to something that the client library does not
-    /// know. The library itself rewrites the file when it follows the cluster to new coordinators.
+    /// Returns whether the cluster file has changed to something that has not worked yet.
+    ///
+    /// The client library rewrites the file when it follows the cluster to new coordinators. But it
+    /// also adopts an operator's file once it has lost all coordinators, so its current connection
+    /// string proves nothing.
     async fn has_other_cluster_file(&self) -> bool {
         let Some((path, at_start)) = &self.0.connection.read_from else {
             return false;
@@ -56,8 +63,8 @@ impl Fdb {
             return false;
         }
 
-        let in_use = self.connection_string().await;
-        !in_use.is_some_and(|in_use| is_same_cluster(&contents, &in_use))
+        let last_working = self.0.connection.last_working.lock().clone();
+        !last_working.is_some_and(|working| is_same_cluster(&contents, &working))
     }
 
     async fn connection_string(&self) -> Option<Vec<u8>> {

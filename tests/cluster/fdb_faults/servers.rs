@@ -10,6 +10,7 @@ use crate::support::{self, advice};
 use kvtool::pb::etcdserverpb::{DeleteRangeRequest, RangeRequest, StatusRequest, StatusResponse};
 use serde_json::Value;
 use std::process::Output;
+use std::time::Duration;
 
 async fn start(cluster: &Cluster, instance: &str, name: &str) -> (Server, Client) {
     let server = Server::spawn_on(cluster, instance, name, free_port());
@@ -61,6 +62,8 @@ async fn a_pause_after_a_change_of_coordinators_ends_no_connection() {
     let put = async || client.clone().kv.put(put_request("key", "value")).await;
     cluster.command("coordinators description=next");
     retry(async || put().await).await;
+    // The server probes FoundationDB twice a second, and must see the new coordinators work.
+    tokio::time::sleep(Duration::from_secs(3)).await;
 
     cluster.signal("STOP");
     let has_noticed = server.wait_for_log("FoundationDB does not respond");
