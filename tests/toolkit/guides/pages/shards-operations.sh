@@ -36,4 +36,6 @@ start moved-b kvtool serve --data-dir new-b --listen-client-urls http://127.0.0.
     --shard-group b --shard-master 127.0.0.1:4379
 eventually grep -a "kvtool shard join b http://127.0.0.1:4412" /run/logs/moved-b
 block "Move a group to new addresses"
-eventually curl --fail http://127.0.0.1:4412/v1/kv/zebra
+# The group has one of the two keys, depending on which node has registered first.
+moved=http://127.0.0.1:4412/v1/kv
+eventually sh -c "curl --fail $moved/zebra || curl --fail $moved/greeting"
