@@ -12,6 +12,9 @@ pub(crate) struct Capabilities {
     pub(crate) is_on_disk: bool,
     /// Whether batches that are in flight together are normally applied in the order of their calls.
     pub(crate) orders_commits: bool,
+    /// Whether a commit passes through other processes, so that a large one costs little more than
+    /// a small one.
+    pub(crate) is_remote: bool,
     /// The size above which a batch harms the store's other clients.
     pub(crate) large_batch_bytes: usize,
 }
@@ -22,6 +25,7 @@ impl Capabilities {
         is_partitioned: false,
         is_on_disk: false,
         orders_commits: false,
+        is_remote: false,
         large_batch_bytes: usize::MAX,
     };
     const LOCAL: Self = Self {
@@ -35,6 +39,7 @@ impl Capabilities {
     pub(crate) const FOUNDATIONDB: Self = Self {
         packs: true,
         is_partitioned: true,
+        is_remote: true,
         // FoundationDB recommends transactions of at most 1 MB.
         large_batch_bytes: 1_000_000,
         ..Self::MEMORY

@@ -17,7 +17,7 @@ const SHORT_LINGER_FRACTION: f64 = 0.25;
 /// The minimum number of expected requests at which a long linger pays off.
 const MANY_REQUESTS: usize = 32;
 /// The minimum commit latency at which a long linger pays off. Commits to a local disk usually take
-/// less time than this.
+/// less time than this. On a remote store, it pays off for shorter commits too.
 const LONG_COMMIT: Duration = Duration::from_millis(3);
 /// Number of batches that use the short linger after a wait that did not pay off. Not every client
 /// sends again right away.
@@ -46,6 +46,7 @@ const MIN_SEND_INTERVAL: Duration = Duration::from_millis(2);
 /// Predicts the size and latency of the next commit from recent ones.
 #[derive(Debug, Default)]
 pub struct Linger {
+    is_store_remote: bool,
     /// Moving average of the commit latency.
     commit_latency: Duration,
     /// Number of requests in the last commit.
@@ -57,6 +58,13 @@ pub struct Linger {
 }
 
 impl Linger {
+    pub fn new(is_store_remote: bool) -> Self {
+        Self {
+            is_store_remote,
+            ..Self::default()
+        }
+    }
+
     /// Records the latency and request count of a commit.
     pub fn record_commit(&mut self, latency: Duration, requests: usize) {
         self.backoff = self.backoff.saturating_sub(1);
@@ -100,7 +108,8 @@ impl Linger {
     /// 30 clients are expected to send again, so the batch waits for 64 requests, for up to 6 ms.
     pub fn target(&self) -> Option<(usize, Duration)> {
         let expected = self.last_batch_requests + self.queued;
-        let pays_off = expected >= MANY_REQUESTS && self.commit_latency >= LONG_COMMIT;
+        let is_commit_costly = self.is_store_remote || self.commit_latency >= LONG_COMMIT;
+        let pays_off = expected >= MANY_REQUESTS && is_commit_costly;
         let (wanted, fraction) = if self.backoff == 0 && pays_off {
             (expected, LINGER_FRACTION)
         } else {
@@ -169,6 +178,15 @@ mod tests {
         let (wanted, timeout) = timeout.expect("lingering should pay off");
         assert_eq!(wanted, 5);
         assert!(timeout <= Duration::from_millis(2));
+    }
+
+    #[test]
+    fn short_commits_to_a_remote_store_wait_for_all_expected_requests() {
+        let linger = Linger {
+            is_store_remote: true,
+            ..after(Duration::from_micros(1600), 30, 34)
+        };
+        assert_eq!(linger.target().map(|(wanted, _)| wanted), Some(64));
     }
 
     #[test]

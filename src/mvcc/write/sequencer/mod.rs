@@ -82,6 +82,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(5);
 /// Runs the sequencer until `closing` is set or the store fails permanently. Requests that are
 /// already queued at closing are still executed.
 pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::Receiver<bool>) {
+    let linger = Linger::new(context.job.store.capabilities().is_remote);
     let mut sequencer = Sequencer {
         context,
         sequence: 0,
@@ -89,7 +90,7 @@ pub async fn run(context: Context, mut receiver: Receiver, mut closing: watch::R
         unresolved: Vec::new(),
         max_requests: MAX_BATCH_REQUESTS,
         contention: Contention::default(),
-        linger: Linger::default(),
+        linger,
         deferred: Deferred::default(),
         evaluated: None,
         unpublished: None,
