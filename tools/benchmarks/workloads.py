@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial
+from statistics import median
 
 from degraded.json_client import Client, until_success
 from degraded.scenarios import (
@@ -112,9 +113,20 @@ async def small(run: Run) -> Result:
 
 async def one_client(run: Run) -> Result:
     await run.start_single()
-    result = {"write": await run.bench("put --clients 1", 10)}
-    if run.store == "fdb":
-        result["raw_commit"] = {"p50_us": run.raw_commit_micros(10)}
+
+    # The machine's speed varies, so the puts and the raw commits take turns.
+    puts, commits = [], []
+    for _ in range(7):
+        puts.append(await run.bench("put --clients 1", 2))
+        if run.store == "fdb":
+            commits.append(run.raw_commit_micros(2))
+
+    result: Result = {
+        "runs": puts,
+        "put_p50_us": median(report["latency"]["p50_us"] for report in puts),
+    }
+    if commits:
+        result["raw_commit_p50_us"] = median(commits)
     return result
 
 
