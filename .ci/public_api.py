@@ -15,7 +15,7 @@ from pathlib import Path
 
 from rust_syntax import Item, Printer, tagged
 
-RELEASED = Path("tests/released/2305fb2b/public-api.txt.gz")
+RELEASED = Path("tests/released/2cff8151/public-api.txt.gz")
 ADDED = Path("tests/released/added-public-api.txt")
 CHANGED = Path("tests/released/changed-public-api.txt")
 
