@@ -13,8 +13,8 @@
 //! data.old/     the replaced state, awaiting removal
 //! data.corrupt/ a state that does not open, until a snapshot has replaced it
 //! data.empty/   the placeholder for that state; discarded at startup
-//! replaced*/, restore.*/, removing/   stores on their way out or in; see `aside`
-//! restoring/    the store that `snapshot restore` or `migrate` is building; see `restoring`
+//! replaced*/, restore.{new,done}/, removing/   stores on their way out or in; see `aside`
+//! restore.unfinished/   the store that a command is building; see `restoring`
 //! member/snap   a file that keeps etcd from starting here
 //! RELEASE       a request of `force-new-cluster --online`
 //! ```
@@ -83,8 +83,9 @@ pub(super) const REMOVING: &str = "removing";
 pub(super) const RESTORE_NEW: &str = "restore.new";
 pub(super) const RESTORE_DONE: &str = "restore.done";
 /// The store that a command is building. Unlike [`RESTORE_NEW`], which a server builds for itself, it
-/// keeps the directory from counting as empty.
-pub(super) const RESTORING: &str = "restoring";
+/// keeps the directory from counting as empty. The name alone allows a restore to delete files, so
+/// it must not be one that an operator would choose.
+pub(super) const RESTORING: &str = "restore.unfinished";
 /// A request to the server that uses the directory, and that request while it is being written.
 pub(crate) const RELEASE: &str = "RELEASE";
 pub(crate) const RELEASE_NEW: &str = "RELEASE.new";

@@ -1,7 +1,7 @@
 //! Builds a store for a data directory, which nobody can open until that store is complete.
 //!
-//! The store is built in the subdirectory `restoring`, and its entries are then moved up, with
-//! `FORMAT` last. A directory with that subdirectory and without `FORMAT` is an *unfinished
+//! The store is built in the subdirectory `restore.unfinished`, and its entries are then moved up,
+//! with `FORMAT` last. A directory with that subdirectory and without `FORMAT` is an *unfinished
 //! restore*. It is neither a store nor empty, so servers and readers refuse it, also those of
 //! earlier releases. It therefore has no writes of its own, and the next restore may start over.
 
@@ -99,4 +99,24 @@ fn clear(path: &Path) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directories_of_an_operator_are_not_taken_for_an_unfinished_restore() {
+        let parent = tempfile::tempdir().unwrap();
+        let files = ["restoring/backup.db", "restore/backup.db", "data/FORMAT"];
+        let files = files.map(|name| parent.path().join(name));
+        for file in &files {
+            fs::create_dir(file.parent().unwrap()).unwrap();
+            fs::write(file, "precious").unwrap();
+        }
+
+        assert!(NewStore::begin(parent.path()).is_err());
+        assert!(files.iter().all(|file| file.exists()));
+    }
 }

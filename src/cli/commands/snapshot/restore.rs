@@ -34,7 +34,8 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// the same file for each of them.
 ///
 /// Only kvtool can serve the result. To restore for etcd, use `etcdutl snapshot restore`, which takes
-/// the same file. If the command is interrupted, servers refuse the target until you run it again.
+/// the same file. If the command is interrupted once it has begun to write, servers refuse the target
+/// until you run it again.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -333,7 +334,8 @@ mod tests {
             let message = format!("{:#}", restored.unwrap_err());
             assert!(message.contains(expected), "{message}");
             assert!(!data.join("data").exists());
-            assert_eq!(data.join("restoring").read_dir().unwrap().count(), 0);
+            let unfinished = data.join("restore.unfinished");
+            assert_eq!(unfinished.read_dir().unwrap().count(), 0);
         }
     }
 
