@@ -1,6 +1,6 @@
 //! Health, version and metrics over plain HTTP, with etcd's paths, statuses and bodies.
 
-use super::grpc::outage::{self, CallFacts, Outage};
+use super::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use super::metrics::{self, CONTENT_TYPE, Metrics, descriptors_max};
 use super::tenant::Tenancy;
 use super::version::EtcdVersion;
@@ -181,13 +181,14 @@ async fn leaderless_metrics() -> impl IntoResponse {
 pub(crate) fn refusing_router(
     reason: impl Fn() -> String + Clone + Send + Sync + 'static,
 ) -> Router {
+    let timer = Arc::new(OutageTimer::default());
     Router::new().fallback(move |request: Request| async move {
         if !is_grpc(&request) {
             return text(StatusCode::SERVICE_UNAVAILABLE, reason() + "\n");
         }
 
         // Without a keyspace, even the calls that the rule would let through must fail.
-        let call = CallFacts::of(request.uri().path(), request.headers());
+        let call = timer.record(CallFacts::of(request.uri().path(), request.headers()));
         let decision = outage::decide(Outage::NotOpen, call, timers::request_timeout_min());
         sleep(decision.delay).await;
         let error = decision.error(Error::relayed(Code::Unavailable, &reason()));

@@ -1,6 +1,6 @@
 //! Delays the failures of a server that cannot serve, as the rule in `grpc/outage.rs` decides.
 
-use crate::api::grpc::outage::{self, CallFacts, Outage};
+use crate::api::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use crate::mvcc::Instance;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, pending};
@@ -18,9 +18,14 @@ pub(super) struct FailureDelay {
 
 impl FailureDelay {
     /// Starts the delay of a call that has just arrived. Returns `None` if `instance` can serve.
-    pub(super) fn start(instance: &Instance, call: impl FnOnce() -> CallFacts) -> Option<Self> {
+    pub(super) fn start(
+        instance: &Instance,
+        timer: &OutageTimer,
+        call: impl FnOnce() -> CallFacts,
+    ) -> Option<Self> {
         let outage = Outage::of(instance)?;
-        let decision = outage::decide(outage, call(), instance.options().request_timeout);
+        let call = timer.record(call());
+        let decision = outage::decide(outage, call, instance.options().request_timeout);
         let end_of_outage = match outage {
             Outage::CutOff => instance.reconnected(),
             // This instance never serves. Another one replaces it.

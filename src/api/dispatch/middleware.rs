@@ -18,7 +18,7 @@ use crate::api::grpc::call_metrics::{
     Call, Calls, CountedRequestBody, CountedResponseBody, UNKNOWN,
 };
 use crate::api::grpc::conventions::{CLIENT_API_VERSION, requires_leader, to_etcd_status};
-use crate::api::grpc::outage::{self, CallFacts, Outage};
+use crate::api::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use crate::api::grpc::unary::Method;
 use crate::api::grpc::{call_metrics, unary};
 use crate::api::origin::Origin;
@@ -88,6 +88,7 @@ struct Shared {
     factory: ServiceFactory,
     /// The services built so far.
     tenants: RwLock<HashMap<ServicesKey, Arc<Tenant>>>,
+    outage_timer: OutageTimer,
 }
 
 /// Identifies a set of services. Each open of an instance has one set for the tenant's clients and
@@ -120,6 +121,7 @@ impl Middleware {
             calls,
             factory,
             tenants: RwLock::default(),
+            outage_timer: OutageTimer::default(),
         });
         crate::runtime::task::spawn(forget_closed(Arc::downgrade(&shared), closed));
         Self { shared, last: None }
@@ -193,7 +195,8 @@ impl Middleware {
     ) -> ResponseResult<CountedResponseBody> {
         let call = CallFacts::of(request.uri().path(), request.headers());
         let own_instance = self.shared.tenancy.of_operators();
-        let delay = own_instance.and_then(|instance| FailureDelay::start(&instance, || call));
+        let timer = &self.shared.outage_timer;
+        let delay = own_instance.and_then(|own| FailureDelay::start(&own, timer, || call));
 
         let instance = self.shared.enter(&origin, call).await;
         let response = self.dispatch(instance, request);
@@ -434,7 +437,7 @@ impl Service<Request<Body>> for Middleware {
         match binding {
             Ok((Some(instance), _)) => {
                 let call = || CallFacts::of(request.uri().path(), request.headers());
-                let delay = FailureDelay::start(&instance, call);
+                let delay = FailureDelay::start(&instance, &self.shared.outage_timer, call);
                 let response = self.dispatch(Ok(instance), request);
                 match delay {
                     Some(delay) => Either::Right(delay.apply(response).boxed()),

@@ -9,14 +9,19 @@
 //!    server that has not opened its keyspace refuses nearly every call.
 //! 2. Which error to return. It must be one after which the client tries its next endpoint.
 //! 3. How long to delay that error. etcd's Go client gives up after 100 attempts, which immediate
-//!    refusals would use up early in the outage. At 700 ms each, they last for 70 seconds.
+//!    refusals would use up early in the outage. At 700 ms each, they last for over a minute.
+//!    That slows a client that has other endpoints, so the delay shrinks as the call's deadline or
+//!    the end of the outage's first 70 seconds comes closer.
 //!
 //! [`decide`] is that rule. Every part of the API that refuses such a call asks it.
 
 use super::conventions::{CLIENT_API_VERSION, FROM_GATEWAY, is_from_own_client, requires_leader};
+use crate::api::transport::protocol;
 use crate::error::Error;
 use crate::mvcc::Instance;
+use parking_lot::Mutex;
 use std::time::Duration;
+use tokio::time::Instant;
 use tonic::Code;
 use tonic::codegen::http::HeaderMap;
 
@@ -26,6 +31,11 @@ const GO_ATTEMPTS: u32 = 100;
 const OUTAGE_MAX: Duration = Duration::from_secs(70);
 /// The shortest time for one attempt, which keeps the client from repeating a call in a busy loop.
 const GO_DELAY_MIN: Duration = Duration::from_millis(100);
+/// An attempt takes at most this part of the time that the attempts must still cover. They thus get
+/// shorter and shorter, and still last until the end.
+const REMAINING_PARTS: u32 = 15;
+/// If no call has met an outage for this long, the next one that does begins a new outage.
+const OUTAGE_GAP: Duration = Duration::from_secs(5);
 /// etcd's Go client repeats a write only after this text, which tells it that the write has had no
 /// effect. The text must therefore never end a call that has begun.
 const NO_CONNECTION: &str = "there is no connection available";
@@ -119,6 +129,10 @@ pub(crate) struct CallFacts {
     requires_leader: bool,
     /// Whether the message, which has not been decoded yet, may ask only for serializable reads.
     may_be_serializable: bool,
+    /// How long the client waits for the call, if it has a deadline.
+    timeout: Option<Duration>,
+    /// How long the outage had lasted when the call arrived.
+    outage_age: Duration,
 }
 
 impl CallFacts {
@@ -139,6 +153,8 @@ impl CallFacts {
             method: known.map_or(Method::Other, |(_, method)| *method),
             requires_leader: requires_leader(metadata),
             may_be_serializable: [RANGE, RANGE_STREAM, TXN].contains(&path),
+            timeout: protocol::timeout(metadata).unwrap_or_default(),
+            outage_age: Duration::ZERO,
         }
     }
 
@@ -179,6 +195,30 @@ impl CallFacts {
             return Some(no_connection());
         }
         (self.requires_leader || self.recovers_from_refusal()).then_some(Error::NoLeader)
+    }
+}
+
+/// Measures the age of a server's outage by the calls that meet it, whatever its store and its cause.
+#[derive(Debug, Default)]
+pub(crate) struct OutageTimer {
+    /// When the first and the last call of the latest outage arrived.
+    calls: Mutex<Option<(Instant, Instant)>>,
+}
+
+impl OutageTimer {
+    /// Records that `call` has met an outage, and adds the age of that outage to its facts.
+    pub(crate) fn record(&self, call: CallFacts) -> CallFacts {
+        let now = Instant::now();
+        let mut calls = self.calls.lock();
+        let first = match *calls {
+            Some((first, last)) if now - last < OUTAGE_GAP => first,
+            _ => now,
+        };
+        *calls = Some((first, now));
+        CallFacts {
+            outage_age: now - first,
+            ..call
+        }
     }
 }
 
@@ -266,11 +306,14 @@ fn delay(outage: Outage, call: CallFacts, request_timeout: Duration) -> Duration
     let attempts_must_last = match (call.method, outage) {
         // The client opens these streams again without a limit.
         (Method::Watch | Method::Renewals, _) => Duration::ZERO,
-        // A running etcd fails a write after this time, and the client does not repeat it.
+        // Kubernetes' writes have long deadlines, and each must move on to another member quickly.
         (Method::Write, Outage::CutOff) => request_timeout,
         _ => OUTAGE_MAX,
     };
-    GO_DELAY_MIN.max(attempts_must_last / GO_ATTEMPTS)
+    let rest_of_outage = OUTAGE_MAX.saturating_sub(call.outage_age);
+    let remaining = rest_of_outage.min(call.timeout.unwrap_or(Duration::MAX));
+    let delay = (attempts_must_last / GO_ATTEMPTS).min(remaining / REMAINING_PARTS);
+    delay.max(GO_DELAY_MIN)
 }
 
 /// Like [`decide`], for the present state of `instance`. Returns `None` if it can serve.

@@ -66,6 +66,47 @@ fn attempts_of_go_client_outlast_the_wait_that_etcd_allows() {
 }
 
 #[test]
+fn attempts_of_go_client_last_until_its_deadline_and_leave_time_for_another_server() {
+    for timeout in [500, 2000, 5000, 30_000, 50_000].map(Duration::from_millis) {
+        let delay_with = |left| {
+            let mut call = facts(RANGE, &[GO]).linearizable();
+            call.timeout = Some(left);
+            decide(Outage::CutOff, call, REQUEST_TIMEOUT).delay
+        };
+        let left = (0..GO_ATTEMPTS).fold(timeout, |left, _| left.saturating_sub(delay_with(left)));
+        assert!(left.is_zero(), "{timeout:?}");
+    }
+
+    let hurried = decision(Outage::CutOff, RANGE, &[GO, ("grpc-timeout", "500m")]);
+    assert_eq!(hurried.delay, GO_DELAY_MIN);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_first_minute_of_an_outage_slows_clients() {
+    let timer = OutageTimer::default();
+    let attempt = async || {
+        let call = timer.record(facts(RANGE, &[GO]).linearizable());
+        let delay = decide(Outage::CutOff, call, REQUEST_TIMEOUT).delay;
+        tokio::time::sleep(delay).await;
+        delay
+    };
+
+    for _outage in 0..2 {
+        let began = Instant::now();
+        for _ in 0..GO_ATTEMPTS {
+            attempt().await;
+        }
+        assert!(began.elapsed() > MINUTE + Duration::from_secs(5));
+
+        while began.elapsed() < OUTAGE_MAX {
+            attempt().await;
+        }
+        assert_eq!(attempt().await, GO_DELAY_MIN);
+        tokio::time::sleep(OUTAGE_GAP).await;
+    }
+}
+
+#[test]
 fn streams_move_on_before_their_leases_end() {
     for outage in OUTAGES {
         assert_eq!(decision(outage, RENEWALS, &[GO]).delay, GO_DELAY_MIN);
