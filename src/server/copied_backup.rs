@@ -172,7 +172,13 @@ impl Mixed {
             return None;
         }
         let directory = Directory::inspect(path).ok()?;
-        let sign = directory.sign().or_else(|| sign_in_tables(&directory))?;
+        let sign = match directory.sign() {
+            Some(Sign::LaterLists) if is_copy_after_crash(&directory) => {
+                directory.compare_tables_with_log()
+            }
+            sign => sign,
+        };
+        let sign = sign.or_else(|| sign_in_tables(&directory))?;
 
         let older = opened_or_warn("older", directory.open_older()).filter(is_complete);
         let newer = opened_or_warn("newer", directory.open_newer());
@@ -213,6 +219,14 @@ fn opened_or_warn(name: &str, state: Result<Candidate, StoreError>) -> Option<Ca
         tracing::warn!(%error, "a temporary copy of the {name} state does not open");
     }
     state.ok()
+}
+
+/// Returns whether the later lists are those of a crash, and look like leftovers only because the
+/// whole directory was then copied without its times.
+fn is_copy_after_crash(directory: &Directory) -> bool {
+    directory.has_only_next_lists()
+        && !directory.is_older_copied_last()
+        && has_list_of_other_history(directory) == Some(false)
 }
 
 /// Finds a copy that has stopped among the tables, for example between the two trees.

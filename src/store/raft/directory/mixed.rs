@@ -110,7 +110,7 @@ impl Directory {
     }
 
     /// Returns a sign if the tables end after the log, or before the log begins.
-    fn compare_tables_with_log(&self) -> Option<Sign> {
+    pub(crate) fn compare_tables_with_log(&self) -> Option<Sign> {
         // A member with peers may apply entries that its own log has not synced, and may receive a
         // snapshot, so its tables can be ahead of its log after an ordinary crash.
         if !self.is_sole_voter {
@@ -144,6 +144,11 @@ impl Directory {
         !self.later_lists.is_empty() && self.log.later_files.is_empty()
     }
 
+    /// Returns whether a crash can have left the later lists, apart from their times.
+    pub(crate) fn has_only_next_lists(&self) -> bool {
+        self.has_only_later_lists() && self.later_lists.iter().all(|list| list.is_next)
+    }
+
     /// Returns whether a tree has a second table list. A crash can leave one too.
     pub(crate) fn has_unused_lists(&self) -> bool {
         later_lists::has_unused(&self.path).unwrap_or(false)
@@ -151,6 +156,9 @@ impl Directory {
 
     /// Returns whether all files of the older state were modified after all leftovers. Neither a
     /// server nor a copy that is resumed writes them in that order.
+    ///
+    /// kubeadm copies over a member that still runs, and still appends to its last log file. So a
+    /// log file counts from its creation.
     pub(crate) fn is_older_copied_last(&self) -> bool {
         let Ok(mut older) = later_lists::current_files(&self.path) else {
             return false;
@@ -158,8 +166,9 @@ impl Directory {
         older.extend(self.log.earlier_files.iter().cloned());
         older.push(position::path(&self.path));
 
-        let later_lists = self.later_lists.iter().map(|list| &list.path);
-        were_written_after(older.iter(), later_lists.chain(&self.log.later_files))
+        let later_lists = self.later_lists.iter().map(|list| modified(&list.path));
+        let later_log = self.log.later_files.iter().map(|file| first_written(file));
+        were_written_after(&older, later_lists.chain(later_log))
     }
 
     /// Opens the tables that an ordinary start would use, without the log.
@@ -322,18 +331,28 @@ impl Candidate {
 /// but only the next one, and it is then the last file of its tree to have been written.
 fn is_leftover(list: &LaterList) -> bool {
     let in_use = list.current_files().unwrap_or_default();
-    !list.is_next || were_written_after(in_use.iter(), [&list.path].into_iter())
+    !list.is_next || were_written_after(&in_use, [modified(&list.path)])
 }
 
-/// Returns whether there are files of both kinds, and each of `later` was modified after each of
-/// `earlier`.
-fn were_written_after<'a>(
-    later: impl Iterator<Item = &'a PathBuf>,
-    earlier: impl Iterator<Item = &'a PathBuf>,
+fn modified(file: &Path) -> io::Result<SystemTime> {
+    file.metadata()?.modified()
+}
+
+/// Returns when a file was created, or when it was modified if that is earlier. Some file systems do
+/// not record the first, and a copy keeps only the second.
+fn first_written(file: &Path) -> io::Result<SystemTime> {
+    let metadata = file.metadata()?;
+    let modified = metadata.modified()?;
+    Ok(metadata.created().unwrap_or(modified).min(modified))
+}
+
+/// Returns whether there are files and times, and each file was modified after all the times.
+fn were_written_after(
+    files: &[PathBuf],
+    times: impl IntoIterator<Item = io::Result<SystemTime>>,
 ) -> bool {
-    let modified = |path: &PathBuf| path.metadata()?.modified();
-    let later: io::Result<Vec<SystemTime>> = later.map(modified).collect();
-    let earlier: io::Result<Vec<SystemTime>> = earlier.map(modified).collect();
+    let later: io::Result<Vec<SystemTime>> = files.iter().map(|file| modified(file)).collect();
+    let earlier: io::Result<Vec<SystemTime>> = times.into_iter().collect();
     let (Ok(later), Ok(earlier)) = (later, earlier) else {
         return false;
     };

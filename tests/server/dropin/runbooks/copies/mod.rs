@@ -181,14 +181,37 @@ async fn server_that_is_stopped_during_a_rollback_does_not_undo_it() {
     assert_eq!(write_and_stop(&site, "d").await.keys, "ad");
 }
 
-/// Both trees have written their next lists, but `current` and `ACKNOWLEDGED` are as before.
+/// kubeadm copies while the member runs, which goes on writing to a log file that the backup lacks.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn writes_to_a_later_log_file_do_not_prevent_a_rollback() {
+    let site = site_with_backup().await;
+    if site.path("m0").metadata().unwrap().created().is_err() {
+        return skip("writes during a rollback", "no creation times of files");
+    }
+    let server = Server::start(site.command(0));
+    site.shell("$K bench put --total 40 --value-size 1000000 --clients 1 --key-space 1");
+    server.stop();
+    site.shell("cp -r backup/. m0; touch $(ls m0/log/*.raftlog | tail -n +2)");
+
+    let served = write_and_stop(&site, "d").await;
+    assert!(
+        served.keys == "ad" && served.is_raised_above(43),
+        "{served:?}"
+    );
+}
+
+/// Both trees have written their next lists, but `current` and `ACKNOWLEDGED` are as before. With
+/// `--touch`, the files have the times that a later `cp -r` of the whole directory can give them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn power_loss_during_a_flush_is_not_taken_for_a_copy() {
-    let site = site_with_backup().await;
-    site.shell("tar -cC backup --exclude log --exclude reach . | tar -xC m0");
+    for flag in ["", "--touch"] {
+        let site = site_with_backup().await;
+        let pack = "tar -cC backup --exclude log --exclude reach .";
+        site.shell(&format!("{pack} | tar -xC m0 {flag}"));
 
-    let served = write_and_stop(&site, "c").await;
-    assert_eq!((served.keys.as_str(), served.revision), ("abc", 4));
+        let served = write_and_stop(&site, "c").await;
+        assert_eq!((served.keys.as_str(), served.revision), ("abc", 4));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
