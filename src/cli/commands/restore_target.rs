@@ -8,7 +8,9 @@ use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
 use crate::output::progress;
 use crate::server;
 use crate::server::settings::{Backend, FdbArgs};
-use crate::server::takeover::{etcd_digest, keep_etcd_out, mark_restored};
+use crate::server::takeover::{
+    etcd_digest, keep_etcd_out, mark_restored, tie_placeholder_to_restore,
+};
 use crate::store::Store;
 use crate::store::disk::check_room;
 use crate::store::local::restoring::NewStore;
@@ -118,6 +120,7 @@ fn digest_of_neighbor(path: &Path) -> Result<Option<Digest>> {
 /// A data directory that is getting its first store. Every server and reader refuses it until
 /// [`finish`](Self::finish), so a command that is killed leaves nothing that could be served.
 pub struct NewDirectory {
+    path: PathBuf,
     store: NewStore,
     /// The digest of an etcd database next to the data directory, for the restore marker.
     etcd: Option<Digest>,
@@ -137,15 +140,16 @@ impl NewDirectory {
 
         keep_etcd_out(path)?;
         let etcd = digest_of_neighbor(path)?;
-        *path = store.directory();
-        Ok(Some(Self { store, etcd }))
+        let path = std::mem::replace(path, store.directory());
+        Ok(Some(Self { path, store, etcd }))
     }
 
     /// Makes the store, which must be closed, that of the data directory.
     pub fn finish(self) -> Result<()> {
         mark_restored(&self.store.directory(), self.etcd.as_ref())
             .context("cannot write the restore marker")?;
-        Ok(self.store.finish().map_err(Error::from)?)
+        self.store.finish().map_err(Error::from)?;
+        tie_placeholder_to_restore(&self.path)
     }
 }
 

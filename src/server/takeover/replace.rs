@@ -8,7 +8,7 @@
 //! conclude that the disk was lost. So kvtool keeps a `member` directory that holds only a
 //! *placeholder* file.
 
-use super::neighbor::{RESTORED, store_in, was_taken_over};
+use super::neighbor::{RESTORED, restore_id, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER, restored};
 use crate::files::permissions::{restrict, restrict_data_dir};
 use crate::server::member::awaited_id;
@@ -36,6 +36,8 @@ is in use. To return to etcd with the current data, restore a snapshot with etcd
 data from before a takeover, which lacks all later writes, run this in the data directory:
 `rm member/snap && mv -T member.before-kvtool member`.
 ";
+/// Begins the last line of a placeholder that a restore has written, and no server has seen yet.
+const OF_RESTORE: &str = "Written by the restore ";
 /// The empty file in a store that shows that `member` has existed beside it.
 const HAD_MEMBER: &str = "HAD_MEMBER";
 
@@ -64,12 +66,45 @@ pub(super) fn has_placeholder(data_dir: &Path) -> bool {
 /// Files of etcd's own are left as they are.
 pub(crate) fn keep_etcd_out(data_dir: &Path) -> Result<()> {
     let placeholder = data_dir.join(ETCD_PLACEHOLDER);
-    if placeholder.symlink_metadata().is_err() {
-        write_placeholder(data_dir)
+    // A server may replace its store later, so the placeholder must cease to name a restore.
+    if placeholder.symlink_metadata().is_err() || restore_in_placeholder(data_dir).is_some() {
+        write_placeholder(data_dir, PLACEHOLDER_TEXT)
             .with_context(|| format!("cannot create {}", placeholder.display()))?;
     }
     restrict(&data_dir.join(MEMBER));
     Ok(())
+}
+
+/// Makes the placeholder name the restore that has just filled `data_dir`.
+pub(crate) fn tie_placeholder_to_restore(data_dir: &Path) -> Result<()> {
+    if let Some(id) = restore_id(data_dir)?
+        && has_placeholder(data_dir)
+    {
+        let text = format!("{PLACEHOLDER_TEXT}{OF_RESTORE}{id}\n");
+        write_placeholder(data_dir, &text).context("cannot write the placeholder for etcd")?;
+    }
+    Ok(())
+}
+
+fn restore_in_placeholder(data_dir: &Path) -> Option<u64> {
+    let text = fs::read_to_string(data_dir.join(ETCD_PLACEHOLDER)).ok()?;
+    text.lines().last()?.strip_prefix(OF_RESTORE)?.parse().ok()
+}
+
+/// Fails if `member` was moved here from a restored directory, as etcd's runbook does. The restored
+/// keys have then stayed behind, and `store` has the data that the operator has meant to replace.
+pub(super) fn reject_moved_placeholder(data_dir: &Path, store: &Path) -> Result<()> {
+    let named = restore_in_placeholder(data_dir);
+    if named.is_none() || named == restore_id(store)? {
+        return Ok(());
+    }
+    bail!(
+        "{0} comes from `kvtool snapshot restore` or `kvtool migrate`, which keep the data beside \
+         that directory and not in it. To serve that data, move {1} aside and put the whole new \
+         directory in its place. To keep the present data, remove {0}",
+        data_dir.join(MEMBER).display(),
+        data_dir.display()
+    )
 }
 
 /// Creates `member` in `data_dir` once that holds a store. Otherwise scripts would
@@ -121,10 +156,10 @@ pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
     }
 }
 
-fn write_placeholder(data_dir: &Path) -> io::Result<()> {
+fn write_placeholder(data_dir: &Path, text: &str) -> io::Result<()> {
     let member = data_dir.join(MEMBER);
     fs::create_dir_all(&member)?;
-    fs::write(data_dir.join(ETCD_PLACEHOLDER), PLACEHOLDER_TEXT)?;
+    fs::write(data_dir.join(ETCD_PLACEHOLDER), text)?;
     File::open(&member)?.sync_all()?;
     File::open(data_dir)?.sync_all()
 }
@@ -217,7 +252,7 @@ fn try_retire_etcd(data_dir: &Path) -> io::Result<()> {
     ignore_missing(fs::remove_file(store.join(PROGRESS)))?;
     File::open(&store)?.sync_all()?;
 
-    write_placeholder(data_dir)
+    write_placeholder(data_dir, PLACEHOLDER_TEXT)
 }
 
 fn ignore_missing(result: io::Result<()>) -> io::Result<()> {

@@ -169,6 +169,24 @@ fn succeed(command: &mut Command) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn member_directory_of_a_restore_by_kvtool_is_not_enough() {
+    let site = Site::new(1);
+    let server = Server::start(site.command(0));
+    site.put("saved").await;
+    site.save("saved.db");
+    site.put("later").await;
+    server.stop();
+
+    site.shell("$K snapshot restore saved.db --data-dir new; cp -a new/member m0");
+    let error = refusal(site.command(0));
+    assert!(error.contains("put the whole new directory"), "{error}");
+
+    site.shell("mv m0 old; mv new m0");
+    let _server = Server::start(site.command(0));
+    assert_eq!(site.keys(0).await, ["saved"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restored_member_directory_replaces_the_keyspace_every_time() {
     let Some(etcdutl) = etcdutl() else {
         return skip("a restored member directory", "no etcdutl");
