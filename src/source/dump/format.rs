@@ -7,8 +7,7 @@ use anyhow::Result;
 use clap::ValueEnum;
 
 const KEY_FIELDS: [&str; 3] = ["key", "key_base64", "key_hex"];
-/// The other fields of records and documents. An object with only these is more likely the remains
-/// of a dump than a map.
+/// The other fields of records and documents.
 const OTHER_FIELDS: [&str; 14] = [
     "value",
     "value_base64",
@@ -77,7 +76,10 @@ fn is_empty_export(object: &Object<'_>) -> Result<bool> {
     Ok(has_header && !has_own_names(object))
 }
 
+/// An error message, such as `404: Not Found` from a download, is a valid map too. So a map is
+/// recognized only if one of its keys has a slash, as most keys in etcd do.
 fn is_map(object: &Object<'_>) -> bool {
     let is_record = KEY_FIELDS.iter().any(|name| object.has(name));
-    !is_record && (has_own_names(object) || object.names().next().is_none())
+    let has_path = object.names().any(|name| name.contains('/'));
+    !is_record && (has_path || object.names().next().is_none())
 }

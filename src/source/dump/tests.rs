@@ -57,8 +57,8 @@ fn a_map_keeps_the_spelling_and_the_line_of_each_value() {
         assert_eq!(lines, [1, 2, 4], "{map}");
     }
 
-    let text = "a: |\n  - b\n  # c\n\n  !!binary\nd: 010\n";
-    assert_eq!(outcome(text, None), r"a=- b\n# c\n\n!!binary\n d=010");
+    let text = "/a: |\n  - b\n  # c\n\n  !!binary\nd: 010\n";
+    assert_eq!(outcome(text, None), r"/a=- b\n# c\n\n!!binary\n d=010");
 }
 
 #[test]
@@ -114,6 +114,13 @@ fn a_flag_decides_what_the_file_cannot() {
             "a=b",
         ),
         ("key: a\nother: b\n", Format::Map, "map", "key=a other=b"),
+        ("404: Not Found", Format::Map, "map", "404=Not Found"),
+        (
+            r#"{"code":11,"error":"a/b"}"#,
+            Format::Map,
+            "map",
+            "code=11 error=a/b",
+        ),
         ("revision: 7\n", Format::Map, "map", "revision=7"),
         ("{\"a\":1}\n{\"b\":2}\n", Format::Map, "map", "a=1 b=2"),
     ] {
@@ -128,14 +135,17 @@ fn an_error_names_its_line() {
     let nested = format!("a: {}", "[".repeat(100_000));
     for (text, cause) in [
         ("failed\n", "line 1: the record is malformed"),
-        ("a: 1\nfailed\n", "line 2: the record is malformed"),
+        ("/a: 1\nfailed\n", "line 2: the record is malformed"),
         ("revision: 7\nrecords:", "line 1: the record has no key"),
-        ("a: 1\nb:\n  c: 2\n", "line 2: the key \"b\" has a list or"),
-        ("a: 1\nb:\n- 2\n", "line 2: the key \"b\" has a list or"),
-        ("a: 1\nb:\n", "line 2: the key \"b\" has no value"),
-        ("a: 1\nb: 2\na: 3\n", "line 3: the key \"a\" is on line 1"),
-        ("a: 1\nb: !!binary YQ==\n", "line 2: the YAML is malformed"),
-        ("a: 1\nb: 'c\n", "line 2: the YAML is malformed"),
+        ("/a: 1\nb:\n  c: 2\n", "line 2: the key \"b\" has a list or"),
+        ("/a: 1\nb:\n- 2\n", "line 2: the key \"b\" has a list or"),
+        ("/a: 1\nb:\n", "line 2: the key \"b\" has no value"),
+        (
+            "/a: 1\nb: 2\n/a: 3\n",
+            "line 3: the key \"/a\" is on line 1",
+        ),
+        ("/a: 1\nb: !!binary YQ==\n", "line 2: the YAML is malformed"),
+        ("/a: 1\nb: 'c\n", "line 2: the YAML is malformed"),
         ("{\"a\": 1,\n\"b\": x}", "line 2: the record is malformed"),
         (r#"{"kvs":[{"key":"YQ==","object":{}}]}"#, "has no value"),
         (nested.as_str(), "open brackets"),
