@@ -52,7 +52,11 @@ impl fmt::Display for Split {
         write!(formatter, "{one} and {other} belong to separate clusters: ")?;
         match self.sign {
             Sign::SameIds(what) => {
-                write!(formatter, "they have the same IDs, but different {what}")
+                write!(
+                    formatter,
+                    "they have the same IDs, but different {what} (if they are meant to be \
+                     separate, check each by itself)"
+                )
             }
             Sign::UnlistedLeader => {
                 formatter.write_str("the leader of one is not in the member list of the other")
@@ -99,6 +103,10 @@ async fn compare(one: &Reached, other: &Reached) -> Option<Split> {
         return None;
     }
 
+    if one.id == other.id && are_apart_on_purpose(one, other).await {
+        return None;
+    }
+
     // A restart or a change of the members can mislead one comparison, so a second must confirm it.
     let read_and_compare = async || {
         let before = Facts::read(one).await?;
@@ -109,6 +117,17 @@ async fn compare(one: &Reached, other: &Reached) -> Option<Split> {
     read_and_compare().await?;
     let sign = read_and_compare().await?;
     Some(Split::new(one, other, sign))
+}
+
+/// All single servers with the default flags have the same IDs. That is no sign of a failed restore
+/// if one has never had a write, or if one is a standby, as a job's target beside its source is.
+async fn are_apart_on_purpose(one: &Reached, other: &Reached) -> bool {
+    let is_standby = async |server: &Reached| {
+        let record = server.client.standby_record().await;
+        matches!(record, Ok(Some(record)) if !record.is_promoted())
+    };
+    let is_one_new = one.revision() <= 1 || other.revision() <= 1;
+    is_one_new || is_standby(one).await != is_standby(other).await
 }
 
 /// What a server says about itself at one moment.

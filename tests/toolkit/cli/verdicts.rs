@@ -23,10 +23,11 @@ fn passes(endpoints: &str, args: &[&str]) -> bool {
 }
 
 /// Starts a server with the default name and peer URL, from which it derives its IDs.
-fn serve_alone(data: &TempDir, name: &str, port: u16) -> Server {
+fn serve_alone(data: &TempDir, name: &str, flags: &[&str]) -> Server {
+    let port = free_port();
     let url = format!("http://127.0.0.1:{port}");
     let mut command = kvtool(&["serve", "--data-dir", &path_in(data, name)]);
-    command.args(["--listen-client-urls", &url]);
+    command.args(["--listen-client-urls", &url]).args(flags);
     let server = Server::launch(command, ([127, 0, 0, 1], port).into());
     block_until("the server", || passes(&url, &["status", "--check"]));
     server
@@ -45,8 +46,18 @@ fn wait_for_split(endpoints: &str, evidence: &str) {
 #[test]
 fn servers_with_the_same_ids_and_data_are_told_apart() {
     let data = TempDir::new().unwrap();
-    let servers = ["one", "other"].map(|name| serve_alone(&data, name, free_port()));
+    let servers = ["one", "other"].map(|name| serve_alone(&data, name, &[]));
     let both = servers.each_ref().map(Server::endpoint).join(",");
+
+    // A job may wait for two new servers, or for a server and its standby.
+    let one = servers[0].endpoint();
+    assert!(passes(&both, &["status", "--check"]));
+    for server in &servers {
+        assert!(passes(&server.endpoint(), &["put", "k", "v"]));
+    }
+    let standby = serve_alone(&data, "standby", &["--follow", &one]);
+    let with_standby = format!("{one},{}", standby.endpoint());
+    assert!(passes(&with_standby, &["status", "--wait=20s"]));
 
     let commands: [&[&str]; 3] = [
         &["check"],
@@ -59,7 +70,6 @@ fn servers_with_the_same_ids_and_data_are_told_apart() {
     }
     wait_for_split(&both, "the same IDs");
 
-    let one = servers[0].endpoint();
     let aliases = format!("{one},{}", one.replace("127.0.0.1", "localhost"));
     for args in commands {
         assert!(passes(&aliases, args), "{args:?}");
