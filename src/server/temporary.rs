@@ -16,6 +16,7 @@ use tokio::sync::{oneshot, watch};
 
 /// The client URL unless the user gives one. Port 0 selects a free port.
 const FREE_PORT_URL: &str = "http://127.0.0.1:0";
+const FREE_PORT_TLS_URL: &str = "https://127.0.0.1:0";
 /// The start of the name of each temporary data directory.
 const DIRECTORY_PREFIX: &str = "kvtool-temporary-server-";
 /// How long a stopping server waits for its clients. This is short because the command has ended
@@ -80,11 +81,20 @@ fn with_temporary_defaults(
         text.clone_into(&mut data_dir);
     }
 
+    // The server would otherwise ignore its certificate, and warn of that in a log that is hidden.
+    let has_certificate =
+        !layers.get("cert-file").text.is_empty() || layers.get("auto-tls").text == "true";
+    let default_url = if has_certificate {
+        FREE_PORT_TLS_URL
+    } else {
+        FREE_PORT_URL
+    };
+
     Ok(Layers::of(|key| {
         let setting = layers.get(key);
         let text = match key {
             "data-dir" => data_dir.as_str(),
-            "listen-client-urls" if setting.source == Source::Default => FREE_PORT_URL,
+            "listen-client-urls" if setting.source == Source::Default => default_url,
             _ => setting.text.as_str(),
         };
         Some((text.to_owned(), setting.source.clone()))

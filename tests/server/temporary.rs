@@ -91,6 +91,14 @@ fn several_servers_run_at_once_with_their_own_keys() {
 }
 
 #[test]
+fn server_with_a_certificate_serves_tls() {
+    let script = r#"echo "$KVTOOL_ENDPOINTS"; "$0" put a b --insecure-skip-tls-verify"#;
+    let output = Sandbox::new().run("--auto-tls", script);
+    assert!(output.status.success(), "{}", text(&output.stderr));
+    assert!(text(&output.stdout).starts_with("https://"), "{output:?}");
+}
+
+#[test]
 fn given_data_directory_and_log_are_kept() {
     let sandbox = Sandbox::new();
     let flags = "--data-dir kept --log-outputs server.log";
