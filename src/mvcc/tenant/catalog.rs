@@ -4,7 +4,7 @@ use super::limits::Overrides;
 use super::suspension::Suspension;
 use super::usage;
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{Layout, State, lookup};
+use crate::mvcc::keyspace::{Layout, State, identity, lookup};
 use crate::store::{Consistency, Store};
 use futures_util::future::try_join_all;
 
@@ -42,8 +42,8 @@ pub(crate) struct Details {
     /// The names of the active alarms.
     pub(crate) alarms: Vec<String>,
     /// Changes whenever the keys or the users change, or the instance is replaced. It is empty
-    /// while the instance only reserves its name for a restore, so that no backup mistakes it for
-    /// the tenant.
+    /// while the instance only reserves its name for a restore or a migration, so that no backup
+    /// mistakes it for the tenant.
     pub(crate) version: String,
 }
 
@@ -177,14 +177,17 @@ pub(crate) async fn details(store: &Store, name: &str, layout: Layout) -> Result
     let (revision, auth_revision) =
         state.map_or((1, 0), |state| (state.revision, state.auth.revision));
     let suspension = Suspension::load(&view, &layout).await?;
+    let is_reserved = suspension == Some(Suspension::ByRestore)
+        || (!is_opened && identity::is_unfinished(&view, &layout).await?);
     Ok(Details {
         alarms: state.iter().flat_map(alarms_of).collect(),
         entry,
         suspension,
         is_written: revision > 1 || auth_revision > 1,
-        version: match suspension {
-            Some(Suspension::ByRestore) => String::new(),
-            _ => format!("{:x}-{revision}-{}", layout.prefix(), auth_revision.max(1)),
+        version: if is_reserved {
+            String::new()
+        } else {
+            format!("{:x}-{revision}-{}", layout.prefix(), auth_revision.max(1))
         },
     })
 }
@@ -194,4 +197,23 @@ pub(crate) fn alarms_of(state: &State) -> Vec<String> {
     let alarms = [(state.no_space, "NOSPACE"), (state.corrupt, "CORRUPT")];
     let active = alarms.into_iter().filter(|(is_active, _)| *is_active);
     active.map(|(_, name)| name.to_owned()).collect()
+}
+
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod tests {
+    use super::*;
+    use crate::mvcc::snapshot::has_copy_or_reserve;
+    use crate::store::memory::Memory;
+
+    #[tokio::test]
+    async fn instance_that_a_migration_has_reserved_has_no_version_to_back_up() {
+        let store = Store::Memory(Memory::new());
+        create(&store, "new", Overrides::default()).await.unwrap();
+        has_copy_or_reserve(&store, "reserved").await.unwrap();
+
+        let listed = list_details(&store).await.unwrap();
+        let lack_version = Vec::from_iter(listed.iter().map(|it| it.version.is_empty()));
+        assert_eq!(lack_version, [false, true]);
+    }
 }

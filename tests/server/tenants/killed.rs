@@ -1,8 +1,10 @@
-//! Kills the commands that write all tenants to one directory.
+//! Kills the commands that write all tenants to one directory, or their source.
 
 use super::*;
 use crate::support::kill::at_each_stage;
+use crate::support::wait::block_until;
 use std::fs;
+use std::process::Stdio;
 
 async fn with_two_tenants() -> TenantServer {
     let peers = format!("--listen-peer-urls=http://127.0.0.1:{}", free_port());
@@ -59,4 +61,26 @@ async fn migrated_directory_has_a_store_only_when_all_are_copied() {
         }
         fs::remove_dir_all(&directory).unwrap();
     });
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tenant_whose_migration_has_failed_does_not_look_new() {
+    let mut site = with_two_tenants().await;
+    let directory = site.directory.path().join("copy");
+    let last_tenant = format!("--instance={}", site.name("two"));
+
+    let mut migrate = site.operator(&["migrate", "--all-tenants", "--data-dir"]);
+    migrate.arg(&directory).stderr(Stdio::piped());
+    let migrating = migrate.stdout(Stdio::piped()).spawn().unwrap();
+    // The directory is created once the tenants are listed, and before the first is copied.
+    block_until("the directory", || directory.exists());
+    drop(site.server.take());
+    let output = migrating.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+
+    let mut dump = support::kvtool();
+    dump.args(["dump", &last_tenant, "--data-dir"]);
+    let output = dump.arg(&directory).output().unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.contains("into this keyspace"), "{output:?}");
 }

@@ -28,9 +28,11 @@ use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::tenant_restore::Settings;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
+use crate::server::open_store;
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
-use crate::upstream::tenants::warn_of_others;
+use crate::store::local::BlockCache;
+use crate::upstream::tenants::{Manifest, warn_of_others};
 use crate::upstream::{Snapshot, SourceError, Upstream};
 use anyhow::{Context, Result, bail};
 use catch_up::{catch_up, with_remedy};
@@ -180,9 +182,9 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
         return interruptible(plan_all).await;
     }
 
-    // A server would take a tenant that has not had its turn for a new one, and serve it empty. So a
-    // new directory is finished only after the last tenant.
+    // A new directory is finished only after the last tenant.
     let new_directory = NewDirectory::begin(&mut backend)?;
+    reserve_all(backend.clone(), &manifest).await?;
     let copy_one = async |name: &str| {
         let dialer = Dialer::new(&args.client)?;
         let settings = manifest.tenants[name].settings();
@@ -198,6 +200,22 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
         Some(directory) if !is_interrupted => copied.and(directory.finish()),
         _ => copied,
     }
+}
+
+/// Makes servers refuse each instance of `manifest` until it has a copy. They would otherwise take
+/// one whose copy has failed or has not begun for a new one, and serve it empty.
+async fn reserve_all(backend: Backend, manifest: &Manifest) -> Result<()> {
+    let store = open_store(backend, BlockCache::default()).await?;
+    let reserve = async {
+        for name in manifest.tenants.keys() {
+            has_copy_or_reserve(&store, name).await?;
+        }
+        anyhow::Ok(())
+    };
+    let reserved = reserve.await;
+    let closed = store.close().await.map_err(Error::from);
+    reserved?;
+    closed.context("cannot close the store")
 }
 
 async fn connect(dialer: &Dialer) -> Result<Upstream<'_>> {
