@@ -5,6 +5,7 @@ use super::{Client, Transport};
 use crate::error::Error;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::pb::kvtool::admin::v1::{FoundationDbStatus, GetFoundationDbRequest};
+use crate::store::FDB_IS_FULL;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Code;
@@ -111,7 +112,7 @@ impl State {
                 "FoundationDB has only {} MiB of space left",
                 free_bytes >> 20
             ),
-            Self::Full => "FoundationDB is out of space, so puts fail",
+            Self::Full => FDB_IS_FULL,
             Self::Throttling(Some(reason)) => {
                 &format!("FoundationDB limits transactions because of {reason}")
             }

@@ -151,6 +151,8 @@ const DISK_LATENCY_BUCKETS: (Duration, usize) = (Duration::from_millis(1), 14);
 /// The end of every text that [`Store::corruption`] returns.
 pub(crate) const IS_CORRUPT: &str =
     "in the data directory is corrupt; the server's log says how to recover";
+/// The error in a server's status while it rejects puts because FoundationDB is nearly full.
+pub(crate) const FDB_IS_FULL: &str = "FoundationDB is out of space, so puts fail";
 
 /// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {

@@ -12,7 +12,7 @@ use crate::mvcc::snapshot::{Part, WARNING_HEADER};
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::raft::Summary;
-use crate::store::{Store, StoreError};
+use crate::store::{FDB_IS_FULL, Store, StoreError};
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
@@ -207,6 +207,10 @@ impl maintenance_server::Maintenance for Maintenance {
         }
         errors.extend(status.alarms.iter().map(alarm_text));
         errors.extend(instance.store().corruption());
+        // FoundationDB raises no alarm, and a tenant may not ask for its state.
+        if instance.store().is_remote_full() {
+            errors.push(FDB_IS_FULL.to_owned());
+        }
         if is_disk_hung {
             errors.push("this member has a stalled disk".to_owned());
         }

@@ -92,6 +92,11 @@ async fn history_does_not_fill_the_memory_engine_for_good() {
     })
     .await;
 
+    // A tenant or a user without root learns of it only from the status.
+    let status = retry(async || client.maintenance.status(StatusRequest {}).await).await;
+    let errors = status.into_inner().errors;
+    assert_eq!(errors, ["FoundationDB is out of space, so puts fail"]);
+
     let read = RangeRequest {
         key: "large".into(),
         ..RangeRequest::default()

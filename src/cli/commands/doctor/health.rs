@@ -11,7 +11,9 @@ use super::findings::{Finding, Kind, READ_LOG, Remedy, STATUS, TOP, finding};
 use super::members::{LEADERLESS, Member, State};
 use super::{Report, causes, risks, symptoms};
 use crate::advice::save_snapshot;
+use crate::client::foundationdb::State::Full;
 use crate::error::Error;
+use crate::store::FDB_IS_FULL;
 
 /// A rolling restart or defragmentation can cause this many.
 const LEADER_CHANGES_MAX: u64 = 3;
@@ -188,8 +190,9 @@ fn reports(member: &Member) -> Vec<Finding> {
     let name = &member.name;
     let mut findings = Vec::new();
     for error in &member.errors {
-        // A status has its errors only as texts. This one repeats what the state already says.
-        let is_repetition = member.state == LEADERLESS && *error == Error::NoLeader.to_string();
+        // A status has its errors only as texts. These two repeat what other findings say.
+        let is_repetition = (member.state == LEADERLESS && *error == Error::NoLeader.to_string())
+            || (member.probes.foundationdb == Some(Full) && error == FDB_IS_FULL);
         if matches!(member.state, State::Up(_)) && !is_repetition {
             let evidence = format!("{name} reports: {error}.");
             findings.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));

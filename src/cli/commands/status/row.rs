@@ -106,9 +106,6 @@ pub(super) struct FoundationDb {
     pub(super) limited_by: Option<String>,
     pub(super) commit_seconds: Option<f64>,
     pub(super) free_bytes: Option<u64>,
-    /// The endpoint's errors show this.
-    #[serde(skip)]
-    pub(super) rejects_puts: bool,
     pub(super) libraries: Vec<Library>,
 }
 
@@ -136,7 +133,6 @@ impl FoundationDb {
             limited_by: status.limited_by,
             commit_seconds: status.commit_seconds,
             free_bytes: status.free_bytes,
-            rejects_puts: status.rejects_puts,
             libraries: Vec::from_iter(status.libraries.into_iter().map(|library| Library {
                 path: library.path,
                 version: library.version,
@@ -171,9 +167,6 @@ impl FoundationDb {
         let mut errors = Vec::new();
         if !self.available {
             errors.push("FoundationDB is unavailable".to_owned());
-        }
-        if self.rejects_puts {
-            errors.push("FoundationDB is out of space, so puts fail".to_owned());
         }
         for Library { path, error, .. } in &self.libraries {
             if let Some(error) = error {
