@@ -188,6 +188,13 @@ pub(crate) async fn restore_service(
         positions.insert(name, position);
     }
 
+    if time.is_none() {
+        for name in epoch.groups.keys() {
+            let warned = progress::about(name, warn_of_rollbacks(&archive.of_group(name))).await;
+            warned.map_err(|error| error.context(cannot_restore(name)))?;
+        }
+    }
+
     let mut directory = DirectoryWriter::create(path, configuration).map_err(Error::from)?;
     for (name, position) in &positions {
         let restoring = restore_group(archive, identities, name, *position, directory);
@@ -200,6 +207,16 @@ pub(crate) async fn restore_service(
         contents: directory.finish().map_err(Error::from)?,
         time: times.min().unwrap_or_default(),
     })
+}
+
+/// Warns if the latest state of a group may be the one that it had after losing its data.
+async fn warn_of_rollbacks(archive: &Archive) -> Result<()> {
+    for rollback in Catalog::read_existing(archive).await?.rollbacks(archive) {
+        progress::warn(format_args!(
+            "{rollback}: in that case, give that time in --to-time"
+        ));
+    }
+    Ok(())
 }
 
 fn cannot_restore(group: &str) -> String {

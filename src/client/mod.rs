@@ -50,6 +50,7 @@ use crate::api::origin::TENANT;
 use crate::error::Error;
 use crate::error::retry::is_transient;
 use crate::files::input::password;
+use crate::mvcc::auth::unconfirmed;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -102,6 +103,14 @@ pub struct Token {
     tenant: Option<MetadataValue<Ascii>>,
 }
 
+impl Token {
+    /// Returns whether a member without a leader has issued the token, which allows no reads.
+    fn is_unconfirmed(&self) -> bool {
+        let text = self.token.as_ref().and_then(|token| token.to_str().ok());
+        text.is_some_and(unconfirmed::is_unconfirmed)
+    }
+}
+
 impl Interceptor for Token {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         for (name, value) in [("token", &self.token), (TENANT, &self.tenant)] {
@@ -147,6 +156,7 @@ pub struct Client {
     /// The connection, from which callers create clients of other services.
     pub(crate) transport: Transport,
     channel: Channel,
+    token: Token,
     endpoint: Endpoint,
     command_timeout: Duration,
 }
@@ -182,6 +192,11 @@ impl Client {
         let mut request = Request::new(message);
         request.set_timeout(self.command_timeout);
         request
+    }
+
+    /// Returns whether the server has issued a token, which it does only if it has authentication.
+    pub(crate) fn is_logged_in(&self) -> bool {
+        self.token.token.is_some()
     }
 
     /// Returns what a server that is or was a standby reports, or `None` if the server is not
@@ -576,9 +591,10 @@ impl Dialer {
     }
 
     fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
-        let transport = InterceptedService::new(channel.clone(), token);
+        let transport = InterceptedService::new(channel.clone(), token.clone());
         Client {
             channel,
+            token,
             transport: transport.clone(),
             standby: StandbyClient::new(transport.clone()),
             kv: KvClient::new(transport.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
@@ -615,7 +631,12 @@ pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, S
 /// Returns whether the requested revision has been compacted.
 #[cfg_attr(doc, doc(hidden))]
 pub fn is_compacted(status: &Status) -> bool {
-    Error::relayed(status.code(), status.message()) == Error::Compacted
+    // etcd's gRPC proxy passes the error on without its code.
+    let code = match status.code() {
+        Code::Unknown => Error::Compacted.code(),
+        code => code,
+    };
+    Error::relayed(code, status.message()) == Error::Compacted
 }
 
 /// Returns whether the server rejected the request because of overload or a rate limit.
@@ -675,6 +696,12 @@ mod tests {
     use super::*;
     use crate::mvcc::auth::{Change, TokenOptions};
     use crate::pb::etcdserverpb::AuthDisableRequest;
+
+    #[test]
+    fn compacted_revision_is_recognized_behind_a_proxy() {
+        assert!(is_compacted(&Status::unknown(Error::Compacted.to_string())));
+        assert!(!is_compacted(&Status::unknown("another error")));
+    }
 
     #[tokio::test]
     async fn wrong_password_fails_only_while_auth_is_enabled() {

@@ -4,9 +4,9 @@
 //! failure is either `Unsettled`, if the request may have taken effect or may succeed later, or
 //! `Refused`, if it was rejected and had no effect.
 
-use super::endpoint::ClientArgs;
+use super::endpoint::{ClientArgs, Endpoint};
 use super::errors::{error_message, status_message};
-use super::{Client, ConnectError, Dialer};
+use super::{Client, ConnectError, Dialer, Token};
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
@@ -15,10 +15,12 @@ use crate::pb::etcdserverpb::{
     WatchCreateRequest, WatchRequest,
 };
 use crate::shard::{
-    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, create_watch,
+    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, any_stale_read, create_watch,
     create_watch_with_progress, receive_page,
 };
 use anyhow::Result;
+use futures_util::future::ready;
+use futures_util::stream::FuturesUnordered;
 use futures_util::{Stream, StreamExt, TryStreamExt};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -188,9 +190,8 @@ impl Remote {
         let error = Error::relayed(status.code(), status.message());
         // Authentication may have been enabled after this client connected.
         let lacks_token = error == Error::UserEmpty && self.0.dialer.args.user.is_some();
-        let should_reconnect =
-            lacks_token || needs_reauthentication(&status) || is_transient(&status);
-        if !should_reconnect {
+        let needs_login = lacks_token || needs_reauthentication(&status);
+        if !needs_login && !is_transient(&status) {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
                 error => Err(Fault::Refused(error)),
@@ -205,9 +206,34 @@ impl Remote {
                 .as_ref()
                 .is_some_and(|current| current.url() == client.url())
         {
-            *current = self.0.dialer.connect_behind(&client).await.ok();
+            *current = self.reconnect(&client, needs_login).await.ok();
         }
         Err(Fault::Unsettled(status_message(&status).into()))
+    }
+
+    /// Connects to the next endpoint. A login without a quorum allows no stale reads, so it does not
+    /// replace a token that is still good.
+    async fn reconnect(&self, failed: &Client, needs_login: bool) -> Result<Client> {
+        let dialer = &self.0.dialer;
+        let client = dialer.connect_behind(failed).await?;
+        if client.token.is_unconfirmed() && !failed.token.is_unconfirmed() && !needs_login {
+            return Ok(dialer.client(client.channel, failed.token.clone(), &client.endpoint));
+        }
+        Ok(client)
+    }
+
+    /// Returns whether the server at `endpoint` responds to a read without a login, which would
+    /// need a quorum. A server that asks for a user has responded.
+    async fn responds_at(&self, endpoint: &Endpoint) -> bool {
+        let dialer = &self.0.dialer;
+        let Ok(channel) = dialer.in_time(endpoint, endpoint.connect()).await else {
+            return false;
+        };
+        let mut client = dialer.client(channel, Token::default(), endpoint);
+        match client.kv.range(client.request(any_stale_read())).await {
+            Ok(_) => true,
+            Err(status) => !is_transient(&status),
+        }
     }
 }
 
@@ -231,6 +257,12 @@ impl Keyspace for Remote {
         let mut client = self.connected().await?;
         let response = client.kv.range(client.request(request)).await;
         self.classify_and_reconnect(client, response).await
+    }
+
+    async fn responds(&self) -> bool {
+        let endpoints = self.0.dialer.endpoints().iter();
+        let responses: FuturesUnordered<_> = endpoints.map(|at| self.responds_at(at)).collect();
+        responses.any(ready).await
     }
 
     async fn range_page(&self, request: RangeRequest) -> Result<Received, Fault> {

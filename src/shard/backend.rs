@@ -86,6 +86,11 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
         }
     }
 
+    /// Returns whether any server responds, even one that has no quorum.
+    fn responds(&self) -> impl Future<Output = bool> + Send {
+        async move { !matches!(self.range(any_stale_read()).await, Err(Fault::Unsettled(_))) }
+    }
+
     /// Reads a page of a range, and abandons it if it turns out to be too large. By default, no page
     /// is abandoned.
     fn range_page(
@@ -112,6 +117,16 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
         _request: WatchCreateRequest,
     ) -> impl Future<Output = Result<Option<WatchStream>, Fault>> + Send {
         std::future::ready(Ok(None))
+    }
+}
+
+/// Returns a small request that a server can answer without a quorum.
+pub(crate) fn any_stale_read() -> RangeRequest {
+    RangeRequest {
+        key: "health".into(),
+        serializable: true,
+        count_only: true,
+        ..RangeRequest::default()
     }
 }
 

@@ -1,10 +1,11 @@
 //! Requests to one group's keyspace, with retries.
 
 use super::backend::{
-    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, create_watch,
-    create_watch_with_progress, delete, get, get_results, keys_only, when,
+    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, any_stale_read, create_watch,
+    create_watch_with_progress, delete, get, get_results, keys_only, mod_revision_equals, put,
+    when,
 };
-use super::layout::{Range, name_key};
+use super::layout::{Range, name_key, probe_key};
 use super::page::{Received, may_be_too_large};
 use super::{Result, local};
 use crate::error::retry::Backoff;
@@ -18,10 +19,12 @@ use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use std::time::Duration;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, timeout};
 
 /// How long [`Group::probe`] starts new attempts.
 const PROBE_TIME: Duration = Duration::from_secs(1);
+/// How often a group whose servers do not respond is tried again.
+const RESPONSE_POLL: Duration = Duration::from_millis(100);
 
 /// A keyspace and the name that identifies it in errors.
 #[derive(Clone)]
@@ -146,6 +149,32 @@ impl<K: Keyspace> Group<K> {
     pub async fn probe(&self) -> Result<()> {
         let request = when(Vec::new(), vec![get(&name_key())]);
         self.txn_within(PROBE_TIME, request).await.map(drop)
+    }
+
+    /// Fails if the group rejects writes. This writes nothing, because no key has the mod revision
+    /// that it compares. A group checks its alarms and its quota before that.
+    pub(super) async fn probe_writes(&self) -> Result<()> {
+        let key = probe_key(0);
+        let never = mod_revision_equals(&key, -1);
+        let request = when(vec![never], vec![put(&key, Bytes::new(), 0)]);
+        self.txn(request).await.map(drop)
+    }
+
+    /// Returns whether any server responds within `patience`, even one that has no quorum.
+    pub(super) async fn responds_within(&self, patience: Duration) -> bool {
+        let wait_for_response = async {
+            while !self.responds().await {
+                sleep(RESPONSE_POLL).await;
+            }
+        };
+        timeout(patience, wait_for_response).await.is_ok()
+    }
+
+    async fn responds(&self) -> bool {
+        match &self.local {
+            Some(instance) => instance.range(any_stale_read()).await.is_ok(),
+            None => self.keyspace.responds().boxed().await,
+        }
     }
 
     /// Reads a range.

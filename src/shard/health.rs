@@ -2,16 +2,15 @@
 //!
 //! Every command, route and metric that reports on the service takes its verdict from here.
 
-use super::backend::{Keyspace, mod_revision_equals, put, when, with_values};
+use super::backend::{Keyspace, with_values};
 use super::config::{Configuration, Task};
 use super::group::Group;
-use super::layout::{change_key, fence_key, fence_range, name_key, probe_key};
+use super::layout::{change_key, fence_key, fence_range};
 use super::lock::Record;
 use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
-use super::saved::without_quorum;
+use super::snapshot::Unfinished;
 use super::{Error, Result};
-use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use std::collections::BTreeMap;
@@ -21,6 +20,8 @@ use tonic::Code;
 
 /// How long a group may take to respond to a check.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long a check waits for the master's list of restores.
+const RESTORES_TIMEOUT: Duration = Duration::from_secs(2);
 /// A change is stuck if it has written nothing for this long. A move writes about every second.
 const STUCK_AFTER: Duration = Duration::from_secs(5);
 /// How often a group with a problem is checked again, and the delay before each check. A change
@@ -104,6 +105,8 @@ pub(crate) struct ServiceHealth {
     pub(crate) problems: BTreeMap<String, Problem>,
     /// The task of the change in progress, if that is stuck.
     pub(crate) stuck_change: Option<Task>,
+    /// The restores that are running or were interrupted, unless the master was not read.
+    pub(crate) restores: Option<Vec<Unfinished>>,
 }
 
 impl ServiceHealth {
@@ -124,8 +127,7 @@ async fn check_reads<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
         Err(_elapsed) => "timed out".to_owned(),
     };
 
-    let stale_read = group.read(without_quorum(name_key()));
-    if !matches!(timeout(REFRESH_TIMEOUT, stale_read).await, Ok(Ok(_))) {
+    if !group.responds_within(REFRESH_TIMEOUT).await {
         return Err(Problem::new(ProblemKind::Down, &group.name, reason));
     }
     let reason = format!(
@@ -135,14 +137,10 @@ async fn check_reads<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
     Err(Problem::new(ProblemKind::NoQuorum, &group.name, reason))
 }
 
-/// Fails if a group rejects writes. This writes nothing, because no key has the mod revision that it
-/// compares. A group checks its alarms and its quota before that.
+/// Fails if a group rejects writes.
 async fn check_writes<K: Keyspace>(group: &Group<K>) -> Result<(), Problem> {
-    let key = probe_key(0);
-    let never = mod_revision_equals(&key, -1);
-    let request = when(vec![never], vec![put(&key, Bytes::new(), 0)]);
-    let (kind, reason) = match timeout(RESPONSE_TIMEOUT, group.txn(request)).await {
-        Ok(Ok(_)) => return Ok(()),
+    let (kind, reason) = match timeout(RESPONSE_TIMEOUT, group.probe_writes()).await {
+        Ok(Ok(())) => return Ok(()),
         Ok(Err(error)) if error.is_full() => {
             let reason = "it is out of space, and accepts only deletes: run `kvtool doctor` with \
                           its URLs to see what fills it";
@@ -201,14 +199,21 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// Checks all groups of `known`, and its change in progress.
+    /// Checks all groups of `known` and its change in progress, and lists the unfinished restores.
     pub(crate) async fn health(&self, known: &Configuration) -> ServiceHealth {
         let groups = known.groups.keys().cloned().collect();
-        self.health_of(known, groups).boxed().await
+        let (health, restores) = tokio::join!(
+            self.health_of(known, groups).boxed(),
+            timeout(RESTORES_TIMEOUT, self.unfinished_restores())
+        );
+        ServiceHealth {
+            restores: restores.ok().and_then(Result::ok),
+            ..health
+        }
     }
 
-    /// Like [`health`](Self::health) for the cached configuration, but a shard node checks only its
-    /// own group. It is meant to be repeated.
+    /// Like [`health`](Self::health) for the cached configuration, but without the restores, and a
+    /// shard node checks only its own group. It is meant to be repeated.
     pub(crate) async fn monitored_health(&self) -> ServiceHealth {
         let stored = self.cached();
         let mut groups = Vec::from_iter(stored.configuration.groups.keys().cloned());
@@ -226,6 +231,7 @@ impl<K: Keyspace> Router<K> {
             groups,
             problems,
             stuck_change: stuck_change.cloned(),
+            restores: None,
         }
     }
 

@@ -21,6 +21,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use std::time::Duration;
 use tokio::time::timeout;
+use tonic::Code;
 
 /// How long the URLs of a group must stay silent before an operator may replace them.
 pub(super) const ABSENCE: Duration = Duration::from_secs(5);
@@ -34,7 +35,7 @@ pub(super) enum Listed {
     Same,
     /// To another keyspace, which serves as the group.
     Other,
-    /// To no server, or to a keyspace without the group's data.
+    /// To no server, or to a keyspace that lacks the group's data or has the CORRUPT alarm.
     Gone,
 }
 
@@ -152,9 +153,8 @@ impl<K: Keyspace> Router<K> {
         patience: Duration,
     ) -> Result<Listed> {
         let listed = self.group_at(&candidate.name, known.endpoints(&candidate.name)?)?;
-        match timeout(patience, listed.read(without_quorum(name_key()))).await {
-            Ok(response) => drop(response?),
-            Err(_elapsed) => return Ok(Listed::Gone),
+        if !listed.responds_within(patience).await {
+            return Ok(Listed::Gone);
         }
 
         match Record::find(known, &listed).await {
@@ -167,7 +167,32 @@ impl<K: Keyspace> Router<K> {
         if are_same_keyspace(candidate, &listed).await? {
             return Ok(Listed::Same);
         }
-        Ok(Listed::Other)
+        // The promotion of a standby leaves its source running, with an alarm that stops all writes.
+        match listed.probe_writes().await {
+            Err(Error::Keyspace {
+                error: crate::error::Error::Corrupt,
+                ..
+            }) => Ok(Listed::Gone),
+            _ => Ok(Listed::Other),
+        }
+    }
+
+    /// Fails if the master has no configuration, `known`, because its URLs are those of a group. It
+    /// then only looks like an empty master, and a command would make it a second one.
+    pub(crate) async fn fail_if_master_is_only_a_group(&self, known: &Configuration) -> Result<()> {
+        if !known.plane.is_empty() {
+            return Ok(());
+        }
+        let Some(identity) = Identity::read(&self.master().0).await? else {
+            return Ok(());
+        };
+        let problem = format!(
+            "it is group {} of a sharded service, and not its master: give the URLs of the master, \
+             or of an empty cluster",
+            identity.group.escape_debug()
+        );
+        let subject = "the cluster that was given as the master";
+        Err(Error::rejected(subject, Code::FailedPrecondition, problem))
     }
 
     /// Gives every group that responds a copy of the master's configuration, so that a rebuild finds

@@ -96,7 +96,9 @@ impl<K: Keyspace> Operator<K> {
         operations: Vec<RequestOp>,
     ) -> Result<()> {
         // The first join gives the plane its random ID, which the keyspace is about to store.
-        if self.configuration(None).await?.plane.is_empty() {
+        let known = self.configuration(None).await?;
+        self.0.fail_if_master_is_only_a_group(&known).await?;
+        if known.plane.is_empty() {
             let plane = number_text(rand::random());
             self.run_change(|known| known.named(&plane)).await?;
         }

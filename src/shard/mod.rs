@@ -87,7 +87,7 @@ pub use router::Router;
 #[cfg_attr(doc, doc(hidden))]
 pub use session::{ClientId, RequestId};
 
-pub(crate) use backend::{batches, create_watch, create_watch_with_progress};
+pub(crate) use backend::{any_stale_read, batches, create_watch, create_watch_with_progress};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use membership::check_group_name;
 pub(crate) use page::{PAGE_BYTES_MAX, Received, receive_page};

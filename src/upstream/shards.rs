@@ -1,15 +1,16 @@
 //! The clusters of a sharded service, and the warning about those that a command leaves out.
 
 use super::tenants::some_of;
-use crate::client::Client;
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
+use crate::client::{Client, ConnectError};
 use crate::error::{Error, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::shard::{self, Configuration, Router};
 use anyhow::{Result, bail};
 use bytes::Bytes;
+use tonic::Status;
 
 /// The key that only a master has, and the one that only a group has. `docs/LAYOUT.md` lists them.
 const MASTER_KEY: &str = "kvtool/shard/configuration";
@@ -44,6 +45,33 @@ impl Service {
             configuration,
         })
     }
+
+    /// Fails unless `client` is connected to the group `name`. Its URL may have passed to a server of
+    /// another cluster since it was listed.
+    pub(crate) async fn require_group(&self, client: &Client, name: &str) -> Result<()> {
+        let expected = format!("{} {name}", self.configuration.plane);
+        if try_read(client, GROUP_KEY).await? == Some(expected.into()) {
+            return Ok(());
+        }
+        bail!(ConnectError::new(format!(
+            "{} is not a server of this group, or has lost its data: `kvtool shard list \
+             <connection flags>` shows what to do",
+            client.url()
+        )))
+    }
+}
+
+/// One group of a service.
+pub(crate) struct ShardGroup {
+    pub(crate) router: Router<Remote>,
+    pub(crate) name: String,
+}
+
+impl ShardGroup {
+    /// Fails unless the cluster at the group's URLs is that group, with its data.
+    pub(crate) async fn confirm(&self) -> Result<(), Error> {
+        Ok(self.router.confirm_group(&self.name).await?)
+    }
 }
 
 /// Returns whether the cluster is the master of a sharded service.
@@ -76,12 +104,18 @@ pub(crate) async fn warn_of_groups(client: &Client) {
 /// Reads a key without needing a quorum. An error counts as a missing key, because the user need
 /// not have the permission to read it.
 async fn read(client: &Client, key: &'static str) -> Option<Bytes> {
+    try_read(client, key).await.ok()?
+}
+
+async fn try_read(client: &Client, key: &'static str) -> Result<Option<Bytes>, Status> {
     let request = client.request(RangeRequest {
         key: key.into(),
         serializable: true,
         ..RangeRequest::default()
     });
-    let response = client.kv.clone().range(request).await.ok()?;
-    let found = response.into_inner().kvs.pop()?;
-    (found.key == key).then_some(found.value)
+    let response = client.kv.clone().range(request).await?;
+    let found = response.into_inner().kvs.pop();
+    Ok(found
+        .filter(|found| found.key == key)
+        .map(|found| found.value))
 }

@@ -277,6 +277,37 @@ async fn emptied_group_keeps_its_last_state_while_the_others_are_backed_up() {
 }
 
 #[tokio::test]
+async fn emptied_group_replaces_its_archive_only_when_it_has_joined() {
+    let mut service = Service::with_fruit().await;
+    let backup = Backup::start(&service);
+    backup.catch_up(&service).await;
+    let timelines = || backup.process.logged("starting timeline");
+
+    // A write to the empty cluster must not make a difference.
+    service.erase("b");
+    let url = service.nodes["b"].endpoint();
+    assert!(
+        kvtool(&["put", "k", "v", "--endpoints", &url])
+            .status
+            .success()
+    );
+    eventually("the refusal", async || {
+        timelines() > 0 || backup.process.logged("b: it has lost its data") > 0
+    })
+    .await;
+    assert_eq!(timelines(), 0, "{}", backup.process.log());
+
+    service.plane.done(&["join", "b", &url, "--force"]);
+    backup.catch_up(&service).await;
+    assert_eq!(timelines(), 1, "{}", backup.process.log());
+
+    let directory = path_in(&backup.files, "latest");
+    let restore = ["backup", "restore", &backup.archive, &directory];
+    let output = kvtool(&[&restore[..], &["--all-groups"]].concat());
+    assert!(stderr(&output).contains("b: warning: the source's revision went back"));
+}
+
+#[tokio::test]
 async fn stopped_backup_has_the_last_write_and_verify_finds_what_it_loses() {
     let service = Service::with_fruit().await;
     let mut backup = Backup::start(&service);

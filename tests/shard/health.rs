@@ -1,5 +1,6 @@
 //! Every report on the health of a service says the same.
 
+use super::access::enable_authentication;
 use super::nodes::registered;
 use super::toolkit::{Service, kvtool, stderr};
 use super::{Plane, call};
@@ -7,6 +8,7 @@ use crate::support::client::Client;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Program, Server};
 use crate::support::wait::eventually;
+use kvtool::client::sharded::ShardClient;
 use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
 use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, PutRequest, RangeRequest};
 use serde_json::{Value, json};
@@ -24,7 +26,7 @@ async fn wait_for_metric(server: &Server, line: &str) {
 }
 
 /// Returns the evidence of doctor's findings of this kind.
-fn evidence(plane: &Plane, kind: &str) -> String {
+pub(super) fn evidence(plane: &Plane, kind: &str) -> String {
     let flags = ["--no-keys", "--interval=100ms", "-o", "json"];
     let output = kvtool(&[&["doctor", "--endpoints", &plane.0], &flags[..]].concat());
     let report: Value =
@@ -104,6 +106,32 @@ async fn group_without_a_quorum_is_told_from_one_that_is_down() {
 
     group.kill(0);
     assert_reported(&plane, &gateway, "down", "a is unavailable").await;
+}
+
+#[tokio::test]
+async fn group_with_users_and_no_quorum_serves_stale_reads_and_does_not_count_as_down() {
+    let directory = tempfile::tempdir().unwrap();
+    let master = Server::start(&Program::Kvtool, directory.path(), &[]);
+    let plane = Plane(master.endpoint());
+    let mut group = RaftCluster::new(2, &["--bcrypt-cost=4"]);
+    group.start_all();
+    let urls = [0, 1].map(|member| group.server(member).endpoint());
+    plane.done(&["join", "a", &urls.join(",")]);
+    plane.done(&["put", "k", "v"]);
+    enable_authentication(group.server(0)).await;
+
+    let gateway = plane.serve_with("http", &["--user=root:secret"]);
+    let client = ShardClient::new([gateway.endpoint()]).unwrap();
+    client.get("k").await.unwrap();
+
+    // The gateway has logged in at the first member, and must now connect to the other.
+    group.kill(0);
+    eventually("the right problem", async || {
+        let listed = plane.changed(&["list", "--user=root:secret"]);
+        listed["problems"]["a"].to_string().contains("no quorum")
+    })
+    .await;
+    assert_eq!(client.get_stale("k").await.unwrap().unwrap(), "v");
 }
 
 #[tokio::test]

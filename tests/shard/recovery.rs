@@ -1,6 +1,8 @@
 //! Lost and copied groups, missing masters, failed moves, interrupted restores and restarts.
 
+use super::health::evidence;
 use super::nodes::registered;
+use super::toolkit::{assert_fails, kvtool};
 use super::{Plane, call};
 use crate::recovery::snapshots::run;
 use crate::support;
@@ -245,8 +247,12 @@ async fn interrupted_restore_is_listed_until_it_is_finished_or_canceled() {
         );
         let (done, output) = plane.run(&["snapshot", "1", &format!("{file}.mixed")]);
         assert!(!done && output.contains("it is unfinished"), "{output}");
+        let check = || kvtool(&["status", "--all-groups", "--check", "--endpoints", &plane.0]);
+        assert_fails(&check(), 3, "is unfinished");
+        assert!(evidence(plane, "shard-change").contains("is unfinished"));
         assert_eq!(plane.changed(&["resume"])["restores"][0]["file"], file);
         plane.done(end);
+        assert!(check().status.success());
         assert!(plane.changed(&["list"])["restores"].is_null());
         assert_eq!(plane.done(&["get", "k"]), value);
     }
@@ -281,6 +287,45 @@ async fn copy_of_a_serving_group_stops_and_says_why() {
 }
 
 #[tokio::test]
+async fn promoted_standby_joins_while_its_fenced_source_runs() {
+    let setup = Setup::new();
+    let plane = &setup.plane;
+    let source = setup.start("source", free_port(), &[]);
+    plane.done(&["join", "a", &source.endpoint()]);
+    plane.done(&["put", "k", "old"]);
+    let standby = setup.start("standby", free_port(), &["--follow", &source.endpoint()]);
+    let url = standby.endpoint();
+
+    for command in [&["status", "--wait=30s"][..], &["promote"]] {
+        let output = kvtool(&[command, &["--endpoints", &url]].concat());
+        assert!(output.status.success(), "{output:?}");
+    }
+    plane.done(&["join", "a", &url]);
+    plane.done(&["append", "k", ", new"]);
+    assert_eq!(plane.done(&["get", "k"]), "old, new\n");
+}
+
+#[tokio::test]
+async fn group_is_not_taken_for_an_empty_master() {
+    let setup = Setup::new();
+    let a = setup.add_node("a").await;
+    let b = setup.start("b", free_port(), &[]);
+
+    let mistaken = Plane(a.endpoint());
+    let commands: [&[&str]; 3] = [
+        &["list"],
+        &["rebuild", &a.endpoint()],
+        &["join", "b", &b.endpoint()],
+    ];
+    for command in commands {
+        let (done, output) = mistaken.run(command);
+        assert!(!done && output.contains("it is group a"), "{output}");
+    }
+    assert!(!dump(&a, &[]).contains("kvtool/shard/configuration"));
+    setup.plane.done(&["join", "b", &b.endpoint()]);
+}
+
+#[tokio::test]
 async fn emptied_master_founds_no_service_and_is_rebuilt() {
     let directory = tempfile::tempdir().unwrap();
     let port = free_port();
@@ -311,6 +356,8 @@ async fn emptied_master_founds_no_service_and_is_rebuilt() {
 
     let planned = plane.done(&["rebuild", "--dry-run"]);
     assert!(planned.contains("group a has lost its data"), "{planned}");
+    let (_, warned) = plane.run(&["rebuild", "--dry-run", "--user=root:secret"]);
+    assert!(warned.contains("has no authentication"), "{warned}");
     assert!(!plane.run(&["list"]).0);
     let rebuilt = plane.changed(&["rebuild"]);
     assert_eq!(rebuilt["plane"], before["plane"]);

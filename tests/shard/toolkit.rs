@@ -173,6 +173,21 @@ async fn compact_covers_the_master_and_goes_on_after_a_group_that_is_down() {
 }
 
 #[tokio::test]
+async fn compact_spares_another_cluster_at_the_url_of_a_group() {
+    let mut service = Service::start(&["a"]).await;
+    service.erase("a");
+    let url = service.nodes["a"].endpoint();
+    let on_stranger = |args: &[&str]| kvtool(&[args, &["--endpoints", &url]].concat());
+    for value in ["1", "2", "3"] {
+        assert!(on_stranger(&["put", "k", value]).status.success());
+    }
+
+    let output = service.run(&["compact", "--all-groups", "--keep-last=1"]);
+    assert_fails(&output, 3, "is not a server of this group");
+    assert!(on_stranger(&["dump", "--rev=2"]).status.success());
+}
+
+#[tokio::test]
 async fn commands_without_the_flag_say_what_they_leave_out() {
     let service = Service::start(&["a"]).await;
     let unsharded = Service::start(&[]).await;
@@ -198,6 +213,10 @@ async fn commands_without_the_flag_say_what_they_leave_out() {
         assert!(of_group.contains("only the group a"), "{command:?}");
         assert!(!warnings(&unsharded.master).contains("sharded"));
     }
+
+    fs::write(&file, r#"{"key":"k","value":"v"}"#).unwrap();
+    assert!(stderr(&service.run(&["load", &file])).contains("will not see these keys"));
+    assert!(!stderr(&unsharded.run(&["load", &file])).contains("sharded"));
 }
 
 #[tokio::test]
@@ -296,9 +315,15 @@ async fn snapshot_restores_keys_and_partitions_and_spares_another_service() {
     report(&copy.run(&[&restore[..], &["--force"]].concat()));
     assert_eq!(copy.contents().await, fruit());
 
-    // The saved service itself goes back to the snapshot, unless any file is missing.
+    // The commands of a rehearsal change nothing if they reach the saved service by mistake.
     service.plane.done(&["remove", "apple"]);
     service.plane.done(&["put", "plum", "later"]);
+    for flags in [&[][..], &["--force"]] {
+        assert_fails(&service.run(&[&restore, flags].concat()), 2, "--yes");
+    }
+
+    // With a confirmation, that service goes back to the snapshot, unless any file is missing.
+    let restore = [&restore[..], &["--yes"]].concat();
     let last_file = Path::new(&saved).join("partitions/77.snapshot");
     let hidden = files.path().join("hidden");
     fs::rename(&last_file, &hidden).unwrap();
@@ -350,6 +375,6 @@ async fn killed_snapshot_of_a_partition_can_be_run_again() {
 #[tokio::test]
 async fn killed_snapshot_of_all_groups_can_be_run_again() {
     let save = "snapshot save out --all-groups";
-    let restore = "shard restore out --all-groups";
+    let restore = "shard restore out --all-groups --yes";
     kill_while_saving(save, restore, &["configuration.json", "partitions"]).await;
 }

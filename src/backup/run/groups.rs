@@ -20,7 +20,7 @@ use crate::output::progress;
 use crate::shard::Configuration;
 use crate::shard::snapshot::Pinned;
 use crate::upstream::SourceError;
-use crate::upstream::shards::Service;
+use crate::upstream::shards::{Service, ShardGroup};
 use crate::upstream::tenants::some_of;
 use anyhow::anyhow;
 use futures_util::future::{AbortHandle, LocalBoxFuture, abortable, join_all};
@@ -398,8 +398,11 @@ impl PartTask<'_> {
         let dialer = Dialer::new(&self.service.master.args_beside(&self.urls)?)?;
         let client = dialer.connect().await.map_err(SourceError::from)?;
         let summary = identify(&client, 0).await?.summary;
-        let confirmed = self.service.router.confirm_group(&self.name).await;
-        confirmed.map_err(Error::from)?;
+        let group = ShardGroup {
+            router: self.service.router.clone(),
+            name: self.name.clone(),
+        };
+        group.confirm().await?;
 
         let backup = Backup {
             archive: self.whole.archive.of_group(&self.name),
@@ -407,6 +410,7 @@ impl PartTask<'_> {
             recipients: self.whole.recipients.clone(),
             status: self.status.clone(),
             take_over: summary.map(|summary| summary.generation.id),
+            group: Some(group),
             stop: SetOnce::new(),
             ..*self.whole
         };

@@ -53,7 +53,7 @@ use crate::error::retry::Backoff;
 use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
-use crate::upstream::shards::warn_of_groups;
+use crate::upstream::shards::{ShardGroup, warn_of_groups};
 use crate::upstream::tenants::{list, warn_of_others};
 use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
@@ -85,6 +85,8 @@ pub(crate) struct Backup {
     pub(crate) new_cluster: Option<u64>,
     /// The ID of a generation that may take over the archive of another one.
     pub(crate) take_over: Option<u64>,
+    /// The group that the source must be, if this is a part of `--all-groups`.
+    pub(crate) group: Option<ShardGroup>,
     pub(crate) status: Arc<Status>,
     /// Asks the backup to store the source's current revision and to return.
     pub(crate) stop: SetOnce<()>,
@@ -314,6 +316,9 @@ impl Backup {
 
         // A source that has lost its data must not replace the archive's latest state.
         source.check_log().await?;
+        if let Some(group) = &self.group {
+            group.confirm().await?;
+        }
         let revision = source.revision().await?;
         if self.candidate(&identity).is_emptied(cause, last, revision) {
             return Err(anyhow!(EMPTIED).into());

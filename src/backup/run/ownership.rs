@@ -179,7 +179,8 @@ impl Candidate<'_> {
     ///
     /// Such a source has probably lost its disks. A new timeline would make the empty keyspace the
     /// latest state, just when the operator needs to restore the previous one. A tenant is exempt,
-    /// because it is rightly empty after it was deleted and created again.
+    /// because it is rightly empty after it was deleted and created again. So is a shard group,
+    /// whose master decides whether an empty cluster replaces it.
     pub(super) fn is_emptied(&self, cause: Cause, last: &Header, revision: i64) -> bool {
         let is_replaced = matches!(cause, Cause::OtherCluster | Cause::OtherHistory);
         let has_lost_all_writes = revision <= 1 && last.revision > 1;

@@ -525,6 +525,7 @@ impl Backup {
             recipients: self.recipients.clone(),
             status: part.status.clone(),
             take_over: part.generation,
+            group: None,
             stop: Default::default(),
             ..*self
         });

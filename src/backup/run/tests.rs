@@ -114,6 +114,7 @@ pub(super) fn backup() -> (Backup, Arc<Store>) {
         keep: None,
         new_cluster: None,
         take_over: None,
+        group: None,
         status: Arc::default(),
         stop: SetOnce::new(),
     };

@@ -124,7 +124,8 @@ impl<K: Keyspace> Router<K> {
     pub(crate) async fn pin(&self, patience: Duration) -> Pinned {
         let deadline = Instant::now() + patience;
         loop {
-            let _ = timeout(MASTER_TIMEOUT, self.load()).await;
+            let loaded = timeout(MASTER_TIMEOUT, self.load()).await;
+            let is_master_behind = matches!(loaded, Ok(Err(Error::PutBack)));
             let configuration = self.cached().configuration.clone();
             let names = Vec::from_iter(configuration.assignments().into_keys());
             let reads = names
@@ -144,6 +145,7 @@ impl<K: Keyspace> Router<K> {
             for (name, result) in names.into_iter().zip(results) {
                 let revision = match result {
                     Ok(Fences::Complete(revision)) => Ok(revision),
+                    Ok(Fences::Lacking(_)) if is_master_behind => Err(Error::PutBack),
                     Ok(Fences::Lacking(partition)) => Err(not_served(&name, partition)),
                     Err(error) => Err(error),
                 };

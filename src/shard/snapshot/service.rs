@@ -24,6 +24,7 @@ pub(crate) struct ServiceRestore<K> {
     saved: Configuration,
     /// Whether the target has no keys, so that it can get the saved partitions without a copy.
     is_target_empty: bool,
+    is_same_service: bool,
 }
 
 impl<K: Keyspace> ServiceRestore<K> {
@@ -54,7 +55,13 @@ impl<K: Keyspace> ServiceRestore<K> {
             directory: directory.to_owned(),
             saved,
             is_target_empty,
+            is_same_service,
         })
+    }
+
+    /// Returns whether the restore would take the saved service itself back, and replace its keys.
+    pub(crate) fn rolls_back(&self) -> bool {
+        self.is_same_service && !self.is_target_empty
     }
 
     /// Gives an empty target the saved partitions, each in the group with the saved name. Returns

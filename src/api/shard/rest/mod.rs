@@ -32,9 +32,6 @@ use tokio::time::timeout;
 /// The timeout for receiving and handling a request. The router itself gives up after 30 seconds.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
-/// How long `/v1/cluster` waits for the master's list of restores.
-const RESTORES_TIME: Duration = Duration::from_secs(2);
-
 /// The health check path, which accepts any `Host` so that monitoring can reach it.
 pub(super) const HEALTH: &str = "/health";
 
@@ -245,10 +242,7 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
         Ok(known) => known,
         Err(error) => return error_response(error),
     };
-    let (health, restores) = tokio::join!(
-        plane.router.health(&known),
-        timeout(RESTORES_TIME, plane.router.unfinished_restores())
-    );
+    let health = plane.router.health(&known).await;
 
     let mut groups = Vec::new();
     for (name, urls) in &known.groups {
@@ -275,7 +269,7 @@ async fn cluster<K: Keyspace>(State(plane): Plane<K>) -> Response {
         "groups": groups,
         "change": change,
         "change_stuck": health.stuck_change.is_some(),
-        "restores": restores.ok().and_then(Result::ok),
+        "restores": health.restores,
     });
     Json(cluster).into_response()
 }

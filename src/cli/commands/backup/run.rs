@@ -107,6 +107,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         keep: args.keep,
         new_cluster: args.new_cluster_id,
         take_over: args.take_over,
+        group: None,
         status: Arc::default(),
         stop: Default::default(),
     };

@@ -193,12 +193,19 @@ struct ServerState {
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     if args.all_groups {
         let service = Service::connect(&args.client).await?;
-        let compact_one = async |cluster: Cluster| run_one(&args, &cluster.client).await;
+        let compact_one = async |cluster: Cluster| {
+            let dialer = Dialer::new(&cluster.client)?;
+            let client = dialer.connect().await?;
+            if let Some(name) = &cluster.group {
+                service.require_group(&client, name).await?;
+            }
+            run_on(&args, dialer, client).await
+        };
         let (reports, outcome) = all_groups::each(&service, compact_one).await?;
         return outcome.and(reports.print(&args.output, draw));
     }
     if !args.all.is_set()? {
-        let (report, outcome) = run_one(&args, &args.client).await?;
+        let (report, outcome) = run_one(&args).await?;
         args.output.print(&report, draw)?;
         return outcome;
     }
@@ -214,15 +221,24 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
 
     let manifest = all_tenants::list(&args.client).await?;
     all_tenants::each(&manifest, &args.output, draw, async |_| {
-        run_one(&args, &args.client).await
+        run_one(&args).await
     })
     .await
 }
 
-/// Compacts the cluster that `connection` leads to.
-async fn run_one(args: &CompactArgs, connection: &ClientArgs) -> Result<Reported<Report>> {
-    let dialer = Dialer::new(connection)?;
-    let mut client = dialer.connect().await?;
+/// Compacts the cluster at `--endpoints`.
+async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
+    let dialer = Dialer::new(&args.client)?;
+    let client = dialer.connect().await?;
+    run_on(args, dialer, client).await
+}
+
+/// Compacts the cluster that `client` is connected to.
+async fn run_on(
+    args: &CompactArgs,
+    dialer: Dialer,
+    mut client: Client,
+) -> Result<Reported<Report>> {
     warn_of_others(&dialer, &client, false).await?;
     let initial = server_state(&mut client).await?;
     if !args.all_groups {

@@ -16,6 +16,10 @@ const RESUME_CHANGE: Remedy<'_> = (
     "Start the groups that it involves, and finish it. No other change can start until then.",
     "kvtool shard resume",
 );
+const FINISH_RESTORE: Remedy<'_> = (
+    "If that restore was interrupted, run it again. To keep the keys as they are, cancel it.",
+    "kvtool shard cancel",
+);
 
 /// Returns the health of the service, which is empty unless `client` is connected to its master.
 pub async fn observe(dialer: &Dialer, client: &Client) -> Result<ServiceHealth> {
@@ -40,6 +44,10 @@ pub fn judge(health: &ServiceHealth) -> Vec<Finding> {
     if let Some(task) = &health.stuck_change {
         let evidence = format!("The change in progress is stuck: {task}.");
         findings.push(finding(Kind::ShardChange, evidence, RESUME_CHANGE));
+    }
+    for restore in health.restores.iter().flatten() {
+        let evidence = format!("Old and restored keys are mixed, because {restore} is unfinished.");
+        findings.push(finding(Kind::ShardChange, evidence, FINISH_RESTORE));
     }
     findings
 }

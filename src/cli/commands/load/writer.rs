@@ -17,6 +17,7 @@ use crate::error::Error;
 use crate::error::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
 use crate::mvcc::check::quoted;
 use crate::output::encoding::Name;
+use crate::output::progress;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
@@ -24,6 +25,7 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
+use crate::upstream::shards::is_master;
 use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
@@ -171,6 +173,12 @@ impl Writer {
         };
         let mut client = dialer.connect().await?;
         warn_of_own_only(&dialer, &client).await;
+        if is_master(&client).await {
+            progress::warn(
+                "this is the master of a sharded service, whose clients will not see these keys: \
+                 to write to the service, use `kvtool shard put` or `kvtool shard restore`",
+            );
+        }
         Ok(Self {
             // A server that is unavailable is retried with the first batch.
             known_kind: match Kine::detect(&mut client).await {

@@ -372,6 +372,8 @@ async fn show_list(number: Option<u64>, is_exact: bool, common: Common) -> Resul
     let spinner = progress::status().with_message("measuring the partitions");
     let mut state = list::State::default();
     if number.is_none() {
+        let checked = router.fail_if_master_is_only_a_group(&configuration).await;
+        checked.map_err(Error::from)?;
         state.restores = router.unfinished_restores().await.map_err(Error::from)?;
         let (usages, health) = tokio::join!(
             operator.usages(&configuration, is_exact),

@@ -1,10 +1,11 @@
 //! `kvtool shard rebuild`: refills a lost master from the groups.
 
-use super::{connect, list};
+use super::list;
 use crate::cli::commands::member::Common;
+use crate::client::shard::Remote;
 use crate::error::Error;
 use crate::output::progress;
-use crate::shard::Operator;
+use crate::shard::{Operator, Router};
 use anyhow::Result;
 use clap::Args;
 
@@ -42,7 +43,15 @@ pub(super) struct RebuildArgs {
 pub(super) async fn run(args: RebuildArgs) -> Result<()> {
     let split = |urls: &String| urls.split(',').map(str::to_owned).collect();
     let given: Vec<Vec<String>> = args.groups.iter().map(split).collect();
-    let operator = Operator::new(connect(args.common.client).await?);
+    let master = Remote::new(args.common.client)?;
+    let client = master.client().await?;
+    if master.args().user.is_some() && !client.is_logged_in() {
+        progress::warn(
+            "this master has no authentication, so anyone can change the configuration: set up \
+             the users of the lost one again",
+        );
+    }
+    let operator = Operator::new(Router::new(master));
 
     let planning = operator.plan_rebuild(&given, args.force);
     let plan = planning.await.map_err(Error::from)?;

@@ -2,6 +2,7 @@
 
 use super::connect;
 use crate::cli::commands::all_groups::describe;
+use crate::cli::commands::confirm::confirm;
 use crate::cli::commands::member::Common;
 use crate::error::{Error, UsageError};
 use crate::output::{OutputArgs, progress, table};
@@ -64,6 +65,9 @@ pub(super) struct RestoreArgs {
     /// Accept a snapshot of another sharded service
     #[arg(long)]
     force: bool,
+    /// Do not ask before --all-groups takes the saved service itself back
+    #[arg(long, requires = "all_groups")]
+    yes: bool,
     #[command(flatten)]
     common: Common,
 }
@@ -120,7 +124,15 @@ async fn restore_all(args: RestoreArgs) -> Result<()> {
     let spinner = progress::status().with_message("verifying the snapshot");
     let restore = ServiceRestore::prepare(&operator, &args.file, args.force).await;
     let restore = restore.map_err(Error::from)?;
-    spinner.set_message("creating the partitions");
+    spinner.finish_and_clear();
+
+    // A rehearsal differs from a rollback only in --endpoints.
+    if restore.rolls_back() && !args.yes {
+        let action = "replace all keys of the service that was saved, and not those of a new one";
+        confirm(action, "yes", "yes")?;
+    }
+
+    let spinner = progress::status().with_message("creating the partitions");
     let missing_groups = restore.arrange_partitions().await.map_err(Error::from)?;
     spinner.finish_and_clear();
     if !missing_groups.is_empty() {

@@ -9,6 +9,7 @@ use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
 use crate::client::{ConnectError, Dialer};
+use crate::error::Error;
 use crate::upstream::shards::Service;
 use anyhow::Result;
 use serde::Serialize;
@@ -19,7 +20,7 @@ use tokio::time::sleep;
 struct ClusterStatus {
     endpoints: Vec<Row>,
     /// Why the group cannot serve its partitions. Its servers may look healthy, for example if they
-    /// have lost their data.
+    /// have lost their data. The problem of the master is a restore that is unfinished.
     problem: Option<String>,
 }
 
@@ -56,12 +57,22 @@ pub(super) async fn run(args: &StatusArgs) -> Result<()> {
 async fn survey(master: &ClientArgs, args: &StatusArgs) -> Result<Survey> {
     let service = Service::connect(master).await?;
     let mut problems = service.router.problems(&service.configuration).await;
+    let restores = service.router.unfinished_restores().await;
+    let restore_problem = restores.map_err(Error::from)?.first().map(|restore| {
+        format!(
+            "old and restored keys are mixed, because {restore} is unfinished: if it was \
+             interrupted, run it again"
+        )
+    });
 
     let mut is_denied = false;
     let query = async |cluster: Cluster| {
         let endpoints = query_rows(&Dialer::new(&cluster.client)?, args).await?;
         is_denied |= first_denial(&endpoints).is_some();
-        let problem = cluster.group.and_then(|name| problems.remove(&name));
+        let problem = match cluster.group {
+            Some(name) => problems.remove(&name),
+            None => restore_problem.clone(),
+        };
         Ok(judge(
             ClusterStatus { endpoints, problem },
             args.requirement(),
@@ -90,6 +101,10 @@ fn draw(status: &ClusterStatus) -> String {
     let table = text::draw(&status.endpoints, None);
     match &status.problem {
         Some(problem) => format!("{}\nproblem: {problem}", table.trim_end()),
+        None if status.endpoints.iter().any(|row| row.error.is_some()) => format!(
+            "{}\nIf a server has left its group, give the remaining URLs to `kvtool shard join`.",
+            table.trim_end()
+        ),
         None => table,
     }
 }
