@@ -26,6 +26,9 @@ use tokio::time::{sleep, timeout};
 const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 /// How long a batch that was proposed before the switch to another member still waits for this one.
 const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
+/// How long a leader that lags still proposes through its own log. That is usually enough for it to
+/// recover or to transfer its leadership, during which a proposal through another member is lost.
+const LEADER_PATIENCE: Duration = Duration::from_secs(2);
 /// How long a view of [`Replica::Available`] waits for another member.
 const PEER_WAIT: Duration = Duration::from_secs(2);
 /// Another member counts as distant if it takes at least this long to open a view. A nearer one is
@@ -60,6 +63,8 @@ pub(crate) trait RemoteStore: Send + Sync {
 pub(in crate::store::raft) struct Remote {
     /// The other member's store, while this member uses one.
     store: watch::Sender<Option<Arc<dyn RemoteStore>>>,
+    /// Since when it has used that store.
+    used_since: Mutex<tokio::time::Instant>,
     /// The highest index in the results of other members.
     seen: AtomicU64,
     /// The index that this member's own copy must reach before a pending deletion is announced to
@@ -79,6 +84,7 @@ impl Remote {
     pub(in crate::store::raft) fn new() -> Self {
         Self {
             store: watch::Sender::new(None),
+            used_since: Mutex::new(tokio::time::Instant::now()),
             seen: AtomicU64::new(0),
             deleted_at: AtomicU64::new(0),
             changes: broadcast::Sender::new(CHANGES_MAX),
@@ -163,6 +169,7 @@ impl Raft {
 
     fn set_remote(&self, store: Option<Arc<dyn RemoteStore>>) {
         let is_used = store.is_some();
+        *self.remote().used_since.lock() = tokio::time::Instant::now();
         self.remote().store.send_replace(store);
         self.local
             .shared()
@@ -341,9 +348,9 @@ impl Raft {
     pub(in crate::store) async fn any_apply(&self, batch: Batch) -> Result<(), ApplyError> {
         let mut store_changes = self.remote().store.subscribe();
         let store = store_changes.borrow().clone();
-        // A leader keeps proposing through its own log even while it lags, because it either
-        // recovers in a moment or transfers its leadership.
-        if let Some(store) = store.filter(|_| !self.driver.leadership.borrow().is_leader) {
+        if let Some(store) = store
+            && !self.is_leader_that_may_recover()
+        {
             self.limits().check(&batch)?;
             return self.remote().note_index(store.apply(encode(&batch)).await);
         }
@@ -364,6 +371,13 @@ impl Raft {
             result = self.apply(batch) => result,
             () = overdue => Err(ApplyError::Unknown),
         }
+    }
+
+    /// A leader that is busy with a snapshot or a backup stays in spite of its disk, for as long as
+    /// that work takes. The writes of the whole cluster must not wait for that disk meanwhile.
+    fn is_leader_that_may_recover(&self) -> bool {
+        self.driver.leadership.borrow().is_leader
+            && self.remote().used_since.lock().elapsed() < LEADER_PATIENCE
     }
 
     /// Waits until this member has applied the entry `index`.

@@ -13,6 +13,7 @@ use futures_util::future::{BoxFuture, ready};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
 
 /// A peer that applies further entries only if a view must include them.
 struct Peer {
@@ -31,7 +32,7 @@ impl RemoteStore for Peer {
     }
 
     fn apply(&self, _: Bytes) -> BoxFuture<'_, AtIndex<Result<(), ApplyError>>> {
-        unreachable!("the tests only open views")
+        ready((Ok(()), self.applied.fetch_add(1, Relaxed) + 1)).boxed()
     }
 }
 
@@ -87,6 +88,21 @@ async fn own_view_waits_for_the_entries_that_a_peer_has_shown() {
         raft.apply(batch("a", "new")).await.unwrap();
     }
     assert_eq!(view().await.unwrap().get(b"a").unwrap().unwrap(), "new");
+    raft.close().await.unwrap();
+}
+
+#[tokio::test]
+async fn leader_that_goes_on_lagging_writes_through_a_peer() {
+    let root = tempfile::tempdir().unwrap();
+    let raft = alone(root.path());
+    raft.apply(batch("a", "1")).await.unwrap();
+    let peer = Arc::new(Peer { applied: 0.into() });
+    let in_use = raft.use_remote(peer.clone());
+
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    raft.any_apply(batch("a", "2")).await.unwrap();
+    assert_eq!(peer.applied.load(Relaxed), 1);
+    drop(in_use);
     raft.close().await.unwrap();
 }
 
