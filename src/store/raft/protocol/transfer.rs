@@ -50,7 +50,8 @@ pub(in crate::store::raft) struct Condition {
     /// The number of members that it has been connected to for several seconds. The leader has had
     /// time to connect to those too.
     pub(in crate::store::raft) steady_reach: u8,
-    /// The round trip to the nearest quorum over idle links, or 0 if that is unknown.
+    /// The round trip to the nearest quorum, or 0 if that is unknown. A leader uses the shortest one
+    /// that it has seen, and a follower the latest.
     pub(in crate::store::raft) round_trip_ms: u32,
 }
 

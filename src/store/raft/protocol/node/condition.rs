@@ -175,6 +175,7 @@ impl<L: Log> Node<L> {
             .iter()
             .filter(|connection| connection.age >= STEADY_AFTER);
         let with_self = |others: usize| u8::try_from(others + 1).unwrap_or(u8::MAX);
+        self.transfers.reported_round_trip_ms = self.observations.latest_round_trip_ms;
         self.transfers.own = Some(Condition {
             health: self.health(observed),
             priority: observed.priority.unwrap_or(0),

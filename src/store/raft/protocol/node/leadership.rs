@@ -136,6 +136,9 @@ pub(super) struct Transfers {
     is_due: bool,
     /// This member's own condition, or `None` before its first observation.
     pub(super) own: Option<Condition>,
+    /// The distance that it reports as a follower. Unlike a leader, it uses its latest round trips,
+    /// because it may have been much nearer once. In doubt, the leadership thus stays where it is.
+    pub(super) reported_round_trip_ms: u32,
     leading: Leading,
     /// This member's automatic transfers to each other member.
     attempts: BTreeMap<u64, Recent>,
@@ -168,7 +171,11 @@ impl Transfers {
         match (message.get_msg_type(), self.own) {
             (MessageType::MsgHeartbeatResponse, Some(own)) => {
                 message.priority = own.priority;
-                message.reject_hint = own.encode();
+                let reported = Condition {
+                    round_trip_ms: self.reported_round_trip_ms,
+                    ..own
+                };
+                message.reject_hint = reported.encode();
                 if own.health == Health::Sound {
                     message.index = own.reach.into();
                 }

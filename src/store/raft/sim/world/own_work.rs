@@ -108,6 +108,24 @@ fn rolling_restart_behind_a_full_link_moves_nothing() {
     }
 }
 
+#[test]
+fn member_that_was_near_once_does_not_attract_the_leadership() {
+    for mut world in clusters() {
+        world.leaders_during(1);
+        world
+            .network
+            .distances
+            .extend((1..=5).map(|id| (id, TICK / 2)));
+        world.begin_fault((Kind::Down, 2));
+        world.start(2);
+        world.priorities.insert(2, 1);
+        assert!(world.leaders_during(20).ends_with(&[2]));
+
+        world.priorities.insert(2, 0);
+        assert_eq!(world.leaders_during(40), [2]);
+    }
+}
+
 /// The shorter syncs look like a slow disk, and the longer ones like a stall.
 #[test]
 fn disk_that_is_busy_with_reads_moves_nothing() {
