@@ -134,6 +134,7 @@ async fn serve_until(
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
     if let Some(path) = settings.home.directory() {
+        takeover::check_placeholder(path)?;
         takeover::check_beside(path)?;
     }
 

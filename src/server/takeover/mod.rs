@@ -31,7 +31,7 @@ pub(crate) mod wal;
 
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id, store_in};
 pub(crate) use replace::{
-    keep_etcd_out, make_way_to_rejoin, mark_as_used, tie_placeholder_to_restore,
+    check_placeholder, keep_etcd_out, make_way_to_rejoin, mark_as_used, tie_placeholder_to_restore,
 };
 pub(crate) use space::check_space_in;
 pub(crate) use verify::verify_member;
@@ -140,11 +140,11 @@ pub(crate) async fn resolve_data_dir(
     is_to_be_alone: bool,
     quota: Option<u64>,
 ) -> Result<PathBuf> {
+    check_placeholder(data_dir)?;
     let takeover_dir = data_dir.join(TAKEOVER_DIR);
     if let Some(store) = store_in(data_dir) {
         match neighbor(data_dir, &store)? {
             Neighbor::Absent | Neighbor::Copied => {
-                replace::reject_moved_placeholder(data_dir, &store)?;
                 replace::warn_of_ignored_changes(data_dir, &store);
                 if store == takeover_dir {
                     volume::warn_if_separate(data_dir);

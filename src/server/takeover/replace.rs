@@ -63,10 +63,9 @@ pub(super) fn has_placeholder(data_dir: &Path) -> bool {
 }
 
 /// Keeps etcd from starting in `data_dir`, where it would ignore kvtool's data and serve no keys.
-/// Files of etcd's own are left as they are.
+/// Files of etcd's own are left as they are, and a placeholder ceases to name a restore.
 pub(crate) fn keep_etcd_out(data_dir: &Path) -> Result<()> {
     let placeholder = data_dir.join(ETCD_PLACEHOLDER);
-    // A server may replace its store later, so the placeholder must cease to name a restore.
     if placeholder.symlink_metadata().is_err() || restore_in_placeholder(data_dir).is_some() {
         write_placeholder(data_dir, PLACEHOLDER_TEXT)
             .with_context(|| format!("cannot create {}", placeholder.display()))?;
@@ -92,16 +91,19 @@ fn restore_in_placeholder(data_dir: &Path) -> Option<u64> {
 }
 
 /// Fails if `member` was moved here from a restored directory, as etcd's runbook does. The restored
-/// keys have then stayed behind, and `store` has the data that the operator has meant to replace.
-pub(super) fn reject_moved_placeholder(data_dir: &Path, store: &Path) -> Result<()> {
-    let named = restore_in_placeholder(data_dir);
-    if named.is_none() || named == restore_id(store)? {
+/// keys have then stayed behind, and the server would serve the old ones or none.
+pub(crate) fn check_placeholder(data_dir: &Path) -> Result<()> {
+    let Some(named) = restore_in_placeholder(data_dir) else {
         return Ok(());
+    };
+    if restore_id(data_dir)? == Some(named) {
+        // The server may replace its store later, and must then still start.
+        return keep_etcd_out(data_dir);
     }
     bail!(
         "{0} comes from `kvtool snapshot restore` or `kvtool migrate`, which keep the data beside \
          that directory and not in it. To serve that data, move {1} aside and put the whole new \
-         directory in its place. To keep the present data, remove {0}",
+         directory in its place. To start without that data, remove {0}",
         data_dir.join(MEMBER).display(),
         data_dir.display()
     )

@@ -181,6 +181,10 @@ async fn member_directory_of_a_restore_by_kvtool_is_not_enough() {
     let error = refusal(site.command(0));
     assert!(error.contains("put the whole new directory"), "{error}");
 
+    let error =
+        site.shell("mkdir empty; cp -a new/member empty; ! $K serve --data-dir empty -- true");
+    assert!(error.contains("put the whole new directory"), "{error}");
+
     site.shell("mv m0 old; mv new m0");
     let _server = Server::start(site.command(0));
     assert_eq!(site.keys(0).await, ["saved"]);
