@@ -5,9 +5,8 @@
 //! *older* state is the backup's, and the *newer* one is what the member had before. Each is opened
 //! as a temporary copy and checked. ADR 15 gives the reasons for the rule:
 //!
-//! A single member goes back to the older state only if that was copied completely and last, as in
-//! kubeadm's rollback of an upgrade. Otherwise it changes nothing, and prints a command for each
-//! choice.
+//! A single member goes back to the older state only if that was copied completely and last, as
+//! `cp -r` does. Otherwise it changes nothing, and prints a command for each choice.
 //!
 //! - `decide`: that rule, as a function of checked facts.
 //! - `advice`: the steps in a refusal.

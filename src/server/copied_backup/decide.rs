@@ -97,7 +97,7 @@ mod tests {
 
         #[rustfmt::skip]
         let habits = [
-            ("kubeadm's rollback", copied, UseBackup),
+            ("a rollback with cp -r", copied, UseBackup),
             ("only the log has a gap", Facts { newer: state(1, 1, 5), has_log_gap: true, ..copied }, UseBackup),
             ("a move in two passes", Facts { is_older_copied_last: false, ..copied }, Ask),
             ("a copy without the log", Facts { older: state(1, 1, 25), ..copied }, Ask),

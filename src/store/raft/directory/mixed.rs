@@ -157,8 +157,8 @@ impl Directory {
     /// Returns whether all files of the older state were modified after all leftovers. Neither a
     /// server nor a copy that is resumed writes them in that order.
     ///
-    /// kubeadm copies over a member that still runs, and still appends to its last log file. So a
-    /// log file counts from its creation.
+    /// A member that runs during the copy still appends to its last log file. So a log file counts
+    /// from its creation.
     pub(crate) fn is_older_copied_last(&self) -> bool {
         let Ok(mut older) = later_lists::current_files(&self.path) else {
             return false;

@@ -181,7 +181,7 @@ async fn server_that_is_stopped_during_a_rollback_does_not_undo_it() {
     assert_eq!(write_and_stop(&site, "d").await.keys, "ad");
 }
 
-/// kubeadm copies while the member runs, which goes on writing to a log file that the backup lacks.
+/// A member that runs during the copy goes on writing to a log file that the backup lacks.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_to_a_later_log_file_do_not_prevent_a_rollback() {
     let site = site_with_backup().await;
