@@ -77,9 +77,14 @@ fn is_empty_export(object: &Object<'_>) -> Result<bool> {
 }
 
 /// An error message, such as `404: Not Found` from a download, is a valid map too. So a map is
-/// recognized only if one of its keys has a slash, as most keys in etcd do.
+/// recognized only if one of its keys looks like a path, as most keys in etcd do.
 fn is_map(object: &Object<'_>) -> bool {
     let is_record = KEY_FIELDS.iter().any(|name| object.has(name));
-    let has_path = object.names().any(|name| name.contains('/'));
+    let has_path = object.names().any(is_path);
     !is_record && (has_path || object.names().next().is_none())
+}
+
+/// Sentences and markup can have a slash too.
+fn is_path(name: &str) -> bool {
+    name.contains('/') && !name.contains([' ', '<'])
 }

@@ -121,6 +121,13 @@ fn a_flag_decides_what_the_file_cannot() {
             "map",
             "code=11 error=a/b",
         ),
+        ("<b>No</b>: c", Format::Map, "map", "<b>No</b>=c"),
+        (
+            "a disconnect/reset: c",
+            Format::Map,
+            "map",
+            "a disconnect/reset=c",
+        ),
         ("revision: 7\n", Format::Map, "map", "revision=7"),
         ("{\"a\":1}\n{\"b\":2}\n", Format::Map, "map", "a=1 b=2"),
     ] {
