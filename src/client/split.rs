@@ -71,9 +71,12 @@ impl fmt::Display for Split {
 /// Returns the splits among `servers`. Distinct members with one leader cost no request.
 pub(crate) async fn find(servers: &[Reached]) -> Vec<Split> {
     let comparisons = servers.iter().enumerate().map(async |(index, server)| {
-        let mut earlier = servers[..index].iter();
-        let suspect = earlier.find(|earlier| is_suspicious(earlier, server))?;
-        compare(suspect, server).await
+        for earlier in &servers[..index] {
+            if is_suspicious(earlier, server) && !is_either_a_standby(earlier, server).await {
+                return compare(earlier, server).await;
+            }
+        }
+        None
     });
     let mut splits = Vec::from_iter(join_all(comparisons).await.into_iter().flatten());
 
@@ -91,6 +94,15 @@ fn is_suspicious(one: &Reached, other: &Reached) -> bool {
     one.id == other.id || are_different_leaders(one.status.leader, other.status.leader)
 }
 
+/// A standby is separate on purpose, and with the default flags it has the IDs of its source.
+async fn is_either_a_standby(one: &Reached, other: &Reached) -> bool {
+    let is_standby = async |server: &Reached| {
+        let record = server.client.standby_record().await;
+        matches!(record, Ok(Some(record)) if !record.is_promoted())
+    };
+    one.id == other.id && (is_standby(one).await || is_standby(other).await)
+}
+
 /// A server without a leader reports the ID 0.
 fn are_different_leaders(one: u64, other: u64) -> bool {
     one != 0 && other != 0 && one != other
@@ -100,10 +112,6 @@ async fn compare(one: &Reached, other: &Reached) -> Option<Split> {
     // Servers on FoundationDB share their data, whatever they report about themselves.
     let store = foundationdb::State::ask(one.client.transport.clone()).await;
     if store.is_some() {
-        return None;
-    }
-
-    if one.id == other.id && are_apart_on_purpose(one, other).await {
         return None;
     }
 
@@ -117,17 +125,6 @@ async fn compare(one: &Reached, other: &Reached) -> Option<Split> {
     read_and_compare().await?;
     let sign = read_and_compare().await?;
     Some(Split::new(one, other, sign))
-}
-
-/// All single servers with the default flags have the same IDs. That is no sign of a failed restore
-/// if one has never had a write, or if one is a standby, as a job's target beside its source is.
-async fn are_apart_on_purpose(one: &Reached, other: &Reached) -> bool {
-    let is_standby = async |server: &Reached| {
-        let record = server.client.standby_record().await;
-        matches!(record, Ok(Some(record)) if !record.is_promoted())
-    };
-    let is_one_new = one.revision() <= 1 || other.revision() <= 1;
-    is_one_new || is_standby(one).await != is_standby(other).await
 }
 
 /// What a server says about itself at one moment.

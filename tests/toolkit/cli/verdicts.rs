@@ -49,15 +49,14 @@ fn servers_with_the_same_ids_and_data_are_told_apart() {
     let servers = ["one", "other"].map(|name| serve_alone(&data, name, &[]));
     let both = servers.each_ref().map(Server::endpoint).join(",");
 
-    // A job may wait for two new servers, or for a server and its standby.
+    // A job may wait for two unrelated servers, or check a server and its standby.
     let one = servers[0].endpoint();
-    assert!(passes(&both, &["status", "--check"]));
-    for server in &servers {
-        assert!(passes(&server.endpoint(), &["put", "k", "v"]));
-    }
+    assert!(passes(&both, &["status", "--wait=20s"]));
     let standby = serve_alone(&data, "standby", &["--follow", &one]);
     let with_standby = format!("{one},{}", standby.endpoint());
-    assert!(passes(&with_standby, &["status", "--wait=20s"]));
+    assert!(passes(&with_standby, &["status", "--check", "--wait=20s"]));
+    let after_standby = format!("{},{both}", standby.endpoint());
+    assert!(!passes(&after_standby, &["status", "--check"]));
 
     let commands: [&[&str]; 3] = [
         &["check"],

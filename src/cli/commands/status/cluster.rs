@@ -62,7 +62,8 @@ pub(super) async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec
 
     if rows.iter().any(|row| contradiction(row, &rows).is_some()) {
         report_contradictions(&mut rows);
-    } else {
+    } else if args.check || args.wait.is_none() {
+        // A job may wait for several unrelated servers, which have the same IDs by default.
         Box::pin(report_splits(dialer, &mut rows)).await;
     }
 

@@ -70,8 +70,9 @@ pub struct StatusArgs {
     /// restored without --initial-cluster.
     #[arg(long)]
     check: bool,
-    /// Wait until --check passes, for at most this long [default: 1m]
+    /// Wait until all endpoints are healthy, for at most this long [default: 1m]
     ///
+    /// With --check, they must also not be separate clusters that look like one.
     /// Prints only the last status. The exit code is 3 if the time runs out. An attempt that has
     /// begun by then may finish. If a server rejects the credentials, the command fails at once.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1m", value_parser = crate::units::duration::parse)]
