@@ -160,6 +160,11 @@ pub(crate) fn ends_with_hash(length: u64) -> bool {
     length % SECTOR_BYTES == HASH_BYTES
 }
 
+/// Returns whether a file of this length is neither a snapshot nor a database without a hash.
+pub(crate) fn has_odd_end(length: u64) -> bool {
+    !ends_with_hash(length) && !length.is_multiple_of(SECTOR_BYTES)
+}
+
 /// Like [`matches_hash`], but shows a progress bar, and takes a partial hash for a missing one.
 pub(crate) fn verify_hash(file: &File) -> io::Result<Option<bool>> {
     let length = file.metadata()?.len();

@@ -260,6 +260,13 @@ async fn damage_in_a_snapshot_is_found() {
         "/b/1",
     ]));
     assert_eq!(lines(&salvaged)[0]["value"], "leaseD");
+    for end in [
+        &intact[..intact.len() - 5],
+        &[&intact[..], b"done\n"].concat(),
+    ] {
+        fs::write(&path, end).unwrap();
+        assert_eq!(failed(kvtool(&["snapshot", "status", &path])).0, 5);
+    }
     fs::write(&path, database).unwrap();
     assert!(problems(&["--snapshot", &path]).contains("cut off before its hash"));
     let accepted = succeeded(kvtool(&["check", "--skip-hash-check", "--snapshot", &path]));

@@ -6,7 +6,7 @@ use crate::error::Error;
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::ETCD_DATABASE;
-use crate::upstream::snapshot::{corrupt, open};
+use crate::upstream::snapshot::{corrupt, has_odd_end, open};
 use anyhow::{Result, bail};
 use clap::Args;
 use prost::Message;
@@ -45,7 +45,8 @@ struct Status {
 }
 
 pub(super) fn status(args: &StatusArgs) -> Result<()> {
-    let (database, bytes, _) = open(&args.file, true)?;
+    let (database, bytes, file) = open(&args.file, true)?;
+    let has_odd_end = has_odd_end(file.metadata()?.len());
     let mut status = Status {
         hash: 0,
         revision: 0,
@@ -105,6 +106,12 @@ pub(super) fn status(args: &StatusArgs) -> Result<()> {
     if is_cut_off {
         bail!(corrupt(
             "the snapshot was cut off before its hash, so a restore refuses it: save it again"
+        ));
+    }
+    if has_odd_end {
+        bail!(corrupt(
+            "the file ends inside its hash, or has other bytes after it, so a restore refuses it: \
+             save it again"
         ));
     }
     printed
