@@ -220,8 +220,19 @@ pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsRespons
             );
         }
     }
-    let (listed, _reserved) = without_reserved(listed)?;
+    let (listed, reserved) = without_reserved(listed)?;
+    warn_of_reserved(&reserved);
     Ok(listed)
+}
+
+/// Names the instances that a command for all tenants leaves out.
+pub(crate) fn warn_of_reserved(reserved: &[String]) {
+    if !reserved.is_empty() {
+        progress::warn(format_args!(
+            "this leaves out the instances that wait for a restore or a migration: {}",
+            some_of(reserved)
+        ));
+    }
 }
 
 /// Splits off the names of the instances that wait for a restore, and omits those that a restore

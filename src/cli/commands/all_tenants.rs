@@ -40,7 +40,9 @@ struct Reports<R> {
 /// Returns the instances of the server.
 pub(super) async fn list(client: &ClientArgs) -> Result<Manifest> {
     let client = Client::connect(client).await?;
-    Ok(Manifest::of(&tenants::list(&client).await?))
+    let (listed, reserved) = tenants::list_with_reserved(&client).await?;
+    tenants::warn_of_reserved(&reserved);
+    Ok(Manifest::of(&listed))
 }
 
 /// Selects each instance in turn, calls `run`, and prints all reports at the end. A failure does

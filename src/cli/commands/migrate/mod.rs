@@ -202,13 +202,21 @@ async fn run_all(args: &MigrateArgs) -> Result<()> {
     }
 }
 
-/// Makes servers refuse each instance of `manifest` until it has a copy. They would otherwise take
+/// Makes servers refuse each new instance of `manifest` until it has a copy. They would otherwise take
 /// one whose copy has failed or has not begun for a new one, and serve it empty.
 async fn reserve_all(backend: Backend, manifest: &Manifest) -> Result<()> {
     let store = open_store(backend, BlockCache::default()).await?;
     let reserve = async {
         for name in manifest.tenants.keys() {
-            has_copy_or_reserve(&store, name).await?;
+            // An instance that exists may be in use, so it is left alone until its turn.
+            if store
+                .find_instance(name)
+                .await
+                .map_err(Error::from)?
+                .is_none()
+            {
+                has_copy_or_reserve(&store, name).await?;
+            }
         }
         anyhow::Ok(())
     };
