@@ -12877,7 +12877,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__restore)
-            opts="-w -o -h -V --all-groups --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --all-groups --force --yes --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -243,7 +243,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --version 'Print version'
         }
         &'kvtool;status'= {
-            cand --wait 'Wait until --check passes, for at most this long [default: 1m]'
+            cand --wait 'Wait until all endpoints are healthy, for at most this long [default: 1m]'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'
@@ -1966,6 +1966,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --tenant 'Use this instance of a server that has tenants'
             cand --all-groups 'Replace all keys of the service'
             cand --force 'Accept a snapshot of another sharded service'
+            cand --yes 'Do not ask before --all-groups takes the saved service itself back'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'Also read etcdctl''s ETCDCTL_* connection variables'
             cand -h 'Print help (see more with ''--help'')'

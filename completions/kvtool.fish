@@ -270,7 +270,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l insecure-skip-t
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l wait -d 'Wait until --check passes, for at most this long [default: 1m]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l wait -d 'Wait until all endpoints are healthy, for at most this long [default: 1m]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1817,6 +1817,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l all-groups -d 'Replace all keys of the service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l force -d 'Accept a snapshot of another sharded service'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l yes -d 'Do not ask before --all-groups takes the saved service itself back'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'

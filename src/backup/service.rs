@@ -213,7 +213,7 @@ pub(crate) async fn restore_service(
 async fn warn_of_rollbacks(archive: &Archive) -> Result<()> {
     for rollback in Catalog::read_existing(archive).await?.rollbacks(archive) {
         progress::warn(format_args!(
-            "{rollback}: in that case, give that time in --to-time"
+            "{rollback}: in that case, --to-time with that time takes all groups back to it"
         ));
     }
     Ok(())

@@ -70,6 +70,8 @@ struct Inner {
     dialer: Dialer,
     /// The current connection. It is `None` before the first request, and after a failed reconnect.
     client: Mutex<Option<Client>>,
+    /// The token of the last ordinary login, until a server rejects it.
+    last_token: parking_lot::Mutex<Option<Token>>,
     /// Set once a server has said that it lacks the call `RangeStream`.
     lacks_range_stream: AtomicBool,
 }
@@ -98,6 +100,7 @@ impl Remote {
         Ok(Self(Arc::new(Inner {
             dialer: Dialer::new(args)?,
             client: Mutex::default(),
+            last_token: parking_lot::Mutex::default(),
             lacks_range_stream: AtomicBool::default(),
         })))
     }
@@ -130,7 +133,8 @@ impl Remote {
         if let Some(client) = &*client {
             return Ok(client.clone());
         }
-        Ok(client.insert(self.0.dialer.connect().await?).clone())
+        let connected = self.with_best_token(self.0.dialer.connect().await?);
+        Ok(client.insert(connected).clone())
     }
 
     /// Like [`Remote::client`], but classifies a failure for the sharded service.
@@ -206,20 +210,30 @@ impl Remote {
                 .as_ref()
                 .is_some_and(|current| current.url() == client.url())
         {
-            *current = self.reconnect(&client, needs_login).await.ok();
+            if needs_login {
+                *self.0.last_token.lock() = None;
+            }
+            let connected = self.0.dialer.connect_behind(&client).await;
+            *current = connected.ok().map(|client| self.with_best_token(client));
         }
         Err(Fault::Unsettled(status_message(&status).into()))
     }
 
-    /// Connects to the next endpoint. A login without a quorum allows no stale reads, so it does not
-    /// replace a token that is still good.
-    async fn reconnect(&self, failed: &Client, needs_login: bool) -> Result<Client> {
-        let dialer = &self.0.dialer;
-        let client = dialer.connect_behind(failed).await?;
-        if client.token.is_unconfirmed() && !failed.token.is_unconfirmed() && !needs_login {
-            return Ok(dialer.client(client.channel, failed.token.clone(), &client.endpoint));
+    /// Remembers the token of a new client. If that comes from a login without a quorum, which
+    /// allows no stale reads, the client gets the remembered one instead.
+    fn with_best_token(&self, client: Client) -> Client {
+        let mut last_token = self.0.last_token.lock();
+        if !client.token.is_unconfirmed() {
+            *last_token = Some(client.token.clone());
+            return client;
         }
-        Ok(client)
+        match last_token.clone() {
+            Some(token) => self
+                .0
+                .dialer
+                .client(client.channel, token, &client.endpoint),
+            None => client,
+        }
     }
 
     /// Returns whether the server at `endpoint` responds to a read without a login, which would
@@ -229,6 +243,12 @@ impl Remote {
         let Ok(channel) = dialer.in_time(endpoint, endpoint.connect()).await else {
             return false;
         };
+        // Only a running server completes a TLS handshake. The client's certificate may select a tenant,
+        // which a server without a quorum cannot open for a read.
+        if endpoint.is_encrypted() {
+            return true;
+        }
+
         let mut client = dialer.client(channel, Token::default(), endpoint);
         match client.kv.range(client.request(any_stale_read())).await {
             Ok(_) => true,

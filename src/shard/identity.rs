@@ -17,6 +17,7 @@ use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
 use super::saved::{self, without_quorum};
 use super::{Error, Result};
+use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use std::time::Duration;
@@ -35,7 +36,7 @@ pub(super) enum Listed {
     Same,
     /// To another keyspace, which serves as the group.
     Other,
-    /// To no server, or to a keyspace that lacks the group's data or has the CORRUPT alarm.
+    /// To no server, to a keyspace without the group's data, or to its fenced source.
     Gone,
 }
 
@@ -107,6 +108,28 @@ pub(super) async fn are_same_keyspace<K: Keyspace>(
     Ok(found?.is_some())
 }
 
+/// Returns whether a keyspace has the CORRUPT alarm, with which a standby fences its source.
+async fn is_fenced<K: Keyspace>(keyspace: &Group<K>) -> bool {
+    let probed = keyspace.probe_writes().await;
+    matches!(probed, Err(Error::Keyspace { error, .. }) if error == crate::error::Error::Corrupt)
+}
+
+/// A promoted standby has all revisions of its fenced source. A restored backup lacks some, or has a
+/// raised revision.
+async fn compare_with_fenced<K: Keyspace>(
+    candidate: &Group<K>,
+    fenced: &Group<K>,
+) -> Result<Listed> {
+    // This fails if both are the same keyspace.
+    candidate.probe_writes().await?;
+
+    let lead = candidate.revision().await? - fenced.revision().await?;
+    if (0..BUMP_MARGIN / 2).contains(&lead) {
+        return Ok(Listed::Gone);
+    }
+    Ok(Listed::Other)
+}
+
 /// Records that a keyspace is a copy of the group that serves at `urls`. Without its fences, it
 /// serves no request from then on, through whichever node or gateway.
 pub(super) async fn mark_as_copy<K: Keyspace>(keyspace: &Group<K>, urls: &[String]) -> Result<()> {
@@ -127,6 +150,15 @@ pub(super) fn not_listed(group: &str, listed: &[String], own_urls: &[String]) ->
         group: format!("group {group}"),
         reason: reason.into(),
     }
+}
+
+fn too_full_to_compare(group: &str) -> Error {
+    let problem = format!(
+        "it is out of space, so its new URLs cannot be told from those of a copy: free some space \
+         or, if they are the group's own, run `kvtool shard join {group} <URLs> --force \
+         <connection flags>`"
+    );
+    Error::rejected(format!("group {group}"), Code::ResourceExhausted, problem)
 }
 
 /// Fails if a keyspace has been marked as a copy. It passes if the keyspace does not respond.
@@ -164,16 +196,14 @@ impl<K: Keyspace> Router<K> {
             Err(error) => return Err(error),
         }
 
-        if are_same_keyspace(candidate, &listed).await? {
-            return Ok(Listed::Same);
+        if is_fenced(&listed).await {
+            return compare_with_fenced(candidate, &listed).await;
         }
-        // The promotion of a standby leaves its source running, with an alarm that stops all writes.
-        match listed.probe_writes().await {
-            Err(Error::Keyspace {
-                error: crate::error::Error::Corrupt,
-                ..
-            }) => Ok(Listed::Gone),
-            _ => Ok(Listed::Other),
+        match are_same_keyspace(candidate, &listed).await {
+            Ok(true) => Ok(Listed::Same),
+            Ok(false) => Ok(Listed::Other),
+            Err(error) if error.is_full() => Err(too_full_to_compare(&candidate.name)),
+            Err(error) => Err(error),
         }
     }
 
@@ -188,7 +218,8 @@ impl<K: Keyspace> Router<K> {
         };
         let problem = format!(
             "it is group {} of a sharded service, and not its master: give the URLs of the master, \
-             or of an empty cluster",
+             or of an empty cluster. If it was the master too, run `kvtool shard rebuild --force \
+             <connection flags>`",
             identity.group.escape_debug()
         );
         let subject = "the cluster that was given as the master";

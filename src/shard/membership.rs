@@ -103,8 +103,14 @@ impl<K: Keyspace> Operator<K> {
             self.run_change(|known| known.named(&plane)).await?;
         }
 
+        // A keyspace that rejects writes, such as a standby, would stop the group once it is listed.
         let group = self.0.group_at(name, &endpoints)?;
         group.probe().await?;
+        if let Err(error) = group.probe_writes().await
+            && !error.is_full()
+        {
+            return Err(error);
+        }
 
         // A keyspace may be claimed without `force` if its group owns no partitions. If the group
         // received one before the new URLs are stored, they would lead to a keyspace without its
@@ -356,9 +362,13 @@ impl<K: Keyspace> Operator<K> {
         self.run_change(|known| known.left(name)).await?;
         self.0.tell_all_groups().await;
 
+        // The listed URLs may have passed to another group, whose keys must stay.
+        let own_name = name_text(&known.plane, name);
         match stored_name {
-            Ok(Some(stored_name)) => release(&group, stored_name.mod_revision).await,
-            Ok(None) => Ok(()),
+            Ok(Some(stored)) if stored.value == own_name => {
+                release(&group, stored.mod_revision).await
+            }
+            Ok(_) => Ok(()),
             // The keyspace may be lost, and it is no longer a group anyway.
             Err(error) => {
                 tracing::debug!(%error, name, "removed an unreachable group without cleaning up its keyspace");

@@ -108,7 +108,9 @@ impl<K: Keyspace> Operator<K> {
     ) -> Result<RebuildPlan> {
         let master = self.0.master().load(None).await?;
         let mut newest = master.configuration.clone();
-        self.0.fail_if_master_is_only_a_group(&newest).await?;
+        if !force {
+            self.0.fail_if_master_is_only_a_group(&newest).await?;
+        }
         if newest.partitions.is_empty() {
             let lost = self.0.master().lost_configuration().await?;
             newest = lost.unwrap_or_default();

@@ -292,17 +292,53 @@ async fn promoted_standby_joins_while_its_fenced_source_runs() {
     let plane = &setup.plane;
     let source = setup.start("source", free_port(), &[]);
     plane.done(&["join", "a", &source.endpoint()]);
+    let old_copy = setup.directory.path().join("old").display().to_string();
+    let migrate = ["migrate", "--data-dir", &old_copy, "--endpoints"];
+    assert!(
+        kvtool(&[&migrate[..], &[&source.endpoint()]].concat())
+            .status
+            .success()
+    );
+    let old_copy = setup.start("old", free_port(), &[]);
     plane.done(&["put", "k", "old"]);
     let standby = setup.start("standby", free_port(), &["--follow", &source.endpoint()]);
     let url = standby.endpoint();
 
-    for command in [&["status", "--wait=30s"][..], &["promote"]] {
+    let on_standby = |command: &[&str]| {
         let output = kvtool(&[command, &["--endpoints", &url]].concat());
         assert!(output.status.success(), "{output:?}");
-    }
+    };
+
+    // A join before the promotion changes nothing.
+    on_standby(&["status", "--wait=30s"]);
+    assert!(!plane.run(&["join", "a", &url, "--force"]).0);
+    assert_eq!(
+        plane.changed(&["list"])["groups"]["a"][0],
+        source.endpoint()
+    );
+
+    on_standby(&["promote"]);
+    let (done, output) = plane.run(&["join", "a", &old_copy.endpoint()]);
+    assert!(!done && output.contains("is a copy"), "{output}");
     plane.done(&["join", "a", &url]);
     plane.done(&["append", "k", ", new"]);
     assert_eq!(plane.done(&["get", "k"]), "old, new\n");
+}
+
+#[tokio::test]
+async fn group_that_leaves_spares_its_successor_at_the_same_url() {
+    let setup = Setup::new();
+    let plane = &setup.plane;
+    let _a = setup.add_node("a").await;
+    let mut b = setup.add_node("b").await;
+    b.kill();
+    let c = setup.start("c", b.port(), &[]);
+    plane.done(&["join", "c", &c.endpoint()]);
+    plane.done(&["put", "k", "v"]);
+    plane.done(&["move", "1", "c"]);
+
+    plane.done(&["leave", "b"]);
+    assert_eq!(plane.done(&["get", "k"]), "v\n");
 }
 
 #[tokio::test]

@@ -33,7 +33,8 @@ pub(super) struct RebuildArgs {
     dry_run: bool,
     /// Go on without the groups that do not respond
     ///
-    /// A change that involved only such groups is forgotten, so they must never come back.
+    /// A change that involved only such groups is forgotten, so they must never come back. This
+    /// also accepts a group that has no configuration as the master.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
