@@ -243,8 +243,8 @@ impl Remote {
         let Ok(channel) = dialer.in_time(endpoint, endpoint.connect()).await else {
             return false;
         };
-        // Only a running server completes a TLS handshake. The client's certificate may select a tenant,
-        // which a server without a quorum cannot open for a read.
+        // Only a running server completes a TLS handshake. The client's certificate may select a
+        // tenant, which a server without a quorum cannot open for a read.
         if endpoint.is_encrypted() {
             return true;
         }

@@ -160,14 +160,14 @@ impl<K: Keyspace> Group<K> {
         self.txn(request).await.map(drop)
     }
 
-    /// Returns whether any server responds within `patience`, even one that has no quorum.
-    pub(super) async fn responds_within(&self, patience: Duration) -> bool {
+    /// Returns whether any server responds within `limit`, even one that has no quorum.
+    pub(super) async fn responds_within(&self, limit: Duration) -> bool {
         let wait_for_response = async {
             while !self.responds().await {
                 sleep(RESPONSE_POLL).await;
             }
         };
-        timeout(patience, wait_for_response).await.is_ok()
+        timeout(limit, wait_for_response).await.is_ok()
     }
 
     async fn responds(&self) -> bool {

@@ -154,7 +154,7 @@ pub(super) fn not_listed(group: &str, listed: &[String], own_urls: &[String]) ->
 
 fn too_full_to_compare(group: &str) -> Error {
     let problem = format!(
-        "it is out of space, so its new URLs cannot be told from those of a copy: free some space \
+        "it is out of space, so a copy at the new URLs cannot be ruled out: free some space \
          or, if they are the group's own, run `kvtool shard join {group} <URLs> --force \
          <connection flags>`"
     );

@@ -177,14 +177,14 @@ async fn compact_spares_another_cluster_at_the_url_of_a_group() {
     let mut service = Service::start(&["a"]).await;
     service.erase("a");
     let url = service.nodes["a"].endpoint();
-    let on_stranger = |args: &[&str]| kvtool(&[args, &["--endpoints", &url]].concat());
+    let on_other = |args: &[&str]| kvtool(&[args, &["--endpoints", &url]].concat());
     for value in ["1", "2", "3"] {
-        assert!(on_stranger(&["put", "k", value]).status.success());
+        assert!(on_other(&["put", "k", value]).status.success());
     }
 
     let output = service.run(&["compact", "--all-groups", "--keep-last=1"]);
     assert_fails(&output, 3, "is not a server of this group");
-    assert!(on_stranger(&["dump", "--rev=2"]).status.success());
+    assert!(on_other(&["dump", "--rev=2"]).status.success());
 }
 
 #[tokio::test]

@@ -178,7 +178,15 @@ impl<K: Keyspace> Router<K> {
     pub(crate) async fn confirm_group(&self, name: &str) -> Result<()> {
         let known = self.cached().configuration.clone();
         self.group(&known, name)?.probe().await?;
-        self.require_data(&known, name).await
+        let confirmed = self.require_data(&known, name).await;
+
+        // After a restore of the whole service, it is this process's configuration that is wrong.
+        if confirmed.is_err()
+            && let Ok(Err(error @ Error::PutBack)) = timeout(MASTER_TIMEOUT, self.load()).await
+        {
+            return Err(error);
+        }
+        confirmed
     }
 }
 

@@ -28,7 +28,7 @@ const BLOCKED_AFTER: Duration = Duration::from_secs(1);
 const PROPOSAL_WAIT: Duration = Duration::from_secs(1);
 /// How long a leader that lags still proposes through its own log. That is usually enough for it to
 /// recover or to transfer its leadership, during which a proposal through another member is lost.
-const LEADER_PATIENCE: Duration = Duration::from_secs(2);
+const LEADER_WAIT: Duration = Duration::from_secs(2);
 /// How long a view of [`Replica::Available`] waits for another member.
 const PEER_WAIT: Duration = Duration::from_secs(2);
 /// Another member counts as distant if it takes at least this long to open a view. A nearer one is
@@ -374,10 +374,10 @@ impl Raft {
     }
 
     /// A leader that is busy with a snapshot or a backup stays in spite of its disk, for as long as
-    /// that work takes. The writes of the whole cluster must not wait for that disk meanwhile.
+    /// that work takes. The writes of the whole cluster must not wait for that disk so long.
     fn is_leader_that_may_recover(&self) -> bool {
         self.driver.leadership.borrow().is_leader
-            && self.remote().used_since.lock().elapsed() < LEADER_PATIENCE
+            && self.remote().used_since.lock().elapsed() < LEADER_WAIT
     }
 
     /// Waits until this member has applied the entry `index`.
