@@ -236,7 +236,9 @@ async fn secrets_are_not_sent_to_a_shard_group_without_tls() {
     .await;
 
     let login = ["--cacert", &secure.cacert, "--user=root:secret"];
-    let (_, _, error) = failed(at(&secure.url, &[&join[..], &login].concat()));
+    // Only this command takes a group, here the one with TLS, in the place of the master.
+    let rebuild = ["shard", "rebuild", "--force", &group.url];
+    let (_, _, error) = failed(at(&secure.url, &[&rebuild[..], &login].concat()));
     assert!(error.contains("less protected"), "{error}");
     assert_eq!(group.count("Authenticate"), 0);
 }
