@@ -139,14 +139,18 @@ fn check_ctrl_c(leaf: &Leaf) -> Option<bool> {
         connection = silent_server.accept().ok();
         connection.is_some() || terminal.has_ended()
     });
-    terminal.interrupt();
+    // A command that has failed by itself is not interrupted, so its shell rightly goes on.
+    let was_waiting = connection.is_some();
+    if was_waiting {
+        terminal.interrupt();
+    }
 
     // The terminal echoes Ctrl-C, so the screen shows what came after it.
     let screen = terminal.screen();
     let after_ctrl_c = screen.split_once("^C").map_or("", |(_, rest)| rest);
     assert!(!after_ctrl_c.contains(WENT_ON), "{line}: {screen}");
     assert!(!has_color(&screen), "{line}: {screen:?}");
-    Some(connection.is_some())
+    Some(was_waiting)
 }
 
 /// Runs a command whose stdout is a pipe that nobody reads.
