@@ -137,6 +137,12 @@ async fn serve_until(
         takeover::check_placeholder(path)?;
         takeover::check_beside(path)?;
     }
+    // A server with `--cluster-size` may replace its own store, and must then still start.
+    if extras.membership.is_some()
+        && let Some(data_dir) = extras.etcd_dir.as_deref().or(settings.home.directory())
+    {
+        takeover::untie_placeholder(data_dir)?;
+    }
 
     let memory_directory = memory_group::create_directory(settings)?;
     let manager = Manager::of(

@@ -211,6 +211,7 @@ impl Target {
             let marked = mark_restored(path, self.etcd.as_ref());
             marked.context("the keyspace was written, but writing its restore marker failed")?;
             keep_etcd_out(path)?;
+            tie_placeholder_to_restore(path)?;
         }
         Ok(())
     }

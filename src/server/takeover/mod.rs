@@ -32,6 +32,7 @@ pub(crate) mod wal;
 pub(crate) use neighbor::{check_beside, etcd_digest, mark_restored, restore_id, store_in};
 pub(crate) use replace::{
     check_placeholder, keep_etcd_out, make_way_to_rejoin, mark_as_used, tie_placeholder_to_restore,
+    untie_placeholder,
 };
 pub(crate) use space::check_space_in;
 pub(crate) use verify::verify_member;

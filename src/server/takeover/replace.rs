@@ -36,7 +36,7 @@ is in use. To return to etcd with the current data, restore a snapshot with etcd
 data from before a takeover, which lacks all later writes, run this in the data directory:
 `rm member/snap && mv -T member.before-kvtool member`.
 ";
-/// Begins the last line of a placeholder that a restore has written, and no server has seen yet.
+/// Begins the last line of a placeholder that a restore has written.
 const OF_RESTORE: &str = "Written by the restore ";
 /// The empty file in a store that shows that `member` has existed beside it.
 const HAD_MEMBER: &str = "HAD_MEMBER";
@@ -63,10 +63,10 @@ pub(super) fn has_placeholder(data_dir: &Path) -> bool {
 }
 
 /// Keeps etcd from starting in `data_dir`, where it would ignore kvtool's data and serve no keys.
-/// Files of etcd's own are left as they are, and a placeholder ceases to name a restore.
+/// Files of etcd's own are left as they are.
 pub(crate) fn keep_etcd_out(data_dir: &Path) -> Result<()> {
     let placeholder = data_dir.join(ETCD_PLACEHOLDER);
-    if placeholder.symlink_metadata().is_err() || restore_in_placeholder(data_dir).is_some() {
+    if placeholder.symlink_metadata().is_err() {
         write_placeholder(data_dir, PLACEHOLDER_TEXT)
             .with_context(|| format!("cannot create {}", placeholder.display()))?;
     }
@@ -85,6 +85,14 @@ pub(crate) fn tie_placeholder_to_restore(data_dir: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Makes the placeholder name no restore, so that [`check_placeholder`] passes beside any store.
+pub(crate) fn untie_placeholder(data_dir: &Path) -> Result<()> {
+    if restore_in_placeholder(data_dir).is_none() {
+        return Ok(());
+    }
+    write_placeholder(data_dir, PLACEHOLDER_TEXT).context("cannot write the placeholder for etcd")
+}
+
 fn restore_in_placeholder(data_dir: &Path) -> Option<u64> {
     let text = fs::read_to_string(data_dir.join(ETCD_PLACEHOLDER)).ok()?;
     text.lines().last()?.strip_prefix(OF_RESTORE)?.parse().ok()
@@ -97,8 +105,7 @@ pub(crate) fn check_placeholder(data_dir: &Path) -> Result<()> {
         return Ok(());
     };
     if restore_id(data_dir)? == Some(named) {
-        // The server may replace its store later, and must then still start.
-        return keep_etcd_out(data_dir);
+        return Ok(());
     }
     bail!(
         "{0} comes from `kvtool snapshot restore` or `kvtool migrate`, which keep the data beside \

@@ -181,6 +181,11 @@ async fn member_directory_of_a_restore_by_kvtool_is_not_enough() {
     let error = refusal(site.command(0));
     assert!(error.contains("put the whole new directory"), "{error}");
 
+    // An operator may first start a server on the restore, to look at its keys.
+    site.shell("$K serve --data-dir new -- true; cp -a new/member m0");
+    let error = refusal(site.command(0));
+    assert!(error.contains("put the whole new directory"), "{error}");
+
     let error =
         site.shell("mkdir empty; cp -a new/member empty; ! $K serve --data-dir empty -- true");
     assert!(error.contains("put the whole new directory"), "{error}");
