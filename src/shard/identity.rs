@@ -20,6 +20,7 @@ use super::{Error, Result};
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use bytes::Bytes;
 use futures_util::future::join_all;
+use std::slice;
 use std::time::Duration;
 use tokio::time::timeout;
 use tonic::Code;
@@ -205,6 +206,36 @@ impl<K: Keyspace> Router<K> {
             Err(error) if error.is_full() => Err(too_full_to_compare(&candidate.name)),
             Err(error) => Err(error),
         }
+    }
+
+    /// Fails if the `urls` of the group `name` lead to different keyspaces. URLs that cannot serve a
+    /// read now are left out, because a group may join while some of its members are down.
+    pub(super) async fn fail_if_clusters_differ(&self, name: &str, urls: &[String]) -> Result<()> {
+        if urls.len() < 2 {
+            return Ok(());
+        }
+
+        let probes = urls.iter().map(|url| async move {
+            let server = self.group_at(name, slice::from_ref(url)).ok()?;
+            timeout(PROBE_TIMEOUT, server.revision()).await.ok()?.ok()?;
+            Some((url, server))
+        });
+        let mut serving = join_all(probes).await.into_iter().flatten();
+        let Some((first_url, first)) = serving.next() else {
+            return Ok(());
+        };
+
+        for (url, server) in serving {
+            if let Ok(false) = are_same_keyspace(&first, &server).await {
+                let problem = format!(
+                    "{first_url} and {url} lead to different clusters: give only the URLs of the \
+                     group's own servers"
+                );
+                let subject = format!("group {name}");
+                return Err(Error::rejected(subject, Code::FailedPrecondition, problem));
+            }
+        }
+        Ok(())
     }
 
     /// Fails if the master has no configuration, `known`, because its URLs are those of a group. It

@@ -64,10 +64,12 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// # Errors
     ///
-    /// Fails if the keyspace is unavailable, outdated, a copy or belongs to another group, or a
-    /// change is in progress.
+    /// Fails if the keyspace is unavailable, outdated, a copy or belongs to another group, if the
+    /// URLs lead to different keyspaces, or if a change is in progress.
     pub async fn join(&self, name: &str, endpoints: Vec<String>, force: bool) -> Result<()> {
         let known = self.configuration(None).await?;
+        self.0.fail_if_clusters_differ(name, &endpoints).await?;
+
         let redirects_keys = known.load(name) > 0 && known.endpoints(name)? != endpoints;
         if redirects_keys && !force {
             let candidate = self.0.group_at(name, &endpoints)?;

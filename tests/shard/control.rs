@@ -183,6 +183,10 @@ async fn control_plane_changes_the_assignment_and_rejects_bad_input() {
     };
     let twice = setup.master().await.join(join(setup.plane.0.clone())).await;
     assert_rejected(twice, Code::FailedPrecondition, "already group a");
+    let mut mixed = join(setup.servers[1].endpoint());
+    mixed.get_mut().urls.push(setup.plane.0.clone());
+    let mixed = setup.master().await.join(mixed).await;
+    assert_rejected(mixed, Code::FailedPrecondition, "different clusters");
     let joined = setup
         .master()
         .await
