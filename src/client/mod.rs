@@ -194,11 +194,6 @@ impl Client {
         request
     }
 
-    /// Returns whether the server has issued a token, which it does only if it has authentication.
-    pub(crate) fn is_logged_in(&self) -> bool {
-        self.token.token.is_some()
-    }
-
     /// Returns what a server that is or was a standby reports, or `None` if the server is not
     /// kvtool 0.2.0 or later.
     pub(crate) async fn standby_status(&self) -> Result<Option<StandbyStatus>, Status> {

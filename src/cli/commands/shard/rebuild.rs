@@ -5,6 +5,7 @@ use crate::cli::commands::member::Common;
 use crate::client::shard::Remote;
 use crate::error::Error;
 use crate::output::progress;
+use crate::pb::etcdserverpb::AuthStatusRequest;
 use crate::shard::{Operator, Router};
 use anyhow::Result;
 use clap::Args;
@@ -45,13 +46,7 @@ pub(super) async fn run(args: RebuildArgs) -> Result<()> {
     let split = |urls: &String| urls.split(',').map(str::to_owned).collect();
     let given: Vec<Vec<String>> = args.groups.iter().map(split).collect();
     let master = Remote::new(args.common.client)?;
-    let client = master.client().await?;
-    if master.args().user.is_some() && !client.is_logged_in() {
-        progress::warn(
-            "this master has no authentication, so anyone can change the configuration: set up \
-             the users of the lost one again",
-        );
-    }
+    warn_if_users_are_missing(&master).await?;
     let operator = Operator::new(Router::new(master));
 
     let planning = operator.plan_rebuild(&given, args.force);
@@ -72,4 +67,23 @@ pub(super) async fn run(args: RebuildArgs) -> Result<()> {
         ..list::State::default()
     };
     list::print(&args.common.output, &configuration, &state)
+}
+
+/// Warns if the command has credentials that the master does not need. The lost master then probably
+/// had users, which a rebuild does not bring back.
+async fn warn_if_users_are_missing(master: &Remote) -> Result<()> {
+    let mut client = master.client().await?;
+    if master.args().user.is_none() && master.args().cert.is_none() {
+        return Ok(());
+    }
+
+    let request = client.request(AuthStatusRequest {});
+    let status = client.auth.auth_status(request).await;
+    if status.is_ok_and(|status| !status.get_ref().enabled) {
+        progress::warn(
+            "this master has no authentication, so any of its clients can change the \
+             configuration: if the lost one had users, set them up again",
+        );
+    }
+    Ok(())
 }
