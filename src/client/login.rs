@@ -10,9 +10,10 @@
 
 use super::{Token, is_auth_off};
 use crate::error::retry::{broken_connection, needs_reauthentication, timed_out};
+use crate::pb::etcdserverpb::AuthenticateRequest;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
-use crate::pb::etcdserverpb::{AuthenticateRequest, RangeRequest};
+use crate::shard::any_stale_read;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
@@ -56,12 +57,7 @@ impl Login {
 
     /// Makes a cheap request with `token`, which needs no quorum.
     async fn try_token(&self, token: Token) -> Result<(), Status> {
-        let mut request = Request::new(RangeRequest {
-            key: "health".into(),
-            serializable: true,
-            count_only: true,
-            ..RangeRequest::default()
-        });
+        let mut request = Request::new(any_stale_read());
         request.set_timeout(self.timeout);
         let mut kv = KvClient::with_interceptor(self.channel.clone(), token);
         kv.range(request).await.map(drop)
