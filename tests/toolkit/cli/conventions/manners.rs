@@ -139,18 +139,22 @@ fn check_ctrl_c(leaf: &Leaf) -> Option<bool> {
         connection = silent_server.accept().ok();
         connection.is_some() || terminal.has_ended()
     });
-    // A command that has failed by itself is not interrupted, so its shell rightly goes on.
-    let was_waiting = connection.is_some();
-    if was_waiting {
+    if connection.is_some() {
         terminal.interrupt();
+    }
+    let screen = terminal.screen();
+    assert!(!has_color(&screen), "{line}: {screen:?}");
+
+    // The shell rightly goes on after a command that fails by itself. Some commands connect first,
+    // and only then find that their argument names no file.
+    if connection.is_none() || screen.contains("No such file") {
+        return Some(false);
     }
 
     // The terminal echoes Ctrl-C, so the screen shows what came after it.
-    let screen = terminal.screen();
     let after_ctrl_c = screen.split_once("^C").map_or("", |(_, rest)| rest);
     assert!(!after_ctrl_c.contains(WENT_ON), "{line}: {screen}");
-    assert!(!has_color(&screen), "{line}: {screen:?}");
-    Some(was_waiting)
+    Some(true)
 }
 
 /// Runs a command whose stdout is a pipe that nobody reads.
