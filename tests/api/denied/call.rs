@@ -126,10 +126,15 @@ impl Target {
             ("/kv/range", r#"{"key":"AA==","range_end":"AA=="}"#),
             ("/auth/status", "{}"),
             ("/auth/user/list", "{}"),
-            ("/lease/leases", "{}"),
         ] {
             state.push(self.json(path, body, "root").await.shown);
         }
+
+        // Leases are listed by the time that they have left, so their order is not a part of the state.
+        let listed = self.json("/lease/leases", "{}", "root").await.shown;
+        let listed: Value = serde_json::from_str(&listed).unwrap();
+        let leases = listed["leases"].as_array().into_iter().flatten();
+        state.extend(BTreeSet::from_iter(leases.map(Value::to_string)));
         state
     }
 
