@@ -10,7 +10,7 @@ use clap::{Arg, ValueHint};
 use std::collections::HashSet;
 use std::fs;
 use std::io::{self, Write};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Output, Stdio};
 use tempfile::TempDir;
 
@@ -124,6 +124,26 @@ fn check_dash(leaf: &Leaf, arg: &Arg, closed_endpoint: &str) -> bool {
     output.status.code() == Some(2) && error.contains("cannot use a pipe")
 }
 
+/// Returns whether a client has begun a request, which it does with an HTTP/2 HEADERS frame.
+fn has_request(connection: &TcpStream) -> bool {
+    const PREFACE_BYTES: usize = 24;
+    const FRAME_HEADER_BYTES: usize = 9;
+    const HEADERS: u8 = 1;
+
+    let mut received = [0; 4096];
+    connection.set_nonblocking(true).unwrap();
+    let length = connection.peek(&mut received).unwrap_or(0);
+
+    let mut offset = PREFACE_BYTES;
+    while let Some(&[high, middle, low, kind, ..]) = received.get(offset..length) {
+        if kind == HEADERS {
+            return true;
+        }
+        offset += FRAME_HEADER_BYTES + u32::from_be_bytes([0, high, middle, low]) as usize;
+    }
+    false
+}
+
 /// Types Ctrl-C while a command waits for a server that never answers. Returns whether it got as
 /// far as that, which it does not if it needs other arguments than those of [`command_line`].
 fn check_ctrl_c(leaf: &Leaf) -> Option<bool> {
@@ -134,27 +154,25 @@ fn check_ctrl_c(leaf: &Leaf) -> Option<bool> {
     let line = format!("{} </dev/null", command_line(leaf, None).join(" "));
     let mut terminal = Terminal::run(&line, &endpoint)?;
 
-    let mut connection = None;
+    // A connection is not enough. Some commands connect and then fail on their input, after which
+    // the shell rightly goes on.
+    let mut connections = Vec::new();
+    let mut is_waiting = false;
     block_until(&line, || {
-        connection = silent_server.accept().ok();
-        connection.is_some() || terminal.has_ended()
+        connections.extend(silent_server.incoming().map_while(Result::ok));
+        is_waiting = connections.iter().any(has_request);
+        is_waiting || terminal.has_ended()
     });
-    if connection.is_some() {
+    if is_waiting {
         terminal.interrupt();
-    }
-    let screen = terminal.screen();
-    assert!(!has_color(&screen), "{line}: {screen:?}");
-
-    // The shell rightly goes on after a command that fails by itself. Some commands connect first,
-    // and only then find that their argument names no file.
-    if connection.is_none() || screen.contains("No such file") {
-        return Some(false);
     }
 
     // The terminal echoes Ctrl-C, so the screen shows what came after it.
+    let screen = terminal.screen();
     let after_ctrl_c = screen.split_once("^C").map_or("", |(_, rest)| rest);
     assert!(!after_ctrl_c.contains(WENT_ON), "{line}: {screen}");
-    Some(true)
+    assert!(!has_color(&screen), "{line}: {screen:?}");
+    Some(is_waiting)
 }
 
 /// Runs a command whose stdout is a pipe that nobody reads.
