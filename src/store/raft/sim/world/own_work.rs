@@ -5,6 +5,7 @@ use super::super::seeds;
 use super::priorities::TIMEOUT;
 use super::standing_faults::Kind;
 use super::{TICK, World};
+use crate::store::raft::Log;
 
 /// The member that needs a snapshot, and the election timeouts that the snapshot takes.
 const RECEIVER: u64 = 5;
@@ -51,6 +52,14 @@ impl World {
         self.begin_fault((Kind::Down, RECEIVER));
         self.odds.flush = 1000;
         self.leaders_during(2);
+
+        // Nothing is written while all clients happen to wait for the receiver.
+        let last_index = self.members[&RECEIVER].disk.log.last_index();
+        let deadline = self.now + 20 * TIMEOUT;
+        while self.members[&1].disk.log.cut().0 <= last_index {
+            assert!(self.now < deadline, "the leader's log is not compacted");
+            self.step();
+        }
         self.odds.flush = 0;
 
         self.start(RECEIVER);
