@@ -172,6 +172,8 @@ impl Witness {
                     // A missing record is no reason to stop here, because the instance itself
                     // notices that it was deleted or replaced.
                     if record.is_some() && count < highest_count {
+                        // The instance must know too, or its watchers would be told to resume.
+                        instance.fail(Error::InstanceRestored);
                         return Interruption::Vanished;
                     }
                     instance.set_shares_name(namesake.observe(count));

@@ -477,6 +477,11 @@ impl Instance {
         }
     }
 
+    /// Makes the instance fail for a reason that its own tasks may not notice.
+    pub(crate) fn fail(&self, reason: Error) {
+        self.inner.failed.send_replace(Some(reason));
+    }
+
     /// Returns whether the instance has failed because the store no longer holds its history.
     pub(crate) fn has_vanished(&self) -> bool {
         matches!(

@@ -5,7 +5,7 @@ use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::keyspace::{header, put, watch};
 use crate::support::server::{Server, free_port};
-use crate::support::wait::TIMEOUT;
+use crate::support::wait::{TIMEOUT, eventually, until_some};
 use foundationdb::{Database, RangeOption};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
@@ -30,6 +30,12 @@ async fn restore(database: &Database, pairs: &Pairs) {
         .iter()
         .for_each(|(key, value)| transaction.set(key, value));
     transaction.commit().await.expect("commits");
+}
+
+/// Returns the count that the server `a` keeps raising in order to notice a restore.
+fn count_of_a(pairs: &Pairs) -> Option<u64> {
+    let (_, value) = pairs.iter().find(|(key, _)| key.ends_with(b"count a"))?;
+    Some(u64::from_be_bytes(value[..].try_into().expect("a number")))
 }
 
 async fn start(cluster: &Cluster, name: &str) -> (Server, Client) {
@@ -138,6 +144,46 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
         Err(status) => assert!(status.message().contains("compacted"), "{status}"),
     }
     assert!(put(&client, "kept", "").await > lost + 1_000_000);
+}
+
+/// No key is written after the backup, so only the server's count shows the restore. A client that
+/// was told "server stopped" would resume its watch on another server, in the restored history.
+#[tokio::test]
+async fn watch_ends_as_compacted_if_only_the_count_shows_a_restore() {
+    let Some(cluster) = Cluster::own(TEST) else {
+        return;
+    };
+    let options = Options {
+        cluster_file: Some(cluster.file()),
+        ..Options::default()
+    };
+    let connection = Connection::open(&options).await.expect("connects");
+    let database = connection.database();
+    let (_server, client) = start(&cluster, "a").await;
+    put(&client, "kept", "").await;
+    let create = WatchCreateRequest {
+        key: "kept".into(),
+        ..WatchCreateRequest::default()
+    };
+    let (_requests, mut responses) = watch(&client, create).await;
+    let first = responses.message().await.expect("watches");
+    assert!(first.expect("a response").created);
+
+    let (saved_count, backup) = until_some("a backup with the count", async || {
+        let pairs = save(database).await;
+        Some((count_of_a(&pairs)?, pairs))
+    })
+    .await;
+    // The server notes each count before it writes the next one.
+    eventually("a higher count", async || {
+        count_of_a(&save(database).await) > Some(saved_count + 1)
+    })
+    .await;
+    restore(database, &backup).await;
+
+    let ended = tokio::time::timeout(TIMEOUT, responses.message()).await;
+    let status = ended.expect("the watch ends").expect_err("an error");
+    assert!(status.message().contains("compacted"), "{status}");
 }
 
 /// The store still has the history of these watchers, so only the bump itself can cancel them.

@@ -22,10 +22,7 @@ impl Instance {
         let task = crate::runtime::task::spawn(async move {
             let is_replaced = instance.original().replace_with(&copy).await?;
             if is_replaced {
-                instance
-                    .inner
-                    .failed
-                    .send_replace(Some(Error::InstanceDeleted));
+                instance.fail(Error::InstanceDeleted);
             }
             Ok(is_replaced)
         });
