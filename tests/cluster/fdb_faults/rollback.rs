@@ -201,6 +201,8 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
     for _ in 0..2 {
         let servers = [start(&cluster, "a").await, start(&cluster, "b").await];
         let revision = put(&servers[0].1, "kept", "").await;
+        // A watch starts at the revision that its server knows, so the other one must see the put.
+        assert_eq!(header(&servers[1].1).await.revision, revision);
         let saved = save(connection.database()).await;
         let mut watches = Vec::new();
         for ((_, client), start_revision) in
@@ -230,13 +232,8 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
             let response = tokio::time::timeout(TIMEOUT, responses.message())
                 .await
                 .expect("the watch ends");
-            assert_eq!(
-                response
-                    .expect("a response")
-                    .expect("a reason")
-                    .compact_revision,
-                next - 1
-            );
+            let response = response.expect("a response").expect("a reason");
+            assert_eq!(response.compact_revision, next - 1, "{response:?}");
         }
         drop(servers);
         restore(connection.database(), backup.get_or_insert(saved)).await;
