@@ -1,6 +1,6 @@
 module kvtool/tests/etcd
 
-go 1.26.0
+go 1.27
 
 require (
 	go.etcd.io/etcd/etcdctl/v3 v3.7.5

@@ -1,3 +1,3 @@
 module kvtool/tools/kubernetes-schema
 
-go 1.26
+go 1.27

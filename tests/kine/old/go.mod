@@ -1,6 +1,6 @@
 module kvtool/tests/kine/old
 
-go 1.26
+go 1.27
 
 require github.com/k3s-io/kine v0.13.17
 
