@@ -2,7 +2,7 @@
 """Repeats the figures of docs/BENCHMARKS.md.
 
 `measure` saves one JSON file for each workload and store, and `report` writes the tables
-and the plot from those files. Measuring needs root, Python 3.11, nft, strace, OpenSSL,
+and the plot from those files. Measuring needs root, Python 3.15, nft, strace, OpenSSL,
 kube-apiserver and 10 GB on a disk under TMPDIR. FoundationDB is measured if fdbserver is
 on the PATH. All servers run in network and mount namespaces of their own.
 """

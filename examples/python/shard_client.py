@@ -7,14 +7,12 @@ HOST:PORT of a gateway or of any shard node.
 import sys
 import time
 from collections.abc import Callable
-from typing import TypeVar, cast
+from typing import cast
 
 import grpc
 from grpc_status import rpc_status
 from kvtool.data.v1 import data_pb2 as pb
 from kvtool.data.v1.data_pb2_grpc import DataStub
-
-T = TypeVar("T")
 
 TIMEOUT_SECONDS = 10
 ATTEMPTS = 20
@@ -40,7 +38,7 @@ class Client:
         self.urls = [address]
         self.stub = DataStub(grpc.insecure_channel(address))
 
-    def call(self, send: Callable[[DataStub], T]) -> T:
+    def call[T](self, send: Callable[[DataStub], T]) -> T:
         """Send a call until it succeeds. A write must carry a request ID."""
         for attempt in range(ATTEMPTS - 1):
             try:

@@ -42,10 +42,10 @@ class Row:
     def workload(self) -> str:
         return self.path.split(".")[0]
 
-    def named(self, title: str) -> "Row":
+    def named(self, title: str) -> Row:
         return replace(self, title=title)
 
-    def on_foundationdb(self) -> "Row":
+    def on_foundationdb(self) -> Row:
         return replace(self, store="fdb")
 
 

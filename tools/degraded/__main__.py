@@ -2,7 +2,7 @@
 
 Each scenario starts a new cluster and prints one line of JSON. Writes and linearizable
 reads go to the members in turn at a fixed rate, and each member has a watcher. Times are
-in milliseconds from when a request was due. The script needs root, Python 3.11, nft and
+in milliseconds from when a request was due. The script needs root, Python 3.15, nft and
 strace, and it runs in network and mount namespaces of its own.
 """
 

@@ -16,7 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// The oldest Java version that can run the session from source.
-const JAVA: (u32, u32) = (17, 0);
+const JAVA: (u32, u32) = (25, 0);
 /// Keeps password hashing fast, since it is not under test.
 const MIN_BCRYPT_COST: &str = "--bcrypt-cost=4";
 
@@ -194,7 +194,7 @@ fn the_java_client() {
     crate::support::repeat_on(&["raft3", "fdb"]);
     let name = "clients java";
     if version_of(Path::new("javac"), "--version").is_none_or(|version| version < JAVA) {
-        return support::skip(name, "no JDK of 17 or newer");
+        return support::skip(name, "no JDK of 25 or newer");
     }
     if let Some(installed) = built(name, "java/installed") {
         let mut session = Command::new("java");

@@ -61,7 +61,7 @@ public final class Session {
     this.client = client().build();
   }
 
-  public static void main(String[] arguments) {
+  static void main(String[] arguments) {
     try {
       new Session(arguments[0]).run();
     } catch (Throwable error) {
