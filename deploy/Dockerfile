@@ -12,8 +12,8 @@ ARG FDB_VERSION=7.3.79
 ARG FDB_IMAGE=foundationdb/foundationdb:${FDB_VERSION}
 ARG FDB_NEXT_VERSION=${FDB_VERSION}
 ARG FDB_NEXT_IMAGE=foundationdb/foundationdb:${FDB_NEXT_VERSION}
-ARG RUST_IMAGE=rust:1.95-bookworm
-ARG GO_IMAGE=golang:1.26-bookworm
+ARG RUST_IMAGE=rust:1.100-bookworm
+ARG GO_IMAGE=golang:1.27-bookworm
 ARG BASE_IMAGE=debian:bookworm-slim
 
 FROM ${RUST_IMAGE} AS build

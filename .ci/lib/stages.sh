@@ -107,7 +107,7 @@ stage_clippy() {
 # The tests are left out, because they need Linux.
 stage_macos() {
     fetch_macos_toolchain
-    PATH=$tools/conda/rust/bin:$tools/zig/ziglang:$PATH ZIG_GLOBAL_CACHE_DIR=$tools/macos/zig \
+    PATH=$tools/zig/ziglang:$PATH ZIG_GLOBAL_CACHE_DIR=$tools/macos/zig \
         CC_aarch64_apple_darwin=$PWD/.ci/lib/macos-cc AR_aarch64_apple_darwin='zig ar' \
         cargo check --locked --keep-going --target aarch64-apple-darwin --target-dir "$tools/macos"
 }

@@ -112,12 +112,10 @@ fetch_cosign() {
 
 fetch_registry() { from_debian docker-registry docker-registry; }
 
-# The standard library for macOS works only with the compiler of its own version.
 fetch_macos_toolchain() {
-    [ -d "$tools/conda/rust/lib/rustlib/aarch64-apple-darwin" ] ||
-        from_conda rust --no-deps {rust,rust-std-aarch64-apple-darwin,"rust-std-$(uname -m)-unknown-linux-gnu"}=1.96.0
+    rustup target add aarch64-apple-darwin
     [ -x "$tools/zig/ziglang/zig" ] ||
-        python3 -m pip install --quiet --upgrade --target "$tools/zig" ziglang==0.15.2
+        python3 -m pip install --quiet --upgrade --target "$tools/zig" ziglang==0.17.1
 }
 
 fetch_java_client() {

@@ -16,7 +16,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # Tests create namespaces and mounts, and keep their data in /dev/shm.
       options: --privileged --init --tmpfs /dev/shm:exec,size=8g
     steps:
@@ -25,13 +25,24 @@ jobs:
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-go@v6
         with: {go-version-file: tests/etcd/go.mod, cache: false}
+      - uses: actions/setup-node@v6
+        with: {node-version: 26}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
       - uses: mamba-org/setup-micromamba@v2
+      - name: Install Python and Maven
+        env:
+          MAVEN: https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/3.10.3
+        run: |
+          micromamba create --yes --channel conda-forge --prefix /opt/python "python=$(cat .python-version)"
+          ln -s /opt/python/bin/python3 /usr/local/bin
+          curl --fail --location "$MAVEN/apache-maven-3.10.3-bin.tar.gz" | tar -C /opt -xz
+          ln -s /opt/apache-maven-3.10.3/bin/mvn /usr/local/bin
       - run: |
           git config --global --add safe.directory "$PWD"
           rustup component add clippy rustfmt
           apt-get update
-          apt-get install --yes --no-install-recommends python3-venv systemd \
-            default-jdk-headless maven npm
+          apt-get install --yes --no-install-recommends systemd
       # The server's package would start a cluster, so only its program is unpacked.
       - name: Install FoundationDB
         env:

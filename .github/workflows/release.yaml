@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: 120
     container:
       # The packages need at most this image's version of glibc.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # packaging/check creates namespaces and mounts.
       options: --privileged
     defaults:

@@ -23,7 +23,6 @@ use crate::pb::health::health_server::HealthServer;
 use crate::store::Leadership;
 use futures_util::StreamExt;
 use futures_util::future::{Either, pending, ready};
-use std::convert::Infallible;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
@@ -360,7 +359,7 @@ pub async fn serve_startup_probes(
     watched: &[Listener],
     limits: &Limits,
     leadership: Option<watch::Receiver<Leadership>>,
-) -> Infallible {
+) -> ! {
     serve_probes_of(watched, limits, Starting::without_store(leadership)).await
 }
 
@@ -369,7 +368,7 @@ pub(crate) async fn serve_probes_of(
     watched: &[Listener],
     limits: &Limits,
     starting: Starting,
-) -> Infallible {
+) -> ! {
     tokio::time::sleep(STARTUP_PROBE_DELAY).await;
 
     let listeners = watched.iter().filter_map(Listener::again).collect();

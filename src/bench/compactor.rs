@@ -4,7 +4,6 @@ use crate::client::{Client, header, is_compacted};
 use crate::pb::etcdserverpb::CompactionRequest;
 use bytes::Bytes;
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::pin::pin;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -36,7 +35,7 @@ pub async fn compact_forever(
     first_delay: Duration,
     interval: Duration,
     count: &Cell<u64>,
-) -> Result<Infallible, Status> {
+) -> Result<!, Status> {
     let mut due = Instant::now() + first_delay;
     loop {
         // The revision is read before the wait, so the history since then survives the compaction.

@@ -8,12 +8,11 @@ use crate::error::Error;
 use crate::store::fdb::{Options, unsupported};
 use anyhow::Result;
 use bytes::Bytes;
-use std::convert::Infallible;
 use std::sync::Arc;
 use tonic::Status;
 
 /// A FoundationDB cluster, which this build cannot open.
-pub struct Cluster(Infallible);
+pub struct Cluster(!);
 
 impl Cluster {
     pub async fn open(_: &Options, _: bool) -> Result<Self> {

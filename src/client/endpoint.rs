@@ -13,7 +13,6 @@ use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;
 use clap::builder::BoolishValueParser;
-use futures_util::FutureExt;
 use hyper_util::rt::TokioIo;
 use std::error::Error;
 use std::ffi::OsStr;
@@ -370,12 +369,7 @@ impl Endpoint {
             }
         });
 
-        // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
-        let opened = self
-            .transport
-            .connect_with_connector(connector)
-            .boxed()
-            .await;
+        let opened = self.transport.connect_with_connector(connector).await;
 
         // The outermost error only says that the transport failed.
         opened.map_err(|error| {

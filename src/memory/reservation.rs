@@ -72,7 +72,7 @@ impl Memory {
         let limit = self.limit_bytes(Share::Reads);
         let take = |used: usize| Some(used + bytes).filter(|total| *total <= limit);
         let tally = self.tally(Share::Reads);
-        tally.fetch_update(Relaxed, Relaxed, take).is_ok()
+        tally.try_update(Relaxed, Relaxed, take).is_ok()
     }
 
     /// Waits in line for `wanted` bytes, and returns the bytes taken. If `wanted` exceeds the limit

@@ -20,7 +20,6 @@ use crate::mvcc::instance::corruption_check::CorruptionCheck;
 use crate::store::Store;
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
@@ -72,7 +71,7 @@ impl Opener<'_> {
                 let opening = self.open_member(cluster, dialer.clone(), peers);
                 let (raft, port) = tokio::select! {
                     opened = extend_start(opening) => opened?,
-                    never = self.report_waiting(ports) => match never {},
+                    never = self.report_waiting(ports) => never,
                     () = stop => return Ok(None),
                 };
                 Opened {
@@ -89,7 +88,7 @@ impl Opener<'_> {
                 } else {
                     tokio::select! {
                         store = extend_start(self.witness.wait_for_instance(settings)) => store?,
-                        never = self.report_missing(ports) => match never {},
+                        never = self.report_missing(ports) => never,
                         () = stop => return Ok(None),
                     }
                 };
@@ -105,9 +104,9 @@ impl Opener<'_> {
     }
 
     /// Serves probes and refuses clients, while a server waits to become a member.
-    async fn report_waiting(&self, ports: &Ports) -> Infallible {
+    async fn report_waiting(&self, ports: &Ports) -> ! {
         let Some(manager) = self.manager else {
-            return pending().await;
+            pending::<!>().await;
         };
         let limits = self.settings.limits(WAITING_CONNECTIONS_MAX);
         tokio::select! {
@@ -117,7 +116,7 @@ impl Opener<'_> {
     }
 
     /// Serves probes and refuses clients, while a server waits for its instance in FoundationDB.
-    async fn report_missing(&self, ports: &Ports) -> Infallible {
+    async fn report_missing(&self, ports: &Ports) -> ! {
         let limits = self.settings.limits(WAITING_CONNECTIONS_MAX);
         let problem = &self.witness.problem;
 

@@ -6,11 +6,14 @@ use log::{Level, LevelFilter, Log, Metadata, Record};
 /// can cause at will.
 const LIBRARIES: [&str; 3] = ["raft_engine", "fjall", "lsm_tree"];
 
-/// Parts of errors that the libraries log in normal operation: when a tree without blob files is
-/// opened, and when a compaction is cancelled at shutdown.
-const EXPECTED: [&str; 2] = [
+/// Parts of errors and warnings that the libraries log in normal operation.
+const EXPECTED: [&str; 3] = [
+    // A tree without blob files is opened.
     "but the existing tree is of type",
+    // The server shuts down during a compaction.
     "the compaction was cancelled",
+    // A tree is opened on a machine with many cores, where the cache has many shards.
+    "Cache shard capacity is less than 1 MB",
 ];
 
 struct Forwarder;

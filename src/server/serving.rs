@@ -97,7 +97,7 @@ impl Serving<'_> {
             let respond_meanwhile = Box::pin(self.respond_while_starting(&options, &ports, limits));
             let started = tokio::select! {
                 started = start => started?,
-                never = respond_meanwhile => match never {},
+                never = respond_meanwhile => never,
             };
             let Some(instance) = started else {
                 return Ok(());
@@ -125,7 +125,7 @@ impl Serving<'_> {
                     Served::Replaced(ports) => ports,
                     Served::Stopped => return Ok(()),
                 },
-                never = following => match never {},
+                never = following => never,
             };
             tracing::info!("opening the new copy of the source");
         }
@@ -307,7 +307,7 @@ impl Serving<'_> {
         let instance = tokio::select! {
             // A member may first have to receive a Raft snapshot.
             opened = extend_start(open_keyspace) => opened?,
-            never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+            never = server::serve_probes_of(probes, limits, starting.clone()) => never,
             () = &mut stop => return Ok(None),
         };
 
@@ -316,7 +316,7 @@ impl Serving<'_> {
                 biased;
                 reason = raft.failed() => Some(Err(anyhow!("{reason}"))),
                 () = extend_start(manager.ready(raft)) => None,
-                never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+                never = server::serve_probes_of(probes, limits, starting.clone()) => never,
                 () = &mut stop => Some(Ok(None)),
             };
             if let Some(outcome) = interrupted {
@@ -332,7 +332,7 @@ impl Serving<'_> {
         };
         let agreed = tokio::select! {
             agreed = extend_start(agree_on_settings) => agreed.map(Some),
-            never = server::serve_probes_of(probes, limits, starting.clone()) => match never {},
+            never = server::serve_probes_of(probes, limits, starting.clone()) => never,
             () = &mut stop => Ok(None),
         };
         // `Ok(None)` means that `stop` has completed first.
@@ -348,7 +348,7 @@ impl Serving<'_> {
             let others = others.within(options.request_timeout);
             tokio::select! {
                 checked = extend_start(check_keyspace(&instance, &others)) => checked?,
-                never = server::serve_probes_of(probes, limits, starting) => match never {},
+                never = server::serve_probes_of(probes, limits, starting) => never,
                 () = &mut stop => {
                     instance.close().await;
                     return Ok(None);

@@ -10,7 +10,6 @@ use crate::mvcc::Instance;
 use crate::upstream::continuity::Mismatch;
 use crate::upstream::verify::first_difference;
 use crate::upstream::{Result, SourceError, Upstream};
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -24,7 +23,7 @@ const RECONNECTION_IDLE_FACTOR: u32 = 10;
 pub(super) async fn compare_regularly<'a>(
     standby: &Standby<'a>,
     mut source: Upstream<'a>,
-) -> Result<Infallible> {
+) -> Result<!> {
     loop {
         standby.await_check(Task::Comparison, &mut source).await?;
         standby.link.succeeded(Task::Comparison);

@@ -21,7 +21,6 @@ use crate::pb::etcdserverpb::{MemberAddRequest, MemberRemoveRequest};
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
 use futures_util::future::pending;
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::sleep;
 use tonic::Status;
@@ -35,7 +34,7 @@ const UNREACHABLE_URL: &str = "http://127.0.0.1:1";
 const MEMBERSHIP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Fences the former source whenever it is found writable.
-pub(super) async fn keep_fenced(standby: &Standby<'_>) -> Infallible {
+pub(super) async fn keep_fenced(standby: &Standby<'_>) -> ! {
     let mut last_client = None;
     let mut source = None;
     while standby.record().guards_source() {

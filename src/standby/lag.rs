@@ -22,7 +22,6 @@ use crate::upstream::feed::Feed;
 use crate::upstream::{Result, SourceError, Upstream};
 use anyhow::anyhow;
 use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -88,7 +87,7 @@ impl Lag {
 
 /// Checks a new connection to the source, and then polls over it until it fails. During that time,
 /// the link sends the clients' requests over it too.
-pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<Infallible> {
+pub(super) async fn measure(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<!> {
     let instance = &standby.instance;
     let link = &*standby.link;
     check_history(instance, link, &mut source).await?;
@@ -170,7 +169,7 @@ async fn check_source(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Resul
 /// Publishes whether the copy has stalled. A copy of an idle source gets no revisions, but each
 /// poll confirms that it is complete up to a later time. So it has stalled only if neither its
 /// revision nor that time advances.
-pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> Infallible {
+pub(super) async fn notice_stalls(instance: &Instance, link: &Link) -> ! {
     let mut last_progress = (0, 0);
     let mut advanced_at = Instant::now();
     loop {

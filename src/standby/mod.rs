@@ -46,7 +46,6 @@ use futures_util::future::{LocalBoxFuture, pending, select_all};
 use link::Command;
 pub(crate) use problem::describe;
 use resync::Replacer;
-use std::convert::Infallible;
 use task::Task;
 use tokio::sync::mpsc;
 
@@ -66,7 +65,7 @@ pub(crate) struct Options {
 pub(crate) async fn start<'a>(
     options: Option<&'a Options>,
     instance: &Instance,
-) -> Result<LocalBoxFuture<'a, Infallible>> {
+) -> Result<LocalBoxFuture<'a, !>> {
     let record = instance.standby_record();
     let is_copy = record
         .as_ref()
@@ -86,7 +85,7 @@ pub(crate) async fn start<'a>(
 
 /// Runs the tasks of one member. It follows the source until the promotion, and keeps the former
 /// source fenced afterwards. The operator's commands are served in both periods.
-async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infallible {
+async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> ! {
     let replacer = &Replacer::new(standby);
     let following = async {
         let copy = || copy(standby, replacer).boxed_local();
@@ -126,7 +125,7 @@ async fn run(standby: &Standby<'_>, commands: mpsc::Receiver<Command>) -> Infall
 async fn while_leader<'a>(
     standby: &Standby<'_>,
     replacer: &Replacer<'_>,
-    work: impl Fn() -> LocalBoxFuture<'a, Infallible>,
+    work: impl Fn() -> LocalBoxFuture<'a, !>,
 ) {
     let mut leadership = standby.instance.leadership();
     while leadership.wait_for(|state| state.is_leader).await.is_ok() {
@@ -151,7 +150,7 @@ async fn while_leader<'a>(
 }
 
 /// Runs the tasks of the leader.
-async fn copy<'a>(standby: &'a Standby<'a>, replacer: &'a Replacer<'a>) -> Infallible {
+async fn copy<'a>(standby: &'a Standby<'a>, replacer: &'a Replacer<'a>) -> ! {
     use unversioned::{copy_compaction, copy_leases, copy_users};
 
     tracing::info!("copying the changes of the source");

@@ -15,7 +15,6 @@ use crate::upstream::replica::Replica;
 use crate::upstream::{SourceError, Upstream, logged_in};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use std::convert::Infallible;
 
 /// The number of keys that are read concurrently.
 const KEYS_AT_ONCE: usize = 64;
@@ -31,7 +30,7 @@ pub(super) async fn copy_or_replace(
     standby: &Standby<'_>,
     replacer: &Replacer<'_>,
     source: Upstream<'_>,
-) -> Result<Infallible, SourceError> {
+) -> Result<!, SourceError> {
     let Err(error) = copy_revisions(standby, source.clone()).await;
     if let SourceError::HistoryGone(_) | SourceError::RevisionTooLarge(_) = error {
         replacer.replace_stuck_copy(source, &error).await?;
@@ -40,10 +39,7 @@ pub(super) async fn copy_or_replace(
 }
 
 /// Applies the source's revisions to the instance as they arrive, until an error occurs.
-async fn copy_revisions(
-    standby: &Standby<'_>,
-    mut source: Upstream<'_>,
-) -> Result<Infallible, SourceError> {
+async fn copy_revisions(standby: &Standby<'_>, mut source: Upstream<'_>) -> Result<!, SourceError> {
     let instance = &standby.instance;
     let revision = instance.newest_state().await?.revision;
     let mut keyspace = Keyspace { instance, revision };

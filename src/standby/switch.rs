@@ -17,7 +17,6 @@ use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, LeaseRevokeRequest};
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result};
-use std::convert::Infallible;
 use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
@@ -36,7 +35,7 @@ pub(super) struct Connected<'a> {
 pub(super) async fn await_switch(
     standby: &Standby<'_>,
     source: Upstream<'_>,
-) -> Result<Infallible, SourceError> {
+) -> Result<!, SourceError> {
     let mut sides = Connected { standby, source };
     loop {
         let record = standby.record();
@@ -59,7 +58,7 @@ pub(super) async fn await_switch(
 }
 
 /// Aborts each expired switch, which needs no connection to the source.
-pub(super) async fn abort_slow_switches(standby: &Standby<'_>) -> Infallible {
+pub(super) async fn abort_slow_switches(standby: &Standby<'_>) -> ! {
     loop {
         let record = standby.wait_for(StandbyRecord::is_switching).await;
         if record.is_expired() {

@@ -7,7 +7,6 @@ use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::standby::{Mismatch, StandbyRecord};
 use crate::upstream::{Result, SourceError, Upstream};
 use futures_util::future::LocalBoxFuture;
-use std::convert::Infallible;
 use std::fmt;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -55,11 +54,11 @@ impl fmt::Display for Task {
 impl Task {
     /// Runs `work` on its own connection, and again on the next endpoint after each failure. The
     /// failure is reported until `work` calls [`succeeded`](super::link::Link::succeeded).
-    pub(super) fn repeat<'a, F: Future<Output = Result<Infallible>> + 'a>(
+    pub(super) fn repeat<'a, F: Future<Output = Result<!>> + 'a>(
         self,
         standby: &'a Standby<'a>,
         work: impl Fn(Upstream<'a>) -> F + 'a,
-    ) -> LocalBoxFuture<'a, Infallible> {
+    ) -> LocalBoxFuture<'a, !> {
         Box::pin(async move {
             let copying_stopped = || standby.wait_for(|record| record.mismatch() != Mismatch::None);
 
@@ -108,7 +107,7 @@ impl Task {
         self,
         standby: &'a Standby<'a>,
         step: impl AsyncFn(&mut Upstream<'a>) -> Result<()> + Copy + 'a,
-    ) -> LocalBoxFuture<'a, Infallible> {
+    ) -> LocalBoxFuture<'a, !> {
         self.repeat(standby, move |mut source| async move {
             standby.await_check(self, &mut source).await?;
             loop {

@@ -3,7 +3,6 @@
 //! The server reads from the store at short intervals anyway, for its election. It is *cut off* once
 //! none of those reads has succeeded for longer than FoundationDB takes to replace a lost process.
 
-use std::convert::Infallible;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -44,7 +43,7 @@ impl Contact {
 
     /// Marks the server as cut off whenever the responses stop. Run it only while some task reads
     /// from the store regularly.
-    pub(super) async fn expect_responses(&self) -> Infallible {
+    pub(super) async fn expect_responses(&self) -> ! {
         let mut silent_checks = 0_u32;
         loop {
             let responses_before = self.responses.load(Ordering::Relaxed);

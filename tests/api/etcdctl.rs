@@ -307,7 +307,7 @@ impl<'a> Session<'a> {
             text = text.replace(name, mask);
         }
         if !self.lease.is_empty() {
-            let number = i64::from_str_radix(&self.lease, 16).map_or(0, |id| id);
+            let number = i64::from_str_radix(&self.lease, 16).unwrap_or(0);
             text = text.replace(&self.lease, "LEASE");
             text = text.replace(&format!(":{number}"), ":LEASE");
         }

@@ -128,7 +128,7 @@ async fn members_repair_themselves_under_load() {
         );
         cluster.start(victim);
         let load = async {
-            for number in 0_u64.. {
+            for number in 0_u64..=u64::MAX {
                 let put = put_request(format!("load/{}", number % 100), "");
                 other.kv.put(put).await.expect(&case);
             }

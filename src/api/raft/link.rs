@@ -330,7 +330,7 @@ impl LinkTask {
         loop {
             tokio::select! {
                 reason = &mut send_messages => return reason,
-                never = &mut pull_messages => match never {},
+                never = &mut pull_messages => never,
                 _ = probes.tick() => {
                     let sent_before = sent;
                     sent = stats.sent_bytes.get();

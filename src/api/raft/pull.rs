@@ -12,7 +12,6 @@ use crate::pb::kvtool::raft::pull::v1::PullRequest;
 use crate::pb::kvtool::raft::pull::v1::pull_client::PullClient;
 use crate::pb::kvtool::raft::v1::Frame;
 use crate::store::raft::Raft;
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
@@ -57,17 +56,12 @@ impl Offer {
 }
 
 /// Receives the messages that the recipient of `route` sends back over `channel`.
-pub(super) async fn receive(
-    channel: Channel,
-    route: Route,
-    inbox: &Inbox,
-    stats: &PeerStats,
-) -> Infallible {
+pub(super) async fn receive(channel: Channel, route: Route, inbox: &Inbox, stats: &PeerStats) -> ! {
     let mut client = PullClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
     loop {
         match receive_once(&mut client, route, inbox, stats).await {
             // The peer runs a release without this service, so asking again would be useless.
-            Err(status) if status.code() == Code::Unimplemented => return pending().await,
+            Err(status) if status.code() == Code::Unimplemented => pending().await,
             _ => tokio::time::sleep(PAUSE).await,
         }
     }

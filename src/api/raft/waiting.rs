@@ -10,7 +10,6 @@ use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted,
 };
 use crate::store::raft::Management;
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -23,7 +22,7 @@ pub(crate) async fn serve_waiting(
     listeners: &[Listener],
     described: watch::Receiver<Described>,
     management: Arc<Management>,
-) -> Infallible {
+) -> ! {
     let listeners = listeners.iter().filter_map(Listener::again).collect();
     let connections = connections(listeners, LIMITS.max_connections);
     let service = Waiting {

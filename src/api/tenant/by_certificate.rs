@@ -27,7 +27,6 @@ use futures_util::future::{BoxFuture, join_all, ready};
 use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;
 use std::collections::{HashMap, HashSet};
-use std::convert::Infallible;
 use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
@@ -194,8 +193,8 @@ impl CertificateTenancy {
         tokio::select! {
             _ = stop => {}
             () = close_periodically => {}
-            never = self.open_alarmed() => match never {},
-            never = self.apply_revocations(), if self.0.access.is_kamaji => match never {},
+            never = self.open_alarmed() => never,
+            never = self.apply_revocations(), if self.0.access.is_kamaji => never,
             () = self.open_wanted(), if self.0.options.peers.is_some() => {}
         }
         self.close().await;
@@ -203,7 +202,7 @@ impl CertificateTenancy {
 
     /// Opens the instances that had an alarm when the server started, so that the metrics show the
     /// alarm and it can be cleared.
-    async fn open_alarmed(&self) -> Infallible {
+    async fn open_alarmed(&self) -> ! {
         let all = catalog::list_details(&self.0.store)
             .await
             .unwrap_or_default();
@@ -219,7 +218,7 @@ impl CertificateTenancy {
 
     /// Closes an instance when a user of Kamaji loses the role of that name. Its connections and watch
     /// streams must then show again that they may use it.
-    async fn apply_revocations(&self) -> Infallible {
+    async fn apply_revocations(&self) -> ! {
         let own = &self.0.operators;
         // The check is skipped while the auth state and the number of grants in use are the same as
         // at the last check that found nothing to revoke.

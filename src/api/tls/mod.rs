@@ -237,6 +237,7 @@ impl Tls {
     /// # Errors
     ///
     /// Fails if the handshake fails or the certificate does not match the client's address.
+    #[expect(clippy::result_large_err, reason = "this signature is released")]
     pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(
         &self,
         stream: S,

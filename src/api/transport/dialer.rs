@@ -8,8 +8,8 @@ use super::watchdog::{NEVER, Watchdog};
 use crate::api::tls;
 use crate::api::tls::{Allowlist, Encryption, HTTP1, HTTP2, Identity, Reloaded};
 use crate::files::pem::{self, Content};
+use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt, StreamExt};
 use hyper_util::rt::TokioIo;
 use std::error::Error;
 use std::io;
@@ -251,8 +251,7 @@ impl Dialer {
 
         // tonic's connect timeout does not cover the HTTP/2 handshake.
         let endpoint = endpoint.connect_timeout(timeout);
-        // Without the box, Rust 1.90 cannot prove that the futures of the callers are `Send`.
-        let attempt = endpoint.connect_with_connector(service).boxed();
+        let attempt = endpoint.connect_with_connector(service);
         match tokio::time::timeout(timeout, attempt).await {
             Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),

@@ -26,7 +26,6 @@ use anyhow::anyhow;
 use futures_util::future::{AbortHandle, LocalBoxFuture, abortable, join_all};
 use futures_util::{FutureExt, StreamExt, TryStreamExt};
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{SetOnce, mpsc};
@@ -417,11 +416,11 @@ impl PartTask<'_> {
         let pass_on_stop = async {
             self.stop.wait().await;
             let _ = backup.stop.set(());
-            std::future::pending::<Infallible>().await
+            std::future::pending::<!>().await
         };
         tokio::select! {
             result = Box::pin(backup.run()) => result,
-            never = pass_on_stop => match never {},
+            never = pass_on_stop => never,
         }
     }
 }

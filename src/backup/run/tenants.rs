@@ -32,7 +32,6 @@ use futures_util::StreamExt;
 use futures_util::future::{AbortHandle, Abortable, abortable};
 use futures_util::stream::{self, FuturesUnordered};
 use std::collections::{BTreeMap, HashSet};
-use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -180,14 +179,14 @@ impl Backup {
                     self.status.report(error);
                 }
             }
-            std::future::pending::<Infallible>().await
+            std::future::pending::<!>().await
         };
 
         let (lost_sender, lost) = mpsc::channel(1);
         let count = tokio::select! {
             error = keep_listing => return Err(error),
-            never = keep_recording_idle => match never {},
-            never = self.check_idle(&idle, lost_sender) => match never {},
+            never = keep_recording_idle => never,
+            never = self.check_idle(&idle, lost_sender) => never,
             count = self.schedule(receiver, &idle, lost) => count?,
         };
 
@@ -218,11 +217,7 @@ impl Backup {
 
     /// Checks the archives of the idle instances in turn, since no backup watches them. Sends the
     /// name of each whose latest state has lost an object.
-    async fn check_idle(
-        &self,
-        idle: &watch::Sender<Idle>,
-        lost: mpsc::Sender<String>,
-    ) -> Infallible {
+    async fn check_idle(&self, idle: &watch::Sender<Idle>, lost: mpsc::Sender<String>) -> ! {
         let mut queue = Vec::new();
         loop {
             sleep(self.interval.saturating_mul(IDLE_INTERVALS)).await;

@@ -26,6 +26,7 @@ use crate::output::progress;
 use anyhow::Result;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use std::cell::Cell;
+use std::f64::consts::GOLDEN_RATIO;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -34,9 +35,6 @@ use tokio::time::sleep;
 
 /// The most requests that one API server has in flight, which is the default of kube-apiserver.
 const IN_FLIGHT: u64 = 600;
-/// The fractional parts of this number's multiples spread evenly between 0 and 1. Choosing the kind
-/// of each request by them interleaves the kinds in their right proportions.
-const GOLDEN_RATIO: f64 = 1.618_033_988_749_895;
 /// How often a step checks whether it has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -356,6 +354,8 @@ impl Step {
     fn kind_of(&self, ticket: Ticket) -> usize {
         // Lay the weights end to end, and find the kind in whose part `point` lies. With the
         // weights 3 and 1, a point below 3 selects the first kind, and one from 3 to 4 the second.
+        // The fractional parts of the golden ratio's multiples spread evenly between 0 and 1, which
+        // interleaves the kinds in their right proportions.
         let total: f64 = self.weights.iter().sum();
         let mut point = (ticket.index as f64 * GOLDEN_RATIO).fract() * total;
         for (kind, weight) in self.weights.iter().enumerate() {

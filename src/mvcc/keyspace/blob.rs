@@ -385,7 +385,7 @@ mod tests {
         let job = staged(&memory).await;
         let orphans = collect_orphans(&job, &mut Marks::new(), STALE_AGE_MS).await;
         assert_eq!(orphans.unwrap(), 1);
-        for subspace in [b'b', b's'] {
+        for subspace in *b"bs" {
             assert!(keys(&memory, subspace).await.is_empty());
         }
     }

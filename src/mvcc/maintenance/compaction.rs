@@ -658,9 +658,13 @@ async fn sample_and_find_old_revision(
 
 /// Decodes the record that [`save_samples`] writes.
 fn decode_samples(record: &[u8]) -> impl Iterator<Item = Sample> {
-    record.chunks_exact(SAMPLE_BYTES).map(|mut encoded| Sample {
-        at_ms: encoded.get_i64(),
-        revision: encoded.get_i64(),
+    let (samples, _) = record.as_chunks::<SAMPLE_BYTES>();
+    samples.iter().map(|sample| {
+        let mut encoded = sample.as_slice();
+        Sample {
+            at_ms: encoded.get_i64(),
+            revision: encoded.get_i64(),
+        }
     })
 }
 

@@ -9,7 +9,6 @@
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{Layout, Revision, State, lookup, retention};
 use crate::store::{Consistency, Store, StoreError, View};
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
@@ -102,7 +101,7 @@ impl<'a> Views<'a> {
     }
 
     /// Keeps an existing hold from expiring while the caller does not read.
-    pub(crate) async fn keep_hold(&self) -> Infallible {
+    pub(crate) async fn keep_hold(&self) -> ! {
         loop {
             tokio::time::sleep(retention::HOLD_RENEWAL_INTERVAL).await;
             if self.has_hold() {

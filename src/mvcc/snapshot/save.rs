@@ -209,7 +209,7 @@ async fn send_measured(
     loop {
         let copied = tokio::select! {
             copied = changes.copy(&views.view, layout, *revision, Some(&outlet)) => copied,
-            never = views.keep_hold() => match never {},
+            never = views.keep_hold() => never,
         };
         match copied {
             Ok(()) => break,

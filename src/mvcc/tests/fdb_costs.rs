@@ -298,7 +298,7 @@ async fn list_costs_one_range_read_per_page() {
         assert_eq!(list.kvs.len(), keys);
         let calls = server.fdb.costs().take();
         // Do not count the server's reads of its own metadata.
-        let of_keys = [b'c', b'h', b'k'].map(|subspace| server.layout.subspace(subspace));
+        let of_keys = b"chk".map(|subspace| server.layout.subspace(subspace));
         let is_of_keys = |key: &Bytes| of_keys.iter().any(|(from, end)| (from..end).contains(&key));
         let is_get = |call: &&Call| matches!(call, Call::Get(key) if is_of_keys(key));
         let gets = calls.iter().filter(is_get).count();

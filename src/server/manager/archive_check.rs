@@ -17,7 +17,6 @@ use crate::store::raft::{Generation, Raft, Stopped};
 use crate::store::{Consistency, Replica, Store};
 use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail, ensure};
-use std::convert::Infallible;
 use std::future::pending;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -184,7 +183,7 @@ impl Manager {
 
     /// Keeps recording when the archive was last written, whenever the member has no leader. A
     /// backup that still advances suggests that the cluster works without this member.
-    pub(super) async fn watch_backup(&self, subject: Subject<'_>) -> Infallible {
+    pub(super) async fn watch_backup(&self, subject: Subject<'_>) -> ! {
         loop {
             sleep(CHECK_PAUSE_MIN).await;
             // An archive that cannot be read is no sign of life, and the command reports it.
@@ -234,9 +233,9 @@ impl Manager {
     }
 
     /// Reports, for as long as the member runs, whether `--restore-from` would bring it back.
-    pub(super) async fn check_archive(&self, raft: &Raft) -> Infallible {
+    pub(super) async fn check_archive(&self, raft: &Raft) -> ! {
         let Some(options) = self.own_archive() else {
-            return pending().await;
+            pending::<!>().await;
         };
 
         let mut pause = CHECK_PAUSE_MIN;

@@ -9,7 +9,6 @@ use super::decide::survey::Survey;
 use super::{Event, Manager, POLL_INTERVAL, Warnings};
 use crate::api::raft::{Described, Traffic};
 use crate::store::raft::Raft;
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -55,7 +54,7 @@ impl Manager {
     }
 
     /// Publishes to which members this one can send.
-    pub(super) async fn report_connections(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
+    pub(super) async fn report_connections(&self, raft: &Raft, traffic: &Traffic) -> ! {
         loop {
             let connected = traffic
                 .get()
@@ -68,7 +67,7 @@ impl Manager {
     }
 
     /// Waits for a signal, and then until the other voters keep their quorum without this member.
-    pub(super) async fn leave(&self, raft: &Raft) -> Infallible {
+    pub(super) async fn leave(&self, raft: &Raft) -> ! {
         while !self.status.is_stopping.load(SeqCst) {
             sleep(POLL_INTERVAL).await;
         }
@@ -105,7 +104,7 @@ impl Manager {
             let departure = self.decide_among_members(raft, decide).await;
             let Some(Departure::Stay { successor }) = departure else {
                 self.advance(Event::Spared);
-                return pending().await;
+                pending::<!>().await;
             };
 
             self.status.is_leaving.store(false, SeqCst);

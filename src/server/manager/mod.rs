@@ -54,7 +54,6 @@ use decide::survey::{Reply, Survey};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use recover::Subject;
-use std::convert::Infallible;
 use std::fs::File;
 use std::future::pending;
 use std::path::{Path, PathBuf};
@@ -229,14 +228,14 @@ impl Manager {
         crate::runtime::task::spawn(async move {
             tokio::select! {
                 _ = member.failed() => {}
-                never = manager.report_connections(&member, &traffic) => match never {},
-                never = manager.leave(&member) => match never {},
-                never = manager.lead(&member, &traffic) => match never {},
-                never = manager.watch(&member) => match never {},
-                never = manager.note_quorum(&member) => match never {},
-                never = manager.respond_while_running(&member) => match never {},
-                never = manager.check_archive(&member) => match never {},
-                never = manager.watch_backup(Subject::Running(&member)) => match never {},
+                never = manager.report_connections(&member, &traffic) => never,
+                never = manager.leave(&member) => never,
+                never = manager.lead(&member, &traffic) => never,
+                never = manager.watch(&member) => never,
+                never = manager.note_quorum(&member) => never,
+                never = manager.respond_while_running(&member) => never,
+                never = manager.check_archive(&member) => never,
+                never = manager.watch_backup(Subject::Running(&member)) => never,
             }
         });
         Ok((raft, port))
@@ -401,7 +400,7 @@ impl Manager {
     }
 
     /// Refuses clients with the reason why the server is not ready, until the future is dropped.
-    pub(super) async fn refuse(&self, clients: &[Listener], limits: &Limits) -> Infallible {
+    pub(super) async fn refuse(&self, clients: &[Listener], limits: &Limits) -> ! {
         sleep(REPORT_DELAY).await;
         let status = self.status.clone();
         let reason = move || {
@@ -418,7 +417,7 @@ impl Manager {
     }
 
     /// Stops the member, so that the server can decide what becomes of it.
-    async fn stop(&self, raft: &Raft) -> Infallible {
+    async fn stop(&self, raft: &Raft) -> ! {
         if self.restarts_itself() {
             self.advance(Event::MustStop);
         } else {
@@ -482,11 +481,11 @@ impl Manager {
         decide::recovery::Archived::Nothing
     }
 
-    async fn watch_backup(&self, _: Subject<'_>) -> Infallible {
+    async fn watch_backup(&self, _: Subject<'_>) -> ! {
         pending().await
     }
 
-    async fn check_archive(&self, _: &Raft) -> Infallible {
+    async fn check_archive(&self, _: &Raft) -> ! {
         pending().await
     }
 }

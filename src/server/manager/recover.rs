@@ -18,7 +18,6 @@ use crate::store::raft::directory::force_new_cluster::{Force, force};
 use crate::store::raft::running::liveness::CONTACT_TIME;
 use crate::store::raft::{Abandoned, Facts, Member, Raft};
 use anyhow::{Context, Error, Result, bail, ensure};
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -57,7 +56,7 @@ impl Manager {
         Ok(described)
     }
 
-    pub(super) async fn respond_while_running(&self, raft: &Raft) -> Infallible {
+    pub(super) async fn respond_while_running(&self, raft: &Raft) -> ! {
         loop {
             if let Some(pending) = Pending::receive(&self.path) {
                 let subject = Subject::Running(raft);
@@ -67,7 +66,7 @@ impl Manager {
                     .decide(subject, &pending, &archived, &mut history_choices)
                     .await
                 {
-                    Ok(_) if !pending.request.dry_run => return self.stop(raft).await,
+                    Ok(_) if !pending.request.dry_run => self.stop(raft).await,
                     decided => {
                         pending.respond(decided.map(|(_, expected)| expected), history_choices)
                     }

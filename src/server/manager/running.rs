@@ -13,7 +13,6 @@ use crate::store::raft::directory::replaced;
 use crate::store::raft::running::liveness;
 use crate::store::raft::{Change, NotChanged, Raft};
 use crate::store::{Consistency, Store, View};
-use std::convert::Infallible;
 use std::future::pending;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Duration;
@@ -28,7 +27,7 @@ const JOIN_GRACE: Duration = Duration::from_secs(600);
 
 impl Manager {
     /// Runs a round whenever this member is the leader.
-    pub(super) async fn lead(&self, raft: &Raft, traffic: &Traffic) -> Infallible {
+    pub(super) async fn lead(&self, raft: &Raft, traffic: &Traffic) -> ! {
         let mut warnings = Warnings::default();
         // The applied index of the previous round, which a learner must reach to be promoted.
         let mut earlier = raft.progress().applied;
@@ -110,21 +109,21 @@ impl Manager {
     }
 
     /// Reports what is wrong with the cluster, and stops the member if it must not run.
-    pub(super) async fn watch(&self, raft: &Raft) -> Infallible {
+    pub(super) async fn watch(&self, raft: &Raft) -> ! {
         let mut warnings = Warnings::default();
         let mut shortfall_since = None;
         loop {
             let desired = self.refresh_desired();
             let replies = self.survey_in_time(raft.id()).await;
             let Ok(described) = Described::of(raft).await else {
-                return pending().await;
+                pending::<!>().await;
             };
             let mut survey = Survey::new(&self.server, &described, &replies);
 
             // The log of a running member can grow after the comparison, so this verdict only stops
             // the member. What becomes of its data is decided by another review after that.
             if review(&survey, self.is_complete(&survey)) != Verdict::Run {
-                return self.stop(raft).await;
+                self.stop(raft).await;
             }
             if self.is_in_memory {
                 self.pause(raft, described.report.has_leader).await;
@@ -182,7 +181,7 @@ impl Manager {
     ///
     /// Knowing a leader proves nothing, because a process that was frozen still remembers one when
     /// it resumes. So the member makes a linearizable read, which a quorum must confirm.
-    pub(super) async fn note_quorum(&self, raft: &Raft) -> Infallible {
+    pub(super) async fn note_quorum(&self, raft: &Raft) -> ! {
         loop {
             let time_ms = now_ms();
             if raft.has_current_leader()

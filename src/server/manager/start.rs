@@ -13,7 +13,6 @@ use crate::server::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::{Generation, Member, Members, cluster_id, record_generation};
 use anyhow::{Result, anyhow};
-use std::convert::Infallible;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -58,7 +57,7 @@ impl Manager {
         let described = watch::Sender::new(self.describe_waiting(&own, has_data));
         tokio::select! {
             found = self.wait(&own, &described) => found,
-            never = self.announce(listeners, &described) => match never {},
+            never = self.announce(listeners, &described) => never,
         }
     }
 
@@ -67,7 +66,7 @@ impl Manager {
         &self,
         listeners: &[Listener],
         described: &watch::Sender<Described>,
-    ) -> Infallible {
+    ) -> ! {
         serve_waiting(listeners, described.subscribe(), self.status.clone()).await
     }
 

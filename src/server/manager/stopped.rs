@@ -45,8 +45,8 @@ impl Manager {
         let described = watch::Sender::new(Described::of_member(facts.clone(), &self.path));
         tokio::select! {
             reviewed = self.await_verdict(facts.clone(), &described) => reviewed,
-            never = self.watch_backup(Subject::Stopped(&facts)) => match never {},
-            never = self.announce(listeners, &described) => match never {},
+            never = self.watch_backup(Subject::Stopped(&facts)) => never,
+            never = self.announce(listeners, &described) => never,
         }
     }
 

@@ -14,7 +14,6 @@ use crate::server::tenancy_record;
 use crate::store::Leadership;
 use crate::store::raft::Raft;
 use futures_util::FutureExt;
-use std::convert::Infallible;
 use std::future::pending;
 use tokio::time::timeout;
 
@@ -26,16 +25,16 @@ impl Serving<'_> {
         options: &Options,
         ports: &Ports,
         limits: Limits,
-    ) -> Infallible {
+    ) -> ! {
         let Some((raft, manager)) = self.store.member().zip(self.manager) else {
-            return pending().await;
+            pending::<!>().await;
         };
 
         loop {
             let copy = tokio::select! {
                 biased;
                 copy = self.wait_for_copy(raft, options) => copy,
-                never = manager.refuse(&ports.clients, &limits) => match never {},
+                never = manager.refuse(&ports.clients, &limits) => never,
             };
             tracing::warn!("no leader is known: serving only the status, the probes and snapshots");
             tokio::select! {

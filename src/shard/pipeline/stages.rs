@@ -172,7 +172,7 @@ impl Stage for RateLimit {
         let bytes = batch.bytes() as u64;
         let result = if rate.rates.admit(&limits, bytes) {
             // A bucket fills in a second, once it has made up for this write.
-            let debt_seconds = self.bytes_per_second.map_or(0, |limit| bytes / limit.get());
+            let debt_seconds = self.bytes_per_second.map_or(0, |limit| bytes / limit);
             let refilled_at = now + Duration::from_secs(debt_seconds + 2);
             rate.refilled_at = rate.refilled_at.max(refilled_at);
             Ok(())

@@ -18,7 +18,6 @@ use futures_util::future::BoxFuture;
 pub(super) use options::LIMITS;
 pub(crate) use options::Probed;
 pub use options::{Options, Tls};
-use std::convert::Infallible;
 use std::sync::Arc;
 use tokio::sync::watch;
 
@@ -27,11 +26,11 @@ pub use crate::store::compat::in_fdb::*;
 
 /// A store in FoundationDB, which this build cannot open.
 #[derive(Clone)]
-pub struct Fdb(Infallible);
+pub struct Fdb(!);
 
 /// A snapshot of an [`Fdb`].
 #[derive(Clone)]
-pub struct FdbView(Infallible);
+pub struct FdbView(!);
 
 /// Does nothing, because this build has no client library to stop.
 pub fn shut_down() {}

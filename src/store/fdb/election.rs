@@ -68,7 +68,7 @@ impl Elections {
         crate::runtime::task::spawn(async move {
             tokio::select! {
                 () = election => {}
-                never = contact.expect_responses() => match never {},
+                never = contact.expect_responses() => never,
             }
         });
         elections.insert(key.clone(), receiver.clone());

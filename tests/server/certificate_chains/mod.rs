@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio_rustls::rustls::crypto::aws_lc_rs::sign::any_supported_type;
+use tokio_rustls::rustls::crypto::aws_lc_rs::{default_provider, sign::any_supported_type};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -160,7 +160,9 @@ impl Verifier<'_> {
         let mut roots = RootCertStore::empty();
         let root = CertificateDer::from_pem_slice(self.authority.pem().as_bytes());
         roots.add(root.unwrap()).unwrap();
-        let config = ClientConfig::builder_with_protocol_versions(&[case.tls_version()])
+        let config = ClientConfig::builder_with_provider(default_provider().into())
+            .with_protocol_versions(&[case.tls_version()])
+            .unwrap()
             .with_root_certificates(roots)
             .with_client_cert_resolver(case.identity());
         let session = ClientConnection::new(Arc::new(config), "localhost".try_into().unwrap());
@@ -218,7 +220,9 @@ fn connects(program: &Path, subcommand: &[&str], case: &Case) -> bool {
         .unwrap();
     let is_connected = loop {
         if let Ok((mut socket, _)) = listener.accept() {
-            let mut config = ServerConfig::builder_with_protocol_versions(&[case.tls_version()])
+            let mut config = ServerConfig::builder_with_provider(default_provider().into())
+                .with_protocol_versions(&[case.tls_version()])
+                .unwrap()
                 .with_no_client_auth()
                 .with_cert_resolver(case.identity());
             config.alpn_protocols = vec![b"h2".to_vec()];

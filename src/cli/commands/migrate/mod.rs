@@ -40,7 +40,6 @@ use clap::Args;
 use follow::{CutOver, follow};
 use serde::Serialize;
 use std::cell::Cell;
-use std::convert::Infallible;
 use std::pin::pin;
 use std::time::Duration;
 use unversioned::{copy_leases, copy_users};
@@ -254,7 +253,7 @@ async fn copy(
         if let Some(cut_over) = &cut_over {
             cut_over.listen().await?;
         }
-        interrupted::<Infallible>(REMOVAL_GRACE).await
+        interrupted::<!>(REMOVAL_GRACE).await
     });
 
     let filling = fill_new_directory(&mut source, backend.clone(), &instance, &mut interruption);
@@ -297,7 +296,7 @@ async fn fill_new_directory(
     source: &mut Upstream<'_>,
     mut backend: Backend,
     instance: &str,
-    interruption: impl Future<Output = Result<Infallible>>,
+    interruption: impl Future<Output = Result<!>>,
 ) -> Result<Option<usize>> {
     let Some(directory) = NewDirectory::begin(&mut backend)? else {
         return Ok(None);
@@ -320,12 +319,12 @@ async fn fill_new_directory(
 }
 
 async fn unless_interrupted<T>(
-    interruption: impl Future<Output = Result<Infallible>>,
+    interruption: impl Future<Output = Result<!>>,
     work: impl Future<Output = Result<T>>,
 ) -> Result<T> {
     tokio::select! {
         biased;
-        result = interruption => result.map(|never| match never {}),
+        result = interruption => result.map(|never| never),
         result = work => result,
     }
 }

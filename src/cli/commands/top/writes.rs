@@ -15,7 +15,6 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::convert::Infallible;
 use std::sync::Arc;
 
 /// The number of prefixes counted in one interval. Further ones are counted under `--prefix`.
@@ -106,7 +105,7 @@ impl Writes {
         }
     }
 
-    async fn count_until_failure(&self, client: &Client, range: &KeyRange) -> Result<Infallible> {
+    async fn count_until_failure(&self, client: &Client, range: &KeyRange) -> Result<!> {
         let mut watch = RangeWatch::open(client, range.clone(), 0, false).await?;
         loop {
             let events = match watch.next().await? {

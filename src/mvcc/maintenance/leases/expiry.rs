@@ -134,7 +134,7 @@ impl<'a> Expiry<'a> {
         tokio::select! {
             biased;
             leads = job.wait_to_lead() => leads,
-            never = self.writer.run_clock() => match never {},
+            never = self.writer.run_clock() => never,
         }
     }
 

@@ -10,7 +10,6 @@ use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Response};
 use crate::store::Consistency;
 use futures_util::future::join_all;
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -56,7 +55,7 @@ impl<'a> Writer<'a> {
         let outcomes = tokio::select! {
             biased;
             outcomes = join_all(writes) => outcomes,
-            never = self.run_clock(), if !self.has_timed_out => match never {},
+            never = self.run_clock(), if !self.has_timed_out => never,
         };
         self.write_time = started_at.elapsed();
         self.has_timed_out = outcomes
@@ -87,7 +86,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Confirms the lease clock for as long as the keyspace can take a keep-alive.
-    pub(super) async fn run_clock(&self) -> Infallible {
+    pub(super) async fn run_clock(&self) -> ! {
         loop {
             sleep(POLL_INTERVAL).await;
             let has_leader = self.job.leadership.borrow().is_known();

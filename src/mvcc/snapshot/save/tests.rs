@@ -22,7 +22,7 @@ type Lifetimes = BTreeMap<Bytes, Range<i64>>;
 
 /// Puts and deletes each key once, and compacts regularly. Locking `lifetimes` pauses it.
 async fn write(instance: Instance, lifetimes: Arc<Mutex<Lifetimes>>) {
-    for number in LIVE_KEYS.. {
+    for number in LIVE_KEYS..=u64::MAX {
         let mut lifetimes = lifetimes.lock().await;
         let key = |number: u64| Bytes::copy_from_slice(&number.to_be_bytes());
         let put = PutRequest {

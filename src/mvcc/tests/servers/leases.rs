@@ -46,7 +46,7 @@ async fn lease_granted_by_another_server_expires_once() {
         assert_eq!(events[1].r#type, EventType::Delete as i32);
         assert!((2000..2600).contains(&begin.elapsed().as_millis()));
         assert_eq!(a.get("k").await.unwrap(), None);
-        for subspace in [b'd', b'l', b'a'] {
+        for subspace in *b"dla" {
             assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
         }
         sleep(Duration::from_secs(1)).await;
@@ -104,7 +104,7 @@ async fn renewal_overrides_deadline_from_a_fast_clock() {
     apply(&memory, ops);
     assert_eq!(server.keep_alive(7).await, 2);
     sleep(Duration::from_millis(2600)).await;
-    for subspace in [b'd', b'l'] {
+    for subspace in *b"dl" {
         assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
     }
 }
@@ -119,7 +119,7 @@ async fn lease_reported_as_expired_has_no_keys_left() {
     put_many(&server, 30, id).await;
     write_for(&server, 3).await;
     assert_eq!(server.keep_alive(id).await, 0);
-    for subspace in [b'a', b'c', b'd', b'l'] {
+    for subspace in *b"acdl" {
         assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
     }
 }
@@ -173,7 +173,7 @@ async fn expired_lease_cannot_be_renewed() {
     };
     let (ttl, ()) = tokio::join!(a.keep_alive(id), ending);
     assert_eq!(ttl, 0);
-    for subspace in [b'a', b'c', b'd', b'l'] {
+    for subspace in *b"acdl" {
         assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
     }
 }

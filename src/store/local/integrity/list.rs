@@ -86,8 +86,8 @@ impl TableList {
 
         // Only `current` holds a list's checksum, so this list cannot be verified by one. But a
         // sector that a crash has kept from being written reads as zeros, which shows a torn list.
-        let mut sectors = bytes.chunks_exact(SECTOR_BYTES);
-        if sectors.any(|sector| sector.iter().all(|byte| *byte == 0)) {
+        let (sectors, _) = bytes.as_chunks();
+        if sectors.contains(&[0; SECTOR_BYTES]) {
             return Ok(None);
         }
 

@@ -241,7 +241,7 @@ const KILLED_DIRECTORY: &str = "KVTOOL_TEST_KILLED_DIRECTORY";
 async fn killed_while_writing() {
     let path = PathBuf::from(std::env::var_os(KILLED_DIRECTORY).unwrap());
     let store = Local::open(&path, BlockCache::default()).unwrap();
-    for number in count(&store, 3_000).unwrap().. {
+    for number in count(&store, 3_000).unwrap()..=u32::MAX {
         write(&store, number, 3_000).await.unwrap();
         println!("\nacknowledged {number}");
     }

@@ -58,7 +58,7 @@ pub(in crate::store) async fn eventually(holds: impl Fn() -> bool) {
 
 /// Writes batch `number`. It has two keys, so that a partial batch can be detected.
 async fn write(store: &Local, number: u32, value_bytes: usize) -> Result<(), ApplyError> {
-    let ops = [b'a', b'b'].map(|prefix| Op::Set(key(prefix, number), value(number, value_bytes)));
+    let ops = b"ab".map(|prefix| Op::Set(key(prefix, number), value(number, value_bytes)));
     store.apply(batch(ops.to_vec())).await
 }
 

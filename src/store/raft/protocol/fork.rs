@@ -27,7 +27,6 @@
 
 use super::log::{Log, LogStorage, Point};
 use super::read_index::Reads;
-use bytes::Buf;
 use raft::eraftpb::{Entry, Message, MessageType};
 use raft::{GetEntriesContext, RaftLog};
 use std::collections::VecDeque;
@@ -64,8 +63,10 @@ struct EntryId {
 impl EntryId {
     fn of(entry: &Entry) -> Self {
         // The context holds the proposal ID, whose two 8-byte halves are combined into one number.
-        let parts = entry.context.chunks_exact(8);
-        let id = parts.fold(0, |id, mut part| id ^ part.get_u64());
+        let (parts, _) = entry.context.as_chunks();
+        let id = parts
+            .iter()
+            .fold(0, |id, part| id ^ u64::from_be_bytes(*part));
         Self {
             index: entry.index,
             term: entry.term,

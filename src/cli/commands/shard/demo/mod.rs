@@ -16,7 +16,6 @@ use load::{Load, PREFIXES, Verdict};
 use parking_lot::Mutex;
 use serde::Serialize;
 use servers::{GROUPS, MEMBERS, Row, Server, Servers};
-use std::convert::Infallible;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
@@ -106,7 +105,7 @@ async fn run_to_end(args: DemoArgs) -> Result<()> {
     let report = tokio::select! {
         report = Box::pin(demo.play(args.rounds, args.keys as usize)) => report?,
         // `show` ends only with an error, so there is no value to match.
-        failed = Box::pin(demo.show()) => match failed? {},
+        failed = Box::pin(demo.show()) => failed?,
     };
     demo.view.finish_and_clear();
     // This kills the servers and deletes their files.
@@ -132,7 +131,7 @@ impl Demo {
     }
 
     /// Updates the live table until a server exits by itself.
-    async fn show(&self) -> Result<Infallible> {
+    async fn show(&self) -> Result<!> {
         let mut configuration = Configuration::default();
         loop {
             try_join_all(self.servers.all.iter().map(Server::refresh)).await?;
