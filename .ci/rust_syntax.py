@@ -35,6 +35,9 @@ class Printer:
                 return self.type(it)
             case "resolved_path":
                 return self.path(it)
+            case "primitive" if it == "never":
+                # This is an alias of `!`, and the name that the released API was recorded with.
+                return "std::convert::Infallible"
             case "generic" | "primitive" | "lifetime":
                 return self.bindings.get(it, str(it))
             case "const" | "constant":
