@@ -479,7 +479,7 @@ async fn metrics_show_when_the_certificates_expire() {
     let files = CertificateAuthority::new().issue_files(directory.path());
     let (mut params, key) = (
         rcgen::CertificateParams::default(),
-        rcgen::KeyPair::generate().unwrap(),
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap(),
     );
     params.not_after = rcgen::date_time_ymd(2100, 1, 1);
     let pem = params.self_signed(&key).unwrap().pem();

@@ -25,7 +25,8 @@ impl CertificateAuthority {
             rcgen::KeyUsagePurpose::CrlSign,
         ];
 
-        let key = rcgen::KeyPair::generate().expect("generates a key");
+        let key =
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("generates a key");
         let certificate = params.self_signed(&key).expect("its own key");
         Self {
             certificate,
@@ -94,7 +95,8 @@ impl CertificateAuthority {
 
     fn sign(&self, mut params: rcgen::CertificateParams) -> (String, String) {
         params.use_authority_key_identifier_extension = true;
-        let key = rcgen::KeyPair::generate().expect("generates a key");
+        let key =
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("generates a key");
         let certificate = params.signed_by(&key, &self.issuer);
         (certificate.expect("its own key").pem(), key.serialize_pem())
     }

@@ -129,7 +129,7 @@ impl SelfSigned<'_> {
             rcgen::ExtendedKeyUsagePurpose::ClientAuth,
         ];
 
-        let key = rcgen::KeyPair::generate()?;
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let certificate = params.self_signed(&key)?;
         write(self.key, &key.serialize_pem())?;
         write(self.certificate, &certificate.pem())

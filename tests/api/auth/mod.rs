@@ -30,7 +30,8 @@ async fn random_calls_match_etcd_with_simple_tokens() {
 async fn random_calls_match_etcd_with_jwt_tokens() {
     crate::support::repeat_on(&["raft3", "fdb"]);
     let keys = tempfile::tempdir().expect("a temporary directory");
-    let pair = rcgen::KeyPair::generate().expect("generates a key");
+    let pair =
+        rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("generates a key");
     let file = keys.path().join("key.pem");
     std::fs::write(&file, pair.serialize_pem()).expect("writes the file");
     let tokens = format!("jwt,sign-method=ES256,priv-key={}", file.display());

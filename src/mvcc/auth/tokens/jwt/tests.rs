@@ -194,7 +194,10 @@ fn token_is_valid_only_in_its_own_instance() {
 fn certificate_is_accepted_as_public_key() {
     // The lengths of these keys have the three encodings.
     for (method, pair) in [
-        ("ES256", rcgen::KeyPair::generate()),
+        (
+            "ES256",
+            rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256),
+        ),
         (
             "ES512",
             rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P521_SHA512),
