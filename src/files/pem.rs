@@ -54,18 +54,9 @@ pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns the public key of a certificate, as a `SubjectPublicKeyInfo` in DER.
 fn key_of(certificate: &CertificateDer<'_>) -> Option<Vec<u8>> {
-    // webpki parses a certificate of X.509 version 1 only as a trust anchor. An anchor holds the
-    // contents of the key's DER sequence without its tag and length, so those are put back here.
+    // webpki parses a certificate of X.509 version 1 only as a trust anchor.
     let anchor = webpki::anchor_from_trusted_cert(certificate).ok()?;
-    let key = &anchor.subject_public_key_info[..];
-    // DER writes a length below 128 as one byte. A larger one follows 0x81 or 0x82, which says
-    // whether it takes one byte or two.
-    let header: &[u8] = match u16::try_from(key.len()).ok()?.to_be_bytes() {
-        [0, length @ ..0x80] => &[DER_SEQUENCE, length],
-        [0, length] => &[DER_SEQUENCE, 0x81, length],
-        [high, low] => &[DER_SEQUENCE, 0x82, high, low],
-    };
-    Some([header, key].concat())
+    Some(webpki::spki_for_anchor(&anchor).to_vec())
 }
 
 /// Reads a file and checks that it has the expected content.
