@@ -171,7 +171,7 @@ impl From<object_store::Error> for ArchiveError {
             (Some(Refusal::Expired), _) => Self::Expired,
             (Some(Refusal::Untrusted), _) => Self::Untrusted,
             (_, PermissionDenied { .. } | Unauthenticated { .. }) => Self::Denied,
-            // The error of a listing is `Generic` whatever its status.
+            // Some errors are `Generic` whatever their status, such as that of a login.
             (Some(Refusal::Status(403)), _) => Self::Denied,
             _ => Self::Store,
         };

@@ -4,8 +4,7 @@
 //! that is marked as a CA, and cannot start on a host without CA certificates. This one gives up only
 //! on a transfer that makes no progress, and verifies certificates as kvtool's other clients do.
 //!
-//! The library's errors have a response's status and body only in private types, so this client
-//! notes each [`Refusal`], and [`with_refusal`] adds it to the causes of the error.
+//! This client also notes each [`Refusal`], and [`with_refusal`] adds it to the causes of the error.
 
 use crate::api::tls::{Encryption, Trust, system_authorities};
 use bytes::Bytes;

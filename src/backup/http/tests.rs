@@ -71,12 +71,12 @@ async fn status_and_code_of_a_response_select_the_error() {
         (
             401,
             "Unauthorized",
-            "denied denied store denied denied denied",
+            "denied denied denied denied denied denied",
         ),
         (
             403,
             "InvalidObjectState",
-            "cold denied store denied denied denied",
+            "cold denied denied denied denied denied",
         ),
         (404, "NoSuchKey", "missing missing store store store other"),
         (409, "BlobArchived", "cold store store store store store"),

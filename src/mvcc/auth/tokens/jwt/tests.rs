@@ -192,7 +192,6 @@ fn token_is_valid_only_in_its_own_instance() {
 
 #[test]
 fn certificate_is_accepted_as_public_key() {
-    // The lengths of these keys have the three encodings.
     for (method, pair) in [
         (
             "ES256",
