@@ -369,7 +369,8 @@ impl Endpoint {
             }
         });
 
-        let opened = self.transport.connect_with_connector(connector).await;
+        // The box keeps the futures of all callers small.
+        let opened = Box::pin(self.transport.connect_with_connector(connector)).await;
 
         // The outermost error only says that the transport failed.
         opened.map_err(|error| {

@@ -251,7 +251,8 @@ impl Dialer {
 
         // tonic's connect timeout does not cover the HTTP/2 handshake.
         let endpoint = endpoint.connect_timeout(timeout);
-        let attempt = endpoint.connect_with_connector(service);
+        // The box keeps the futures of all callers small.
+        let attempt = Box::pin(endpoint.connect_with_connector(service));
         match tokio::time::timeout(timeout, attempt).await {
             Ok(opened) => opened.map_err(|error| error_chain(&error)),
             Err(_) => Err("connection timed out".to_owned()),

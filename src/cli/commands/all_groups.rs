@@ -44,7 +44,7 @@ pub(super) async fn each<R>(
         group: None,
         client: service.master.args().clone(),
     };
-    let master = repetition.run("the master", run(master)).await?;
+    let master = repetition.run("the master", Box::pin(run(master))).await?;
 
     let mut groups = Vec::new();
     for (name, urls) in listed {
@@ -55,7 +55,7 @@ pub(super) async fn each<R>(
             };
             run(group).await
         };
-        groups.push(repetition.run(name, command).await?);
+        groups.push(repetition.run(name, Box::pin(command)).await?);
     }
     Ok((Reports { master, groups }, repetition.finish()))
 }

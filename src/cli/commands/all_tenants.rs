@@ -57,7 +57,7 @@ pub(super) async fn each<R: Serialize>(
     let mut tenants = Vec::new();
     for name in manifest.tenants.keys() {
         tenant::select(Some(name));
-        tenants.push(repetition.run(name, run(name)).await?);
+        tenants.push(repetition.run(name, Box::pin(run(name))).await?);
     }
 
     output.print(&Reports { tenants }, |Reports { tenants }| {

@@ -7,6 +7,7 @@ use crate::upstream::tenants::some_of;
 use anyhow::Result;
 use serde::Serialize;
 use std::io::IsTerminal;
+use std::pin::Pin;
 
 /// A report, and whether the command has nevertheless failed.
 pub(super) type Reported<R> = (R, Result<()>);
@@ -55,11 +56,11 @@ impl Repetition {
     }
 
     /// Runs the command for `name`. Its failure is only recorded, unless the user has interrupted
-    /// the command.
+    /// the command. The box keeps the futures of the callers small enough for a debug build's stack.
     pub(super) async fn run<R>(
         &mut self,
         name: &str,
-        command: impl Future<Output = Result<Reported<R>>>,
+        command: Pin<Box<impl Future<Output = Result<Reported<R>>>>>,
     ) -> Result<Named<R>> {
         self.started += 1;
         // A progress bar would collide with those of the command's own steps.

@@ -30,7 +30,7 @@ pub(super) async fn each<R: Serialize>(
     let mut repetition = Repetition::new(overview.groups.len());
     let mut groups = Vec::new();
     for name in &overview.groups {
-        groups.push(repetition.run(name, run(name)).await?);
+        groups.push(repetition.run(name, Box::pin(run(name))).await?);
     }
 
     let reports = Reports {
