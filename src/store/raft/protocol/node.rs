@@ -141,6 +141,8 @@ pub struct Node<L: Log> {
     /// The last term whose leader was reported to be down.
     dead_leader_term: Option<u64>,
     last_status: NodeStatus,
+    /// The term of the last committed entry that raft-rs has handed over.
+    committed_term: u64,
     /// Whether the commit index has advanced since the last write.
     is_commit_unwritten: bool,
     /// The term and the vote of the last write, in that order.
@@ -186,6 +188,7 @@ impl<L: Log> Node<L> {
 
         Self {
             last_status: node_status(&raw),
+            committed_term: 0,
             election_timer: ElectionTimer::new(settings, &mut raw.raft),
             raw,
             proposals: Proposals::new(settings.opening),
@@ -490,8 +493,16 @@ impl<L: Log> Node<L> {
     }
 
     /// Converts the committed entries of a `Ready` that raft-rs has taken back, and retries the
-    /// pending reads if the role, the leader or the term has changed.
+    /// pending reads if a change of the leadership may have lost their requests.
     fn finish_ready(&mut self, entries: Vec<Entry>) -> Vec<Committed> {
+        // A new leader drops the requests that arrive before its first entry is committed.
+        if let Some(last) = entries.last()
+            && last.term > self.committed_term
+        {
+            self.committed_term = last.term;
+            self.reads.retry();
+        }
+
         let committed = entries
             .into_iter()
             .map(|entry| self.process_committed(entry));

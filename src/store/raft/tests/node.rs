@@ -130,6 +130,29 @@ fn entries(positions: &[(u64, u64)]) -> Vec<Entry> {
     positions.iter().map(entry).collect()
 }
 
+/// The leader drops the first request, and the retry after a timeout would take half a second.
+#[test]
+fn follower_asks_again_for_read_index_when_new_leader_has_committed() {
+    let mut member = member(&[1, 2, 3], 1);
+    member.core.read(1);
+    let mut requests_after_append = |index, log_term, commit| {
+        let append = message(MessageType::MsgAppend, |append| {
+            append.index = index;
+            append.log_term = log_term;
+            append.commit = commit;
+            append.set_entries(entries(&[(index + 1, append.term)]).into());
+        });
+        member.core.step(append).unwrap();
+        let sent = member.settle();
+        let is_request = |message: &&Message| message.get_msg_type() == MessageType::MsgReadIndex;
+        sent.iter().filter(is_request).count()
+    };
+
+    assert!(requests_after_append(1, 1, 1) > 0, "the leader is known");
+    assert_eq!(requests_after_append(2, 5, 2), 1, "its first commit");
+    assert_eq!(requests_after_append(3, 5, 3), 0, "a later commit");
+}
+
 /// raft-rs would panic on these messages or wrongly trust them.
 #[test]
 fn malformed_messages_are_rejected() {
