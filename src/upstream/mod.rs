@@ -4,8 +4,9 @@
 //! - `feed` applies those to a `replica`, with the help of `kine`.
 //! - `unversioned` reads leases, users and roles.
 //! - `origin` is the generation of a source.
-//! - `tenants` records the instances of a source, and names those that a command leaves out.
-//! - `shards` reaches the groups of a sharded service, and warns if a command leaves them out.
+//! - `scope` says whether an address stands for a keyspace, for tenants or for a sharded service.
+//! - `tenants` records the instances of a source.
+//! - `shards` reaches the groups of a sharded service.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.
 
@@ -16,6 +17,7 @@ pub(crate) mod feed;
 mod kine;
 pub(crate) mod origin;
 pub(crate) mod replica;
+pub(crate) mod scope;
 pub(crate) mod shards;
 pub(crate) mod snapshot;
 pub(crate) mod tenants;

@@ -74,6 +74,31 @@ impl ShardGroup {
     }
 }
 
+/// The part that a cluster has in a sharded service.
+pub(super) enum Role {
+    /// The master, which may be a group too.
+    Master,
+    Group(String),
+}
+
+/// Returns the cluster's part in a sharded service, if it has one. This needs no quorum.
+pub(super) async fn role(client: &Client) -> Result<Option<Role>, Status> {
+    let records = tokio::try_join!(try_read(client, MASTER_KEY), try_read(client, GROUP_KEY));
+    match records {
+        Ok((Some(_), _)) => Ok(Some(Role::Master)),
+        Ok((None, Some(record))) => {
+            // The record has the ID of the service, a space, and the name of the group.
+            let record = String::from_utf8_lossy(&record);
+            let (_, name) = record.split_once(' ').unwrap_or_default();
+            Ok(Some(Role::Group(name.to_owned())))
+        }
+        Ok((None, None)) => Ok(None),
+        // A user who may not read these keys cannot reach the service through the cluster.
+        Err(status) if status.code() == tonic::Code::PermissionDenied => Ok(None),
+        Err(status) => Err(status),
+    }
+}
+
 /// Returns whether the cluster is the master of a sharded service.
 pub(crate) async fn is_master(client: &Client) -> bool {
     read(client, MASTER_KEY).await.is_some()

@@ -28,6 +28,7 @@ mod namespace;
 pub(crate) mod promote;
 mod restore_target;
 pub(crate) mod resync;
+mod scope;
 pub(crate) mod serve;
 pub(crate) mod shard;
 pub(crate) mod snapshot;

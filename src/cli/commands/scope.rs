@@ -1,0 +1,50 @@
+//! The flags that say how much of a server's data a command covers.
+
+use crate::client::endpoint::ClientArgs;
+use crate::client::{Dialer, tenant};
+use crate::error::UsageError;
+use crate::upstream::scope::Scope;
+use anyhow::{Result, ensure};
+use clap::Args;
+
+#[derive(Debug, Clone, Copy, Args)]
+pub(super) struct ScopeArgs {
+    /// Cover only the server's own keyspace
+    ///
+    /// Without this flag, a master stands for its sharded service, and an operator's certificate for
+    /// all tenants. Use it for the master itself, for one group, or for the operators' instance.
+    #[arg(long, conflicts_with_all = ["all_groups", "all_tenants"])]
+    own_keyspace: bool,
+    /// Fail unless --endpoints is the master of a sharded service
+    #[arg(long, conflicts_with = "all_tenants")]
+    all_groups: bool,
+    /// Cover all instances of a server that allows tenants, even if it has none yet
+    #[arg(long)]
+    all_tenants: bool,
+}
+
+impl ScopeArgs {
+    /// Returns the scope that the flags ask for, if any.
+    pub(super) fn requested(self) -> Result<Option<Scope>> {
+        ensure!(
+            !self.all_tenants || tenant::selected().is_none(),
+            UsageError::new("--all-tenants conflicts with --tenant")
+        );
+        Ok(if self.own_keyspace {
+            Some(Scope::Keyspace)
+        } else if self.all_groups {
+            Some(Scope::Service)
+        } else {
+            self.all_tenants.then_some(Scope::Tenants)
+        })
+    }
+
+    /// Returns the scope that the flags ask for, or else the one that the address stands for.
+    pub(super) async fn resolve(self, client: &ClientArgs) -> Result<Scope> {
+        if let Some(scope) = self.requested()? {
+            return Ok(scope);
+        }
+        let dialer = Dialer::new(client)?;
+        Scope::of(&dialer, &dialer.connect().await?).await
+    }
+}
