@@ -400,14 +400,19 @@ impl Error {
         )
     }
 
+    /// Returns whether stored data is damaged. A store that has failed, for example because its
+    /// disk is full, says nothing about its data.
+    pub(crate) fn is_corruption(&self) -> bool {
+        matches!(
+            self,
+            Self::CorruptRecord { .. } | Self::Store(StoreError::Unreadable(_))
+        )
+    }
+
     /// Returns whether a retry is unlikely to help, because the store has failed or the data is
     /// corrupt.
     pub fn is_permanent(&self) -> bool {
-        matches!(
-            self,
-            Self::CorruptRecord { .. }
-                | Self::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))
-        )
+        self.is_corruption() || matches!(self, Self::Store(StoreError::Fatal(_)))
     }
 }
 

@@ -70,7 +70,7 @@ impl Deletion {
             if chunk.len() >= SCANNED_KEYS_MIN && self.corruption.is_none() {
                 match overlay.prefetch_neighbors(chunk).await {
                     // Reading the keys one by one shows which are corrupt.
-                    Err(error) if error.is_permanent() => {}
+                    Err(error) if error.is_corruption() => {}
                     read => read?,
                 }
             }
@@ -91,7 +91,7 @@ impl Deletion {
                         self.next = None;
                         return Ok(());
                     }
-                    Err(error) if error.is_permanent() => self.corruption = Some(error),
+                    Err(error) if error.is_corruption() => self.corruption = Some(error),
                     Err(error) => return Err(error),
                 }
             }

@@ -202,7 +202,7 @@ pub async fn expire_or_postpone(
     received_ms: i64,
 ) -> Result<bool> {
     match expire(overlay, check, received_ms).await {
-        Err(error) if error.is_permanent() && !overlay.options.has_replicas => {
+        Err(error) if error.is_corruption() && !overlay.options.has_replicas => {
             // This read fails if the lease record itself is corrupt.
             let Some(lease) = overlay.lease(check.lease).await? else {
                 return Err(error);

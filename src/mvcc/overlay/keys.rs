@@ -41,7 +41,7 @@ impl Overlay {
 
         // If the key's own record is corrupt, the history may still have its version.
         let found = match self.base.current(key).await {
-            Err(error) if error.is_permanent() => Box::pin(self.base.current_from_history(key))
+            Err(error) if error.is_corruption() => Box::pin(self.base.current_from_history(key))
                 .await
                 .ok_or(error)?,
             found => found?,

@@ -359,7 +359,7 @@ impl Overlay {
             return Ok(());
         }
         match self.prefetch(keys, Vec::new()).await {
-            Err(error) if error.is_permanent() => {
+            Err(error) if error.is_corruption() => {
                 self.leases.has_corrupt_keys = true;
                 Ok(())
             }

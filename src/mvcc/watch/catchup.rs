@@ -14,7 +14,6 @@ use crate::error::Error;
 use crate::memory::Memory;
 use crate::mvcc::keyspace::Revision;
 use crate::pb::mvccpb::Event;
-use crate::store::StoreError;
 use bytes::Bytes;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::ops::Range;
@@ -55,6 +54,8 @@ pub(super) enum Outcome {
     Compacted,
     /// The history that the watcher needs is corrupt.
     Corrupt,
+    /// This server cannot read the history any more, but another one may.
+    Failed(Error),
 }
 
 /// Unsynced watchers waiting for a history read, ordered by cursor.
@@ -275,13 +276,13 @@ impl Cohort {
         match error {
             // These errors are transient, so the watchers try again. Reporting the error would end
             // their streams, and with them the synced watchers on those streams.
-            Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_)) => {
+            error if error.is_transient() || error == Error::MemoryLimit => {
                 tracing::debug!(%error, "failed to read watch history; retrying");
                 tokio::time::sleep(RETRY_PAUSE).await;
                 let with_outcome = |watcher| (watcher, Outcome::Ready);
                 self.watchers.into_iter().map(with_outcome).collect()
             }
-            _ => {
+            error if error.is_corruption() => {
                 let from = self.span.from;
                 tracing::warn!(%error, from, "watch history is unreadable; canceling the affected watchers as compacted");
                 let with_outcome = |watcher: UnsyncedWatcher| {
@@ -292,6 +293,11 @@ impl Cohort {
                     // without the first.
                     (watcher, Outcome::Ready)
                 };
+                self.watchers.into_iter().map(with_outcome).collect()
+            }
+            error => {
+                tracing::warn!(%error, "cannot read the watch history; ending the affected streams");
+                let with_outcome = |watcher| (watcher, Outcome::Failed(error.clone()));
                 self.watchers.into_iter().map(with_outcome).collect()
             }
         }

@@ -149,6 +149,8 @@ impl Dispatcher {
                 Outcome::Corrupt => {
                     self.cancel_as_compacted(&unsynced, self.state.revision, HISTORY_CORRUPT);
                 }
+                // The history is intact, so the client resumes its watchers where they are.
+                Outcome::Failed(error) => unsynced.outbox.end(error),
             }
         }
     }

@@ -180,6 +180,28 @@ async fn corrupt_history_cancels_only_affected_watchers_as_compacted() {
     assert_eq!(revisions(&client.response().await), [4]);
 }
 
+/// A member whose disk is full stops its store before its watch streams. A client that was told of a
+/// compaction would list all keys again, although another member has its history.
+#[tokio::test(start_paused = true)]
+async fn failed_store_ends_the_stream_so_that_its_watchers_resume() {
+    let mut world = World::new(Limits::default(), None);
+    world.put("a", "2");
+    world.put("a", "3");
+    let mut client = world.open();
+    client.create(watch("a"));
+    assert_eq!(client.response().await, created(0, 3));
+
+    world.store.close();
+    client.create(watch_from("a", 2));
+    let error = loop {
+        match client.next().await.expect("the stream ends with an error") {
+            Ok(response) => assert_eq!(response, created(1, 3)),
+            Err(error) => break error,
+        }
+    };
+    assert_eq!(error.code(), tonic::Code::Unavailable, "{error}");
+}
+
 /// After a restart, each watcher resumes after its last event, however old that is.
 #[tokio::test]
 async fn idle_watchers_with_distant_cursors_converge_on_shared_reads() {
