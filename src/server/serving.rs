@@ -23,7 +23,7 @@ use crate::api::probes::Starting;
 use crate::api::raft::{PeerHashClient, PeerPort};
 use crate::api::server::{self, Ports, Surroundings};
 use crate::api::shard::ShardApi;
-use crate::api::tenant::{Access, CertificateTenancy};
+use crate::api::tenant::{Access, CertificateTenancy, Tenancy};
 use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
 use crate::mvcc::{Instance, Options, Resources};
@@ -269,6 +269,17 @@ impl Serving<'_> {
                 let (stop, stopped) = oneshot::channel();
                 let closing = crate::runtime::task::spawn(tenants.clone().close_idle(stopped));
                 let kamaji = self.access.is_kamaji.then(|| tenants.clone());
+                let open = tenants.clone();
+                let shutdown = async move {
+                    shutdown.await;
+                    // A restore takes all instances back, even those that cannot tell by themselves.
+                    // Their watchers must list again instead of resuming.
+                    if instance.has_vanished() {
+                        for tenant in open.open_instances().await {
+                            tenant.fail(Error::InstanceRestored);
+                        }
+                    }
+                };
                 server::run_with(
                     ports,
                     tenants,

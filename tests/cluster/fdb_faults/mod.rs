@@ -12,7 +12,7 @@ mod operations;
 mod pairs;
 mod replicated;
 #[cfg(feature = "foundationdb")]
-mod rollback;
+pub mod rollback;
 mod servers;
 mod testbed;
 

@@ -16,14 +16,14 @@ const TEST: &str = "faults rollback";
 
 type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
 
-async fn save(database: &Database) -> Pairs {
+pub async fn save(database: &Database) -> Pairs {
     let transaction = database.create_trx().expect("a transaction");
     let all = transaction.get_ranges_keyvalues(RangeOption::from((&b""[..], &b"\xff"[..])), true);
     let pairs = all.map_ok(|it| (it.key().to_vec(), it.value().to_vec()));
     pairs.try_collect().await.expect("reads")
 }
 
-async fn restore(database: &Database, pairs: &Pairs) {
+pub async fn restore(database: &Database, pairs: &Pairs) {
     let transaction = database.create_trx().expect("a transaction");
     transaction.clear_range(b"", b"\xff");
     pairs
@@ -33,7 +33,7 @@ async fn restore(database: &Database, pairs: &Pairs) {
 }
 
 /// Returns the count that the server `a` keeps raising in order to notice a restore.
-fn count_of_a(pairs: &Pairs) -> Option<u64> {
+pub fn count_of_a(pairs: &Pairs) -> Option<u64> {
     let (_, value) = pairs.iter().find(|(key, _)| key.ends_with(b"count a"))?;
     Some(u64::from_be_bytes(value[..].try_into().expect("a number")))
 }

@@ -10,6 +10,7 @@ mod kamaji;
 mod killed;
 mod operators;
 mod recovery;
+mod rollback;
 mod switch;
 
 pub use operators::methods;
