@@ -436,7 +436,7 @@ impl Subject {
         timeout(limit, read).await.unwrap_or(Err(Error::Timeout))
     }
 
-    /// Returns the raised alarms. A full source counts as the alarm NOSPACE.
+    /// Returns the raised alarms. A full store or source counts as the alarm NOSPACE.
     async fn alarms(&self) -> Result<Vec<AlarmType>> {
         let raised = match self {
             // The read would wait and then fail, so the last known state has to do.
@@ -458,10 +458,10 @@ impl Subject {
             },
         };
 
-        let is_source_full = matches!(self, Self::Serving(instance) if instance.is_source_full());
+        let is_full = matches!(self, Self::Serving(instance) if instance.store().is_full() || instance.is_source_full());
         let alarms = raised.iter().map(|member| member.alarm());
         Ok(alarms
-            .chain(is_source_full.then_some(AlarmType::Nospace))
+            .chain(is_full.then_some(AlarmType::Nospace))
             .collect())
     }
 

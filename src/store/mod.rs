@@ -153,6 +153,10 @@ pub(crate) const IS_CORRUPT: &str =
     "in the data directory is corrupt; the server's log says how to recover";
 /// The error in a server's status while it rejects puts because FoundationDB is nearly full.
 pub(crate) const FDB_IS_FULL: &str = "FoundationDB is out of space, so puts fail";
+/// The error in a server's status while it rejects puts because its disk is nearly full, or those of
+/// too many members.
+pub(crate) const DISK_IS_FULL: &str = "there is too little free disk space, so puts fail: grow the \
+    disk, or delete keys and run `kvtool compact`";
 
 /// Returns the error message for calls on a closed store.
 fn closed() -> Arc<str> {

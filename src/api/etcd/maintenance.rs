@@ -12,7 +12,7 @@ use crate::mvcc::snapshot::{Part, WARNING_HEADER};
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::raft::Summary;
-use crate::store::{FDB_IS_FULL, Store, StoreError};
+use crate::store::{DISK_IS_FULL, FDB_IS_FULL, Store, StoreError};
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
@@ -207,9 +207,11 @@ impl maintenance_server::Maintenance for Maintenance {
         }
         errors.extend(status.alarms.iter().map(alarm_text));
         errors.extend(instance.store().corruption());
-        // FoundationDB raises no alarm, and a tenant may not ask for its state.
+        // A full store has no stored alarm, and its remedy differs from that of a quota.
         if instance.store().is_remote_full() {
             errors.push(FDB_IS_FULL.to_owned());
+        } else if instance.store().is_full() {
+            errors.push(DISK_IS_FULL.to_owned());
         }
         if is_disk_hung {
             errors.push("this member has a stalled disk".to_owned());

@@ -4,7 +4,7 @@
 //! with a cost must pass three of them:
 //!
 //! - The *size limit* of the instance, which is one of its tenant limits.
-//! - The capacity of the store. A full store rejects writes, but raises no alarm.
+//! - The capacity of the store. A full store rejects writes, but stores no alarm.
 //! - The *quota* on the size of the store.
 //!
 //! Measuring usage is slow, so most writes are admitted from estimates and queued at once. Only a
@@ -208,7 +208,7 @@ impl Instance {
     /// Rejects a write that does not fit, and raises the NOSPACE alarm if a quota is exceeded.
     pub(super) async fn check_space(&self, cost: u64) -> Result<()> {
         let checked = match self.check_size_limit(cost).await {
-            // A full disk raises no alarm, so writes resume by themselves once there is space.
+            // A full disk stores no alarm, so writes resume by themselves once there is space.
             Ok(()) if cost > 0 && self.inner.store.is_full() => Err(Error::NoSpace),
             Ok(()) => self.check_quota(cost).await,
             error => error,

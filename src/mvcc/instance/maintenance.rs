@@ -71,7 +71,7 @@ enum HashScope {
 }
 
 impl Instance {
-    /// Lists, raises or clears alarms.
+    /// Lists, raises or clears alarms. The list has NOSPACE for as long as the store is full.
     ///
     /// # Errors
     ///
@@ -81,7 +81,14 @@ impl Instance {
             self.check_rate(0)?;
             self.check_known().await?;
             let (view, state) = self.view(Consistency::Linearizable).await?;
-            let alarms = self.alarms(&view).await?;
+            let mut alarms = self.alarms(&view).await?;
+            // Health checks look for alarms. This one is not stored, so it ends once there is space.
+            if self.inner.store.is_full() && !state.no_space {
+                alarms.push(AlarmMember {
+                    member_id: self.member_id(),
+                    alarm: AlarmType::Nospace.into(),
+                });
+            }
             return Ok(AlarmResponse {
                 header: Some(self.header_at(state.revision)),
                 alarms: alarm::matching(alarms, &request),

@@ -2,7 +2,7 @@
 //! data is lost.
 
 use crate::support;
-use crate::support::client::Client;
+use crate::support::client::{Client, get};
 use crate::support::keyspace::put_request;
 use crate::support::mount::Mount;
 use crate::support::random::Random;
@@ -275,10 +275,31 @@ async fn nearly_full_disk_rejects_writes() {
     };
     assert_eq!(refusal.code(), Code::ResourceExhausted, "{refusal}");
     assert_eq!(read_all(&server.endpoint()).await.expect("reads"), KEYS);
+    assert_eq!(passing_checks(&server, &mut client).await, [false; 3]);
+    let liveness = "/health?exclude=NOSPACE&serializable=true";
+    assert!(is_ok(&server, liveness).await, "a restart would not help");
+
     std::fs::remove_file(filler).expect("removes");
     let taken = async { while put(&mut client, 0).await.is_err() {} };
     let taken = tokio::time::timeout(TIMEOUT, taken).await;
     taken.expect("writes succeed once space is freed");
+    assert_eq!(passing_checks(&server, &mut client).await, [true; 3]);
+}
+
+async fn is_ok(server: &Server, path: &str) -> bool {
+    get(server.port(), path).await.starts_with("HTTP/1.1 200")
+}
+
+/// Returns whether `status --check` and `/health` succeed, and whether the list of alarms is empty.
+async fn passing_checks(server: &Server, client: &mut Client) -> [bool; 3] {
+    let mut check = crate::support::kvtool();
+    check.args(["status", "--check", "--endpoints", &server.endpoint()]);
+    let alarms = client.maintenance.alarm(AlarmRequest::default()).await;
+    [
+        check.output().expect("runs").status.success(),
+        is_ok(server, "/health").await,
+        alarms.expect("lists").into_inner().alarms.is_empty(),
+    ]
 }
 
 #[tokio::test]
