@@ -16,7 +16,7 @@ use std::process::Command;
 use tempfile::TempDir;
 
 const FIRST_RELEASE: &str = "6bc1a0a";
-const RELEASES: [&str; 8] = [
+const RELEASES: [&str; 9] = [
     FIRST_RELEASE,
     "6b4aa21",  // 0.1.0
     "6e229727", // 0.2.0
@@ -25,6 +25,7 @@ const RELEASES: [&str; 8] = [
     "c5c5efa0", // 0.5.0
     "2305fb2b", // 0.6.0
     "2cff8151", // 0.7.0
+    "e86da0c5", // 0.8.0
 ];
 
 fn sample(name: &str) -> PathBuf {
@@ -130,6 +131,18 @@ async fn released_data_directories_open_whole() {
         let alice = client.auth.user_get(AuthUserGetRequest { name }).await;
         assert_eq!(alice.unwrap().into_inner().roles, ["reader"]);
     }
+}
+
+/// A member that was restored from a snapshot has one tree and no blob files.
+#[test]
+fn restored_member_opens_whole() {
+    let directory = unpacked("e86da0c5/restored.data.tar.gz");
+    let data = directory.path().join("restored.data");
+    let expected = unzipped("e86da0c5/restored.dump.jsonl.gz");
+    assert_offline(&["--data-dir", data.to_str().unwrap()], &expected);
+
+    let server = serve(&["--data-dir"], data);
+    assert_dump(&server, &newest_revision(&expected), &expected);
 }
 
 /// A large delete between the two puts raised the format of this Raft member's keyspace.
