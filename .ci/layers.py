@@ -12,8 +12,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 ARCHITECTURE = "docs/ARCHITECTURE.md"
 ORDERED_MODULES = ["mvcc", "api"]
-# Tests may use any layer, and `compat.rs` keeps released paths valid.
-EXEMPT = {"bin", "lib", "tests", "testing", "compat"}
+# Tests may use any layer.
+EXEMPT = {"bin", "lib", "tests", "testing"}
 TEST_MODULE = re.compile(
     r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{(?s:.*?)^\}", re.MULTILINE
 )

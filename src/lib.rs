@@ -52,14 +52,14 @@
 //!
 //! # Compatibility
 //!
-//! These pages show the API that is meant for users. Earlier releases also published kvtool's
-//! internals. Those paths still work, but new programs should not use them.
+//! These pages show the API that later releases keep. Everything that they hide can change in any
+//! release.
 
 // Only restores use parts of the manager and the stores. The default build still finds unused code.
 #![cfg_attr(not(feature = "backup"), allow(dead_code, unused_imports))]
 
 // docs/ARCHITECTURE.md lists the layers. The modules that are hidden from the documentation are
-// public only because they were released. They are hidden with `cfg_attr`, which keeps the lint
+// public only for the integration tests. They are hidden with `cfg_attr`, which keeps the lint
 // `missing_docs` in effect for them.
 
 mod advice;

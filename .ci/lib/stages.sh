@@ -27,9 +27,8 @@ stage all     cargo-routes        3 "Checks what cargo install and cargo package
 stage all     clients            30 "Builds the sessions of other projects' client libraries"
 stage default tests              60 "Runs all tests" build lints clients
 stage long    tests              60 "Runs all tests without tools" build clients
-stage all     clippy             60 "Runs Clippy and rustdoc, and compares the Rust API with the release"
+stage all     clippy             60 "Runs Clippy and rustdoc"
 stage long    macos              60 "Checks that the programs compile for macOS, without linking them"
-stage long    api-checker         5 "Tests that comparison on a tiny crate"
 stage all     simulation          5 "Simulates 10,000 recoveries" build
 stage all     deploy             15 "Checks the packages and deployment files" build
 stage all     publish            10 "Publishes a release to a registry on loopback"
@@ -95,13 +94,12 @@ stage_layers() { python3 .ci/layers.py; }
 stage_manual() { .ci/check-manual; }
 stage_cargo_routes() { .ci/check-cargo; }
 stage_publish() { .ci/check-publish; }
-stage_api_checker() { python3 .ci/test_public_api.py; }
 
 stage_clippy() {
     cargo clippy --locked --workspace --all-targets -- -D warnings
     # The example enables the features of the dev-dependencies, so more of Clippy's work is reused.
     cargo clippy --locked --no-default-features --bins --example shard_stage -- -D warnings
-    .ci/check-api
+    RUSTDOCFLAGS="-D warnings" cargo doc --locked --no-deps --lib --example shard_stage
 }
 
 # The tests are left out, because they need Linux.

@@ -26,7 +26,6 @@
 //! - `version`: the etcd version that the server reports.
 
 mod clients;
-mod compat;
 pub mod control;
 pub mod dispatch;
 pub(crate) mod dns;
@@ -47,6 +46,3 @@ pub mod tenant;
 pub mod tls;
 pub mod transport;
 pub mod version;
-
-#[doc(hidden)]
-pub use compat::in_api::*;

@@ -30,9 +30,6 @@ use tokio::sync::watch;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 
-#[doc(hidden)]
-pub use crate::api::compat::in_server::*;
-
 /// Delay before startup probes are served. Most servers are ready sooner, so no probe is cut off
 /// when the real endpoints take over.
 const STARTUP_PROBE_DELAY: Duration = Duration::from_secs(2);

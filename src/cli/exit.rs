@@ -13,9 +13,6 @@ use std::io::{self, Write};
 use std::process::ExitCode;
 use tonic::{Code, Status};
 
-#[doc(hidden)]
-pub use crate::cli::compat::in_exit::*;
-
 /// The exit code section of the help.
 pub const EXIT_CODES_HELP: &str = "\
 Exit codes:

@@ -17,7 +17,6 @@ mod advice;
 mod causes;
 #[cfg_attr(doc, doc(hidden))]
 pub mod commands;
-mod compat;
 mod etcd_compat;
 #[cfg_attr(doc, doc(hidden))]
 pub mod exit;
@@ -27,6 +26,8 @@ mod help;
 mod mistakes;
 mod node;
 mod pipes;
+#[cfg(test)]
+mod released_flags;
 mod typed;
 
 use crate::bench;
@@ -50,9 +51,6 @@ use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::Signal;
 use typed::Typed;
-
-#[doc(hidden)]
-pub use compat::in_cli::*;
 
 /// The program names that select a subcommand.
 const STANDALONE: [&str; 5] = [

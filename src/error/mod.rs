@@ -6,7 +6,6 @@
 //
 // Messages copied from etcd must not change, because etcd clients match on them.
 
-mod compat;
 mod exit;
 mod relay;
 pub(crate) mod retry;

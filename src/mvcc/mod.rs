@@ -45,7 +45,6 @@ mod cache;
 pub(crate) mod check;
 mod cluster;
 mod commit;
-mod compat;
 mod count;
 pub mod instance;
 pub mod keyspace;
@@ -82,6 +81,3 @@ pub use tenant::limits::{Overrides, TenantLimits};
 pub(crate) use txn::is_serializable;
 pub use watch::{WatchOutput, WatcherCounts};
 pub use write::queue::{QueueSlots, Queued, Taken};
-
-#[doc(hidden)]
-pub use compat::in_mvcc::*;

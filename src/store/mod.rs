@@ -22,7 +22,6 @@ mod apply;
 mod batch;
 mod call;
 pub(crate) mod capabilities;
-mod compat;
 #[cfg_attr(not(feature = "foundationdb"), allow(dead_code))]
 mod contact;
 pub(crate) mod directory;
@@ -61,9 +60,6 @@ use tokio::sync::watch;
 pub use view::{Consistency, Direction, Page, PageLimit, View};
 pub(crate) use view::{RemoteView, Replica};
 use view::{collect, page};
-
-#[doc(hidden)]
-pub use compat::in_store::*;
 
 /// An error from a read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -40,9 +40,6 @@ use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
 
-#[doc(hidden)]
-pub use crate::api::compat::in_etcd::*;
-
 pub use super::limits::REQUEST_OVERHEAD_BYTES;
 
 /// The shortest time for which a stream that requires a leader survives without one. Ending a

@@ -53,9 +53,6 @@ use crate::store::version::VERSION;
 use std::time::Duration;
 use tonic::metadata::{MetadataMap, MetadataValue};
 
-#[doc(hidden)]
-pub use crate::api::compat::in_raft::*;
-
 /// Stream headers. IDs are in hexadecimal.
 const CLUSTER: &str = "kvtool-cluster-id";
 const FROM: &str = "kvtool-from";

@@ -109,9 +109,6 @@ impl Options {
 
 pub use suites::Ciphers;
 
-#[doc(hidden)]
-pub use crate::api::compat::in_tls::*;
-
 /// An error in loading or generating certificates.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {

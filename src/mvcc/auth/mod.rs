@@ -32,9 +32,6 @@ pub use crate::pb::kvtool::peer::v1::auth_change::Change;
 use std::fmt;
 use std::sync::Arc;
 
-#[doc(hidden)]
-pub use crate::mvcc::compat::in_auth::*;
-
 /// The identity behind a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caller {

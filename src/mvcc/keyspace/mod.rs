@@ -56,9 +56,6 @@ use crate::error::Error;
 use crate::store::APPENDED_SUBSPACE;
 use bytes::{BufMut, Bytes, BytesMut};
 
-#[doc(hidden)]
-pub use crate::mvcc::compat::in_keyspace::*;
-
 /// The record format of a new keyspace, for stores that do not
 /// [pack](crate::store::Store::packs) records.
 pub const FORMAT: u32 = 2;

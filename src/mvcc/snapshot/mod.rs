@@ -33,9 +33,6 @@ use crate::bolt::BoltError;
 use crate::error::Error;
 use crate::store::StoreError;
 
-#[doc(hidden)]
-pub use crate::mvcc::compat::in_snapshot::*;
-
 /// The names of etcd's buckets, in sorted order.
 mod bucket {
     pub const ALARM: &str = "alarm";

@@ -45,9 +45,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-#[doc(hidden)]
-pub use crate::mvcc::compat::in_watch::*;
-
 /// A jump over this many compacted revisions counts as a revision bump, which cancels all watchers.
 pub(crate) const JUMP_MIN: i64 = 100_000;
 

@@ -21,9 +21,6 @@ pub use options::{Options, Tls};
 use std::sync::Arc;
 use tokio::sync::watch;
 
-#[doc(hidden)]
-pub use crate::store::compat::in_fdb::*;
-
 /// A store in FoundationDB, which this build cannot open.
 #[derive(Clone)]
 pub struct Fdb(!);

@@ -70,9 +70,6 @@ use tokio::sync::watch;
 pub use view::FdbView;
 use watches::{Wanted, Watches};
 
-#[doc(hidden)]
-pub use crate::store::compat::in_fdb::*;
-
 /// Maximum age of a cached version that serves serializable reads.
 const LAG_MAX: Duration = Duration::from_secs(1);
 /// Maximum attempts of a commit that fails with retryable errors.

@@ -74,9 +74,6 @@ pub use view::LocalView;
 pub(super) use view::Waiting;
 use writer::Work;
 
-#[doc(hidden)]
-pub use crate::store::compat::in_local::*;
-
 /// The size limits of a batch.
 ///
 /// The engine stores a key's length in 16 bits. The key limit is one byte less, because the end of

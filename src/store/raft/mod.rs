@@ -60,9 +60,6 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 
-#[doc(hidden)]
-pub use crate::store::compat::in_raft::*;
-
 /// Identifies a pending request. The caller chooses the value, and the node returns it with the
 /// result.
 pub type Token = u64;
