@@ -56,6 +56,14 @@ impl KeyspaceReader {
         }
     }
 
+    /// Returns whether a server has opened the instance with this prefix, or a restore has filled it.
+    pub(crate) async fn has_data(store: &Store, prefix: &Bytes) -> Result<bool> {
+        let key = Layout::new(prefix.clone()).meta(META_FORMAT);
+        let view = store.view(Consistency::Linearizable).await?;
+        let format = view.get(&key).await?.map(number).transpose()?;
+        Ok(!matches!(format, None | Some(UNFINISHED)))
+    }
+
     /// Opens a view and returns it with its state.
     pub(crate) async fn view(&self) -> Result<(View, State)> {
         lookup::open_view(&self.store, &self.layout, Consistency::Linearizable).await
