@@ -54,6 +54,21 @@ impl OpenStore {
         }
     }
 
+    /// Returns the path of the temporary copy of a data directory.
+    pub(crate) fn copy(&self) -> Option<std::path::PathBuf> {
+        self.scratch.as_ref().map(Scratch::path)
+    }
+
+    /// Makes the error of a read name the data directory `path`, and not its temporary copy.
+    pub(crate) fn explain(&self, error: Error, path: &Path) -> anyhow::Error {
+        let shown = path.display().to_string();
+        let error = match self.copy() {
+            Some(copy) => with_original_path(error, &(copy.display().to_string(), shown.clone())),
+            None => error,
+        };
+        anyhow::Error::from(error).context(format!("cannot read {shown}"))
+    }
+
     async fn open_directory(path: &Path) -> Result<Self> {
         let scratch = Scratch::new(path).map_err(Error::from)?;
         if check_beside(path).is_err() {
