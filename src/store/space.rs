@@ -51,6 +51,12 @@ impl Figures {
         let tenth = self.capacity_bytes.unwrap_or(0) / 10;
         tenth.clamp(MARGIN_BYTES_MIN, MARGIN_BYTES_MAX)
     }
+
+    /// Returns how much can be written to the process before the store is full.
+    pub(super) fn room_bytes(&self) -> u64 {
+        let taken_bytes = self.queued_bytes + self.margin_bytes();
+        self.free_bytes.saturating_sub(taken_bytes)
+    }
 }
 
 /// How short of space the store is.
@@ -110,10 +116,8 @@ impl Ledger {
     /// Returns whether this server has used an eighth of the space above the margin. Several servers
     /// can then write at full speed, and each still learns of the others' writes in time.
     fn needs_report(&self) -> bool {
-        self.figures.is_some_and(|figures| {
-            let taken = figures.queued_bytes + figures.margin_bytes();
-            self.unreported_bytes() > figures.free_bytes.saturating_sub(taken) / 8
-        })
+        self.figures
+            .is_some_and(|figures| self.unreported_bytes() > figures.room_bytes() / 8)
     }
 
     /// Returns the longest pause before the next report. Each report costs FoundationDB a request to

@@ -122,6 +122,10 @@ impl Fdb {
         match self.0 {}
     }
 
+    pub(crate) async fn room_bytes(&self) -> Option<u64> {
+        match self.0 {}
+    }
+
     pub(crate) fn limits(&self) -> Limits {
         match self.0 {}
     }

@@ -68,6 +68,11 @@ impl Fdb {
         status
     }
 
+    /// Estimates how much more data the cluster takes, or returns `None` if it reports no figures.
+    pub(crate) async fn room_bytes(&self) -> Option<u64> {
+        parse_room(&self.read_status().await?)
+    }
+
     /// Starts a task that reports the cluster's free space until the store is closed or dropped.
     ///
     /// A full cluster serves this store only after the first report. So this function waits for that
@@ -166,9 +171,7 @@ fn parse_space(document: &Value) -> Option<Figures> {
 
     let mut capacities = Vec::new();
     let mut last_resorts = Vec::new();
-    let processes = cluster["processes"].as_object().into_iter().flatten();
-    let roles = processes.filter_map(|(_, process)| process["roles"].as_array());
-    for role in roles.flatten() {
+    for role in roles(cluster) {
         // Only log and storage processes have these figures.
         if let Some(capacity) = role["kvstore_total_bytes"].as_u64()
             && let Some(available) = role["kvstore_available_bytes"].as_u64()
@@ -187,6 +190,40 @@ fn parse_space(document: &Value) -> Option<Figures> {
     })
 }
 
+/// Estimates how much data fits before the fullest storage process makes the store full. New data is
+/// spread over all of those processes, in as many copies as the redundancy mode asks for. The logs
+/// only pass it on, so they matter only if they are full already.
+fn parse_room(document: &Value) -> Option<u64> {
+    let cluster = &document["cluster"];
+    let worst = parse_space(document)?;
+    if worst.room_bytes() == 0 {
+        return Some(0);
+    }
+    let storage = Figures {
+        free_bytes: cluster["data"]["least_operating_space_bytes_storage_server"].as_u64()?,
+        ..worst
+    };
+
+    let processes = roles(cluster).filter(|role| role["role"] == "storage");
+    let processes = processes.count() as u64;
+    let copies = match cluster["configuration"]["redundancy_mode"].as_str() {
+        Some("double") => 2,
+        Some("triple" | "three_data_hall") => 3,
+        Some("three_datacenter") => 6,
+        _ => 1,
+    };
+    let regions = cluster["configuration"]["usable_regions"].as_u64();
+    let copies = copies * regions.unwrap_or(1).max(1);
+    Some(storage.room_bytes().saturating_mul(processes.max(copies)) / copies)
+}
+
+/// Returns the roles of all processes.
+fn roles(cluster: &Value) -> impl Iterator<Item = &Value> {
+    let processes = cluster["processes"].as_object().into_iter().flatten();
+    let roles = processes.filter_map(|(_, process)| process["roles"].as_array());
+    roles.flatten()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -203,6 +240,26 @@ mod tests {
                 "qos": {"worst_queue_bytes_log_server": queue_bytes},
             });
             assert_eq!(free_bytes(&cluster), Some(expected));
+        }
+    }
+
+    #[test]
+    fn the_room_grows_with_the_storage_processes_and_shrinks_with_the_copies() {
+        const MIB: u64 = 1 << 20;
+        for (processes, mode, log_mib, expected_mib) in [
+            (1, "single", 20, 100),
+            (6, "triple", 20, 200),
+            (6, "triple", 8, 0),
+        ] {
+            let document = json!({"cluster": {
+                "configuration": {"redundancy_mode": mode},
+                "data": {
+                    "least_operating_space_bytes_log_server": log_mib * MIB,
+                    "least_operating_space_bytes_storage_server": 108 * MIB,
+                },
+                "processes": {"a": {"roles": vec![json!({"role": "storage"}); processes]}},
+            }});
+            assert_eq!(parse_room(&document), Some(expected_mib * MIB));
         }
     }
 
