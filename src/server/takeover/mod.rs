@@ -12,7 +12,7 @@
 //! - `wal`: reads etcd's write-ahead log.
 //! - `verify`: checks that log for `kvtool check`.
 //! - `replay`: applies the entries of that log that etcd's database lacks.
-//! - `v2`: finds the keys of etcd's v2 API, which are not taken over.
+//! - `v2`: finds the keys of etcd's v2 API, which prevent a takeover.
 //! - `volume`: checks that the copy stays on etcd's volume.
 //! - `space`: checks that the copy fits.
 //! - `restored`: recognizes what `etcdutl snapshot restore` has written.
@@ -34,7 +34,7 @@ pub(crate) use replace::{
     check_placeholder, keep_etcd_out, make_way_to_rejoin, mark_as_used, tie_placeholder_to_restore,
     untie_placeholder,
 };
-pub(crate) use space::check_space_in;
+pub(crate) use space::{check_space_in, check_space_in_fdb};
 pub(crate) use verify::verify_member;
 
 use super::settings::Backend;
@@ -146,7 +146,8 @@ pub(crate) async fn resolve_data_dir(
     if let Some(store) = store_in(data_dir) {
         match neighbor(data_dir, &store)? {
             Neighbor::Absent | Neighbor::Copied => {
-                replace::warn_of_ignored_changes(data_dir, &store);
+                replace::check_only_store(data_dir, &store)?;
+                replace::warn_of_removed_member(data_dir, &store);
                 if store == takeover_dir {
                     volume::warn_if_separate(data_dir);
                     replace::retire_etcd(data_dir);
@@ -269,7 +270,7 @@ pub(crate) async fn check_migrated(
 /// 1. etcd's database and any store that it replaces are locked until the end, so that no server
 ///    can use them.
 /// 2. The database and the WAL must belong together, and no other member may have writes that they
-///    lack, unless the operator gives those up.
+///    lack, unless the operator gives those up. There must be no keys of the v2 API.
 /// 3. The copy is built in a temporary directory. An interrupted takeover starts from the beginning.
 /// 4. The replaced store is moved aside, and the copy takes its place, only once that copy is
 ///    complete and synced.
@@ -294,6 +295,7 @@ async fn take_over(
     let applied = meta_number(&database, APPLIED)?;
     let separate_wal_dir = restored::separate_log(data_dir, wal_dir, applied)?;
     let etcd_log = read_wal(data_dir, separate_wal_dir, &database, bytes, applied)?;
+    v2::check_no_keys(data_dir, &etcd_log.v2_writes)?;
     let unapplied = Unapplied::of(&etcd_log)?;
 
     let loss = Loss::of(&database, &etcd_log, &unapplied, is_to_be_alone)?;
@@ -340,13 +342,6 @@ async fn take_over(
         kept = %kept.display(),
         "took over the etcd keyspace; etcd's files are unchanged"
     );
-    if etcd_log.sets_v2_key || v2::has_key_in_snapshot(&data_dir.join(RAFT_SNAPSHOTS)) {
-        tracing::warn!(
-            kept = %kept.display(),
-            "keys were written to this etcd with the v2 API, which kvtool does not serve; they \
-             were not imported, and are only in etcd's files"
-        );
-    }
     Ok(())
 }
 

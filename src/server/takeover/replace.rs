@@ -66,7 +66,8 @@ pub(super) fn has_placeholder(data_dir: &Path) -> bool {
 /// Files of etcd's own are left as they are.
 pub(crate) fn keep_etcd_out(data_dir: &Path) -> Result<()> {
     let placeholder = data_dir.join(ETCD_PLACEHOLDER);
-    if placeholder.symlink_metadata().is_err() {
+    // etcd would start with an empty directory in that place too. No other one can be removed.
+    if fs::remove_dir(&placeholder).is_ok() || placeholder.symlink_metadata().is_err() {
         write_placeholder(data_dir, PLACEHOLDER_TEXT)
             .with_context(|| format!("cannot create {}", placeholder.display()))?;
     }
@@ -144,7 +145,7 @@ pub(super) fn had_member(store: &Path) -> bool {
 }
 
 /// Warns if an operator has probably meant to reset or replace `store`, which is still served.
-pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
+pub(super) fn warn_of_removed_member(data_dir: &Path, store: &Path) {
     let member = data_dir.join(MEMBER);
     if had_member(store) && !has_placeholder(data_dir) && !data_dir.join(ETCD_DATABASE).exists() {
         tracing::warn!(
@@ -154,15 +155,19 @@ pub(super) fn warn_of_ignored_changes(data_dir: &Path, store: &Path) {
              served; to start without the keyspace, move the whole data directory aside"
         );
     }
+}
 
+/// Fails if `data_dir` has a store besides `store`, as after a backup was copied into it.
+pub(super) fn check_only_store(data_dir: &Path, store: &Path) -> Result<()> {
     if store != data_dir && data_dir.join(FORMAT).is_file() {
-        tracing::warn!(
-            served = %store.display(),
-            ignored = %data_dir.display(),
-            "the data directory holds two stores; if the ignored one is a backup that you want to \
-             use, move the served one away"
+        bail!(
+            "{0} holds two stores, one in {1} and one directly in it: to serve the first, move \
+             everything else but {MEMBER} out of {0}; to serve the second, move {1} away",
+            data_dir.display(),
+            store.display()
         );
     }
+    Ok(())
 }
 
 fn write_placeholder(data_dir: &Path, text: &str) -> io::Result<()> {

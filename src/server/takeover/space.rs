@@ -1,12 +1,14 @@
-//! Checks that a copy of an etcd database fits on the disk and in the quota.
+//! Checks that a copy of an etcd database fits on the disk or in FoundationDB, and in the quota.
 
 use super::KEYS;
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
-use crate::mvcc::keyspace::BLOB_THRESHOLD_BYTES;
+use crate::mvcc::keyspace::compression::compress;
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES};
 use crate::pb::mvccpb::KeyValue;
 use crate::store::Store;
 use crate::store::disk::check_room;
+use crate::store::fdb::Fdb;
 use crate::store::local::JOURNALS_BYTES;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
@@ -15,6 +17,12 @@ use rustix::fs::{StatVfs, statvfs};
 use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long FoundationDB may take to report the space of a copy that has just been deleted.
+const RELEASE_WAIT: Duration = Duration::from_secs(10);
+const RELEASE_POLL: Duration = Duration::from_secs(2);
 
 /// Fails unless the disk of `directory`, which need not exist yet, has space for a copy of
 /// `database`. `file_bytes` is the size of the database file.
@@ -66,6 +74,62 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
         "the keys are copied with their history; to discard that, save a snapshot of etcd and \
          then compact it",
     )
+}
+
+/// Fails if a copy of `database` would fill FoundationDB, whose other instances would then reject
+/// puts. A copy that passes may still run out of space, because only its history is counted.
+pub(crate) async fn check_space_in_fdb(
+    fdb: &Fdb,
+    database: &Arc<Database>,
+    compresses: bool,
+) -> Result<()> {
+    let file_bytes = database.file.metadata()?.len();
+    let room_bytes = fdb.room_bytes().await;
+    let Some(mut room_bytes) = room_bytes.filter(|room_bytes| *room_bytes < file_bytes) else {
+        return Ok(());
+    };
+
+    let database = database.clone();
+    let measure = move || history_bytes(&database, compresses);
+    let needed_bytes = crate::runtime::task::spawn_blocking(measure).await??;
+
+    let deadline = Instant::now() + RELEASE_WAIT;
+    while room_bytes < needed_bytes {
+        if Instant::now() > deadline {
+            bail!(
+                "not enough space in FoundationDB: the copy needs at least {} MiB, but only {} MiB \
+                 are available",
+                needed_bytes.div_ceil(1 << 20),
+                room_bytes >> 20
+            );
+        }
+        sleep(RELEASE_POLL).await;
+        room_bytes = fdb.room_bytes().await.unwrap_or(room_bytes);
+    }
+    Ok(())
+}
+
+/// Returns the size of the keys and values of all versions in `database`, as kvtool stores them.
+fn history_bytes(database: &Database, compresses: bool) -> Result<u64, Error> {
+    let Some(keys) = database.bucket(KEYS)? else {
+        return Ok(0);
+    };
+
+    let mut bytes = 0;
+    keys.walk::<Error>(|revision_key, version, _| {
+        let KeyValue { key, value, .. } =
+            KeyValue::decode(version).map_err(|_| BoltError::Damaged("a key and its value"))?;
+        bytes += revision_key.len() + key.len();
+        if compresses && value.len() > BLOB_THRESHOLD_BYTES {
+            for chunk in value.chunks(BLOB_CHUNK_BYTES) {
+                bytes += compress(value.slice_ref(chunk)).len();
+            }
+        } else {
+            bytes += value.len();
+        }
+        Ok(())
+    })?;
+    Ok(bytes as u64)
 }
 
 /// Fails if the data already fills the quota, so that the first write would be rejected.

@@ -25,12 +25,12 @@ struct SnapFile {
 /// A file named `NUMBER-INDEX.EXTENSION`. Both numbers are hexadecimal, as in
 /// `0000000000000002-00000000000186a1.wal`. Files sort by these fields, in this order.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct NumberedFile {
+pub(super) struct NumberedFile {
     /// The sequence number of a WAL file, or the term of a `.snap` file.
     number: u64,
     /// The Raft index at which a WAL file starts, or at which a snapshot was taken.
-    index: u64,
-    path: PathBuf,
+    pub(super) index: u64,
+    pub(super) path: PathBuf,
 }
 
 /// What a valid WAL contains.
@@ -109,7 +109,7 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
 
     let snap_files = numbered_files(&path.with_file_name("."), "snap")?;
     for NumberedFile { path, .. } in &snap_files {
-        let is_valid = is_valid_snap_file(path)?;
+        let is_valid = read_snap_file(path)?.is_some();
         ensure!(is_valid, "{} does not match its checksum", path.display());
     }
     let is_covered = snap_files.iter().any(|file| file.index >= first_index);
@@ -121,7 +121,7 @@ pub(crate) fn verify_member(path: &Path, database: &Database) -> Result<Option<V
 }
 
 /// Returns the numbered files with this extension, in order.
-fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<NumberedFile>> {
+pub(super) fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<NumberedFile>> {
     let parse = |path: PathBuf| {
         let (stem, actual_extension) = path.file_name()?.to_str()?.split_once('.')?;
         if actual_extension != extension {
@@ -143,10 +143,13 @@ fn numbered_files(directory: &Path, extension: &str) -> io::Result<Vec<NumberedF
     Ok(files)
 }
 
-fn is_valid_snap_file(path: &Path) -> io::Result<bool> {
+/// Returns the Raft snapshot in a `.snap` file, or `None` if that is corrupt.
+pub(super) fn read_snap_file(path: &Path) -> io::Result<Option<Bytes>> {
     if path.metadata()?.len() > SNAP_BYTES_MAX {
-        return Ok(false);
+        return Ok(None);
     }
     let file = SnapFile::decode(Bytes::from(fs::read(path)?));
-    Ok(file.is_ok_and(|file| !file.data.is_empty() && crc32c::crc32c(&file.data) == file.checksum))
+    let is_valid =
+        |file: &SnapFile| !file.data.is_empty() && crc32c::crc32c(&file.data) == file.checksum;
+    Ok(file.ok().filter(is_valid).map(|file| file.data))
 }

@@ -112,8 +112,8 @@ pub(crate) struct Log {
     /// What etcd would reject although all checksums match, such as a missing entry. A record can
     /// also have an invalid type, because the checksums do not cover the type.
     pub(super) anomaly: Option<String>,
-    /// Whether an entry sets a key of the v2 API.
-    pub(super) sets_v2_key: bool,
+    /// The writes of the v2 API. Without their values, they are a fraction of the WAL's size.
+    pub(super) v2_writes: Vec<v2::Write>,
     /// The index of the last entry.
     pub(super) last: u64,
     /// The name of the newest file.
@@ -277,8 +277,8 @@ impl Log {
             self.anomaly = Some(format!("lacks entry {next}"));
         }
 
-        if entry.kind != CONF_CHANGE && v2::sets_key(entry.data.clone()) {
-            self.sets_v2_key = true;
+        if entry.kind != CONF_CHANGE {
+            self.v2_writes.extend(v2::Write::of(&entry));
         }
 
         self.last = entry.index;
