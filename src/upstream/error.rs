@@ -33,6 +33,9 @@ pub(crate) enum SourceError {
          been promoted and is the source now, or the source's data is corrupt"
     )]
     Fenced(u64),
+    /// The source has tenants, which a copy of its own keyspace lacks.
+    #[error("the source has tenants, which this copy would leave out")]
+    HasTenants,
     /// The watch has ended, but a new one may succeed.
     #[error("the watch failed")]
     WatchFailed(#[source] Box<SourceError>),

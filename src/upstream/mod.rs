@@ -5,6 +5,7 @@
 //! - `unversioned` reads leases, users and roles.
 //! - `origin` is the generation of a source.
 //! - `scope` says whether an address stands for a keyspace, for tenants or for a sharded service.
+//! - `coverage` finds data of the source that a copy of its keyspace would leave out.
 //! - `tenants` records the instances of a source.
 //! - `shards` reaches the groups of a sharded service.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
@@ -12,6 +13,7 @@
 
 pub(crate) mod changes;
 pub(crate) mod continuity;
+mod coverage;
 mod error;
 pub(crate) mod feed;
 mod kine;

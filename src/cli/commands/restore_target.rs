@@ -4,12 +4,12 @@ use crate::bolt::Database;
 use crate::error::{Error, UsageError};
 use crate::files::output::check_writable;
 use crate::mvcc::keyspace::identity::starts_compressed;
-use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
+use crate::mvcc::snapshot::{Bump, Restored, has_copy_or_reserve, restore_with_progress};
 use crate::output::progress;
 use crate::server;
 use crate::server::settings::{Backend, FdbArgs};
 use crate::server::takeover::{
-    etcd_digest, keep_etcd_out, mark_restored, tie_placeholder_to_restore,
+    check_space_in_fdb, etcd_digest, keep_etcd_out, mark_restored, tie_placeholder_to_restore,
 };
 use crate::store::Store;
 use crate::store::disk::check_room;
@@ -25,6 +25,8 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+const DEFAULT_INSTANCE: &str = "default";
+
 /// The flags that select the target.
 #[derive(Debug, Clone, Args)]
 pub struct TargetArgs {
@@ -38,7 +40,7 @@ pub struct TargetArgs {
     #[arg(
         long,
         value_name = "NAME",
-        default_value = "default",
+        default_value = DEFAULT_INSTANCE,
         env = "KVTOOL_INSTANCE"
     )]
     instance: String,
@@ -63,6 +65,11 @@ pub struct Target {
 }
 
 impl TargetArgs {
+    /// Returns the instance name, unless it is the default.
+    pub fn chosen_instance(&self) -> Option<&str> {
+        (self.instance != DEFAULT_INSTANCE).then_some(&self.instance)
+    }
+
     /// Returns the backend and the instance name. Fails if the directory belongs to a Raft member.
     pub fn backend(self) -> Result<(Backend, String), UsageError> {
         match Backend::given(self.store, self.data_dir, self.fdb)? {
@@ -180,11 +187,15 @@ impl Target {
 
     /// Restores a snapshot into the instance, and shows a progress bar.
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
-        let bar = progress::sized("restoring");
-        let show = |done, total| progress::advance(&bar, done, total);
         let store = &self.store;
         let name = &self.instance;
         let compresses = starts_compressed(store, name).await?;
+        if let Store::Fdb(fdb) = store {
+            check_space_in_fdb(fdb, &database, compresses).await?;
+        }
+
+        let bar = progress::sized("restoring");
+        let show = |done, total| progress::advance(&bar, done, total);
         Ok(restore_with_progress(
             store,
             name,
@@ -195,6 +206,14 @@ impl Target {
             show,
         )
         .await?)
+    }
+
+    /// Returns how much more data FoundationDB takes, if that is the store and reports its space.
+    pub async fn remote_room_bytes(&self) -> Option<u64> {
+        match &self.store {
+            Store::Fdb(fdb) => fdb.room_bytes().await,
+            _ => None,
+        }
     }
 
     /// Fails if the disk is nearly full, because a server on the same disk would stop.
@@ -216,11 +235,23 @@ impl Target {
         Ok(())
     }
 
-    /// Closes the store, and removes it if it is new and its copy is unusable.
+    /// Frees the space of the instance if it is a partial copy that no other process is writing. Its
+    /// name stays reserved, so that no server creates an empty keyspace in its place.
+    pub async fn remove_partial_copy(&self) {
+        // The error that has ended the copying is the one to return.
+        if let Err(error) = has_copy_or_reserve(&self.store, &self.instance).await {
+            progress::note(format_args!("the partial copy was not removed: {error}"));
+        }
+    }
+
+    /// Closes the store, and removes a copy that is unusable.
     ///
-    /// A copy is usable if it `is_complete` and the store has closed without an error. A store that
-    /// was not new is never removed, because it may have other data.
+    /// A copy is usable if it `is_complete` and the store has closed without an error. A new store is
+    /// removed with its copy. Any other store stays, because it may have other data.
     pub async fn close(&self, is_complete: bool) -> Result<()> {
+        if !is_complete && !self.is_new {
+            self.remove_partial_copy().await;
+        }
         let closed = self.store.close().await.map_err(Error::from);
 
         let is_usable = is_complete && closed.is_ok();

@@ -114,7 +114,7 @@ async fn delete_if_incomplete(store: &Store, name: &str) -> Result<Found> {
     if store.is_shared() {
         wait_to_rule_out_running_restore(store, &view, &layout).await?;
     }
-    delete_incomplete_copy(store, name, &layout).await?;
+    delete_copy(store, name, &layout).await?;
     Ok(Found::Incomplete)
 }
 
@@ -141,7 +141,7 @@ async fn wait_to_rule_out_running_restore(
 
 /// Deletes the instance `name`. Its limits were set by an operator and are not part of the copy, so
 /// they move to a new, empty instance of the same name.
-async fn delete_incomplete_copy(store: &Store, name: &str, layout: &Layout) -> Result<()> {
+async fn delete_copy(store: &Store, name: &str, layout: &Layout) -> Result<()> {
     let view = store.view(Consistency::Linearizable).await?;
     let overrides = Overrides::load(&view, layout).await?;
     store.remove_instance(name).await?;
@@ -208,6 +208,17 @@ impl<'a> Mirror<'a> {
     pub async fn abandon(&mut self) -> Result<()> {
         // Even without pending operations, this commit writes the mark.
         self.loader.commit_incomplete().await
+    }
+
+    /// Deletes the copy `name` of the cluster `source`, and reserves its name. This needs no free
+    /// space. Fails if [`open`](Self::open) would refuse the copy.
+    pub(crate) async fn discard(store: &Store, name: &str, source: u64) -> Result<()> {
+        if copied_revision(store, name, source).await?.is_some() {
+            let layout = Layout::new(store.instance_prefix(name).await?);
+            delete_copy(store, name, &layout).await?;
+        }
+        has_copy_or_reserve(store, name).await?;
+        free_space(store).await
     }
 
     /// Returns the latest revision in the copy.

@@ -300,6 +300,11 @@ impl Manager {
             None => self.load_snapshot(&store, options).await,
         };
         let closed = store.close().await;
+        if restored.is_err() || closed.is_err() {
+            // The partial store may have filled the disk, and beginning again deletes it. If that
+            // fails too, the first error is more useful.
+            let _ = self.on_disk(aside::begin_restore).await;
+        }
         restored?;
         closed.map_err(Error::from)?;
 

@@ -226,14 +226,17 @@ async fn etcd_without_snapshots_migrates_with_its_versions() {
     let endpoint = front::start(client.clone(), false).await;
     let copy = directory.path().join("copy");
     let target = ["--data-dir", text(&copy)];
-    let first = migrated(&endpoint, &target)["revision"]
+    let (done, output) = migrate(&endpoint, &target);
+    assert!(!done && output.contains("--allow-incomplete"), "{output}");
+    let accepting = [&target[..], &["--allow-incomplete"]].concat();
+    let first = migrated(&endpoint, &accepting)["revision"]
         .as_i64()
         .expect("a number");
     let mut random = Random::new(3);
     for number in WRITES..WRITES + 30 {
         write(&mut client, &mut random, number).await;
     }
-    let report = migrated(&endpoint, &target);
+    let report = migrated(&endpoint, &accepting);
     assert_eq!(report["comparison"], "keys");
     assert!(
         report["warnings"].to_string().contains("leases"),

@@ -1,9 +1,11 @@
 //! Tests `kvtool migrate`: the destination matches the source at every revision, including writes
 //! made during the copy.
 
+mod coverage;
 pub mod follow;
 mod front;
 pub mod listing;
+mod space;
 
 use crate::recovery::snapshots::{WRITES, assert_same, describe_keyspace, fill, run, text, write};
 use crate::support;

@@ -260,7 +260,9 @@ async fn backup_and_migration_of_a_fenced_source_fail() {
     let (code, _, errors) =
         archive.kvtool(&["backup", "run", &archive.url, "--endpoints", &source.url()]);
     assert!(code == 1 && errors.contains("CORRUPT alarm"), "{errors}");
-    let finished = command("migrate", &source.url(), &["--data-dir", text(&copy)]).output();
+    let mut migrate = command("migrate", &source.url(), &["--data-dir", text(&copy)]);
+    assert_eq!(migrate.output().unwrap().status.code(), Some(1));
+    let finished = migrate.arg("--allow-incomplete").output();
     assert_eq!(report(finished.unwrap())["revision"], last);
 }
 

@@ -9,6 +9,7 @@ mod probes;
 mod recovery;
 mod runbooks;
 mod takeover;
+mod unserved;
 
 use crate::support;
 use crate::support::client::Client;

@@ -8,6 +8,7 @@ mod coverage;
 mod generations;
 mod kamaji;
 mod killed;
+mod migration;
 mod operators;
 mod recovery;
 mod rollback;

@@ -63,7 +63,7 @@ pub fn with_remedy(error: anyhow::Error) -> anyhow::Error {
              and with --follow to stay ahead of the next compaction"
         }
         (SourceError::Fenced(_), _) => {
-            "to complete this copy anyway, run the command without --follow"
+            "to complete this copy anyway, run the command with --allow-incomplete and without --follow"
         }
         (_, Some(Mismatch::Cluster)) => "check the endpoints",
         (_, Some(_)) => "start again with a new data directory or another --instance",

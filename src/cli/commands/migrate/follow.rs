@@ -1,6 +1,8 @@
 //! `migrate --follow`: keeps the copy caught up until the cut-over.
 
+use super::Part;
 use super::catch_up::advance;
+use super::coverage::require_keyspace;
 use super::unversioned::{copy_leases, copy_users};
 use crate::cli::commands::restore_target::Target;
 use crate::error::Interrupted;
@@ -70,23 +72,44 @@ impl CutOver {
     pub fn is_signalled(&self) -> bool {
         self.is_signalled.get()
     }
+
+    /// Returns whether this time without writes starts the cut-over.
+    pub fn is_quiet(&self, quiet_for: Duration) -> bool {
+        self.quiet.is_some_and(|enough| quiet_for >= enough)
+    }
+
+    /// Tells the operator that a signal now requests the cut-over. That holds until the result is
+    /// dropped.
+    pub fn begin_following(&self, what: &str) -> Following<'_> {
+        self.is_following.set(true);
+        progress::note(format_args!(
+            "following {what}: to cut over, stop its writers and press Ctrl-C or send SIGTERM"
+        ));
+        Following(self)
+    }
+}
+
+/// The time during which a signal requests the cut-over.
+pub struct Following<'a>(&'a CutOver);
+
+impl Drop for Following<'_> {
+    fn drop(&mut self) {
+        self.0.is_following.set(false);
+    }
 }
 
 /// Copies new changes until the cut-over, reconnecting whenever the source is unavailable.
-pub async fn follow(
+pub(super) async fn follow(
     source: &mut Upstream<'_>,
     target: &Target,
     mirror: &mut Mirror<'_>,
     cut_over: &CutOver,
+    part: Part,
 ) -> Result<()> {
-    cut_over.is_following.set(true);
-    progress::note(format_args!(
-        "following {}: to cut over, stop its writers and press Ctrl-C or send SIGTERM",
-        source.client.url()
-    ));
+    let _following = cut_over.begin_following(source.client.url());
 
     let mut lag = LagLine::new();
-    let mut result = stay_caught_up(source, target, mirror, cut_over, &mut lag).await;
+    let mut result = stay_caught_up(source, target, mirror, cut_over, part, &mut lag).await;
     // The previous failure, which is not reported again.
     let mut reported = String::new();
     let mut backoff = Backoff::endless();
@@ -105,12 +128,10 @@ pub async fn follow(
 
         backoff.pause().await;
         result = match source.fail_over().await {
-            Ok(()) => stay_caught_up(source, target, mirror, cut_over, &mut lag).await,
+            Ok(()) => stay_caught_up(source, target, mirror, cut_over, part, &mut lag).await,
             failed => failed,
         };
     }
-
-    cut_over.is_following.set(false);
     result
 }
 
@@ -120,6 +141,7 @@ async fn stay_caught_up(
     target: &Target,
     mirror: &mut Mirror<'_>,
     cut_over: &CutOver,
+    part: Part,
     lag: &mut LagLine,
 ) -> Result<()> {
     let mut feed = Feed::open(source, mirror).await?;
@@ -132,6 +154,9 @@ async fn stay_caught_up(
     while !cut_over.is_signalled() {
         if health_checked_at.elapsed() > timers::SOURCE_CHECK_INTERVAL.get() {
             source.check_health(mirror.revision()).await?;
+            if part == Part::Whole {
+                require_keyspace(&source.scope().await?)?;
+            }
             health_checked_at = Instant::now();
         }
         if leases_copied_at.elapsed() > LEASE_INTERVAL {
@@ -154,7 +179,7 @@ async fn stay_caught_up(
             last_write_at = Instant::now();
         }
         let quiet_for = asked_at.saturating_duration_since(last_write_at);
-        if cut_over.quiet.is_some_and(|enough| quiet_for >= enough) {
+        if cut_over.is_quiet(quiet_for) {
             break;
         }
 

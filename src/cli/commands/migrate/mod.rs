@@ -8,39 +8,42 @@
 //! - `catch_up` applies the source's changes to the copy, and `follow` does so until the cut-over.
 //! - `unversioned` copies leases, alarms, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
+//! - `coverage` refuses a source that is more than one keyspace, unless `tenants` can copy it.
 
 mod catch_up;
+mod coverage;
 mod follow;
 mod plan;
+mod tenants;
 mod unversioned;
 mod verify;
 
-use super::all_tenants::{self, AllTenantsArgs};
 use super::restore_target::{NewDirectory, Target, TargetArgs};
+use super::scope::ScopeArgs;
 use super::snapshot::REMOVAL_GRACE;
 use crate::cli::{interrupted, interruptible};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
-use crate::error::{Error, Interrupted, UsageError};
+use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::tenant_restore::Settings;
 use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
-use crate::server::open_store;
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
-use crate::store::local::BlockCache;
-use crate::upstream::tenants::{Manifest, warn_of_others};
+use crate::upstream::scope::Scope;
 use crate::upstream::{Snapshot, SourceError, Upstream};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, ensure};
 use catch_up::{catch_up, with_remedy};
 use clap::Args;
+use coverage::require_keyspace;
 use follow::{CutOver, follow};
+use futures_util::FutureExt;
+use futures_util::future::{Fuse, LocalBoxFuture};
 use serde::Serialize;
 use std::cell::Cell;
-use std::pin::pin;
 use std::time::Duration;
 use unversioned::{copy_leases, copy_users};
 use verify::Comparison;
@@ -51,12 +54,14 @@ const RESTARTS_MAX: usize = 3;
 /// Copy a running etcd, kine or kvtool to another backend
 ///
 /// The source keeps serving. The copy includes revisions, history, leases, users and roles, but not
-/// cluster members. Running the command again copies only the new writes.
+/// cluster members. Running the command again copies only the new writes. With an operator's
+/// certificate, all tenants are copied. A sharded service needs `kvtool snapshot save` instead.
 ///
 /// To migrate, start it with --follow under normal load. When the lag is small, stop all writers,
 /// press Ctrl-C, and start a server on the target. Once a server has opened the target, nothing
 /// more can be copied to it. To switch without stopping the writers, see `kvtool promote`.
 #[derive(Debug, Args)]
+#[command(mut_arg("all_groups", |flag| flag.hide(true)))]
 #[command(after_help = "\
 Examples:
   kvtool migrate --endpoints http://10.0.0.5:2379 --data-dir /var/lib/kvtool --dry-run
@@ -79,7 +84,7 @@ JSON and YAML fields:
   keys or null), warnings
   With --dry-run: dry_run, endpoint, method (snapshot, listing or changes), revision (null without
   a copy), source_revision, keys, leases (null if unknown), source_bytes, free_bytes
-  With --all-tenants: tenants (each with name, error and the fields above)")]
+  With tenants: tenants (each with name, error and the fields above)")]
 pub struct MigrateArgs {
     /// Stay caught up until the cut-over, and show the lag
     ///
@@ -110,8 +115,14 @@ pub struct MigrateArgs {
     /// that the copy lacks.
     #[arg(long)]
     anew: bool,
+    /// Succeed although the source cannot give all its data
+    ///
+    /// Otherwise the command fails after copying if the source has a CORRUPT alarm or a fence, cannot
+    /// list its leases, or has users but offers no snapshots.
+    #[arg(long)]
+    allow_incomplete: bool,
     #[command(flatten)]
-    all: AllTenantsArgs,
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -120,7 +131,7 @@ pub struct MigrateArgs {
     client: ClientArgs,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 struct Report {
     revision: i64,
     source_revision: i64,
@@ -129,165 +140,217 @@ struct Report {
     compared: bool,
     comparison: Option<Comparison>,
     warnings: Vec<String>,
+    /// Whether the warnings name data that the source could not give.
+    #[serde(skip)]
+    is_incomplete: bool,
+    /// The cluster ID of the source.
+    #[serde(skip)]
+    cluster: u64,
 }
 
-/// One run of the command.
+impl Report {
+    /// Fails if the copy lacks something that the operator expects it to have.
+    fn check(&self, args: &MigrateArgs) -> Result<()> {
+        ensure!(
+            !args.follow || self.source_revision <= self.revision,
+            "the cut-over is incomplete: stop all writers and run the command again"
+        );
+        ensure!(
+            !self.is_incomplete || args.allow_incomplete,
+            "the copy may lack data, as the warnings explain: to accept it, run the command again \
+             with --allow-incomplete"
+        );
+        Ok(())
+    }
+}
+
+/// The part that the copy of one keyspace has in the command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Part {
+    /// The keyspace must be all that the source's address stands for, until the end.
+    Whole,
+    /// The operator has asked for this keyspace alone.
+    OwnKeyspace,
+    /// A tenant before the cut-over, of which only the changes are needed.
+    EarlyRound,
+    /// A tenant at the end of the command.
+    LastRound,
+}
+
+/// What the copies of one command share.
+struct Run<'a> {
+    args: &'a MigrateArgs,
+    dialer: &'a Dialer,
+    /// The end of `--follow`, if that flag is set.
+    cut_over: Option<&'a CutOver>,
+    interruption: Fuse<LocalBoxFuture<'a, Result<!>>>,
+}
+
+/// The copying of one keyspace.
 struct Migration<'a> {
     source: Upstream<'a>,
     target: &'a Target,
-    /// The end of `--follow`, if that flag is set.
+    part: Part,
+    /// The end of `--follow`, if this keyspace is followed by itself.
     cut_over: Option<&'a CutOver>,
     compare: bool,
     anew: bool,
 }
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
-    if args.all.is_set()? {
-        return run_all(&args).await;
-    }
-
+    let requested = args.scope.requested()?;
     let dialer = Dialer::new(&args.client)?;
     let target = args.target.clone().backend()?;
+    let (scope, part) = match requested {
+        Some(scope) => (scope, Part::OwnKeyspace),
+        None => {
+            let mut source = Upstream::connect(&dialer).await?;
+            (source.scope().await?, Part::Whole)
+        }
+    };
+
+    if scope == Scope::Tenants && args.dry_run {
+        return tenants::dry_run(&args, &dialer).await;
+    }
+    let cut_over = args.follow.then(|| CutOver::new(args.until_quiet));
+    let mut run = Run::new(&args, &dialer, cut_over.as_ref());
+    if scope == Scope::Tenants {
+        return tenants::copy_all(&mut run).await;
+    }
+
+    require_keyspace(&scope)?;
     if args.dry_run {
-        let plan = interruptible(make_plan(&args, &dialer, target)).await?;
+        let plan = interruptible(plan::make(&args, &dialer, target, 0)).await?;
         return args.output.print(&plan, plan::draw);
     }
 
-    let report = copy(&args, &dialer, target, None).await?;
-    args.output.print(&report, draw)?;
-    if args.follow && report.source_revision > report.revision {
-        bail!("the cut-over is incomplete: stop all writers and run the command again");
+    let instance = target.1.clone();
+    match Box::pin(run.copy(&dialer, target, part, None)).await {
+        Err(error)
+            if matches!(
+                error.downcast_ref::<SourceError>(),
+                Some(SourceError::HasTenants)
+            ) =>
+        {
+            check_has_own_name(&dialer, &instance).await?;
+            progress::note("the source now has tenants, which are copied too");
+            tenants::copy_all(&mut run).await
+        }
+        copied => {
+            let report = copied?;
+            args.output.print(&report, draw)?;
+            report.check(&args)
+        }
     }
+}
+
+/// Fails unless the copy `instance` has the name of the source's own instance, under which a copy of
+/// all tenants continues it. Under another name, it would stay behind as an outdated keyspace.
+async fn check_has_own_name(dialer: &Dialer, instance: &str) -> Result<()> {
+    let selection = dialer.connect().await?.selection().await?;
+    ensure!(
+        selection.is_some_and(|own| own.instance == instance),
+        "the source now has tenants, and a copy of them keeps the name of each instance, but this \
+         copy has another name: start again with a new target, or add --own-keyspace"
+    );
     Ok(())
 }
 
-/// Copies each instance under its own name, with its limits.
-async fn run_all(args: &MigrateArgs) -> Result<()> {
-    if args.follow {
-        bail!(UsageError::new(
-            "--all-tenants conflicts with --follow: run the command again to copy the new writes"
-        ));
-    }
-
-    let (mut backend, _) = args.target.clone().backend()?;
-    let manifest = all_tenants::list(&args.client).await?;
-    if args.dry_run {
-        let plan_one = async |name: &str| {
-            let target = (backend.clone(), name.to_owned());
-            let plan = make_plan(args, &Dialer::new(&args.client)?, target).await?;
-            Ok((plan, Ok(())))
-        };
-        let plan_all = all_tenants::each(&manifest, &args.output, plan::draw, plan_one);
-        return interruptible(plan_all).await;
-    }
-
-    // A new directory is finished only after the last tenant.
-    let new_directory = NewDirectory::begin(&mut backend)?;
-    reserve_all(backend.clone(), &manifest).await?;
-    let copy_one = async |name: &str| {
-        let dialer = Dialer::new(&args.client)?;
-        let settings = manifest.tenants[name].settings();
-        let target = (backend.clone(), name.to_owned());
-        let report = copy(args, &dialer, target, Some(settings.into())).await?;
-        Ok((report, Ok(())))
-    };
-    let copied = all_tenants::each(&manifest, &args.output, draw, copy_one).await;
-
-    let is_interrupted = matches!(&copied, Err(error) if error.is::<Interrupted>());
-    match new_directory {
-        // A tenant that has failed must not make the copies of the others unusable.
-        Some(directory) if !is_interrupted => copied.and(directory.finish()),
-        _ => copied,
-    }
-}
-
-/// Makes servers refuse each new instance of `manifest` until it has a copy. They would otherwise take
-/// one whose copy has failed or has not begun for a new one, and serve it empty.
-async fn reserve_all(backend: Backend, manifest: &Manifest) -> Result<()> {
-    let store = open_store(backend, BlockCache::default()).await?;
-    let reserve = async {
-        for name in manifest.tenants.keys() {
-            // An instance that exists may be in use, so it is left alone until its turn.
-            if store
-                .find_instance(name)
-                .await
-                .map_err(Error::from)?
-                .is_none()
-            {
-                has_copy_or_reserve(&store, name).await?;
-            }
-        }
-        anyhow::Ok(())
-    };
-    let reserved = reserve.await;
-    let closed = store.close().await.map_err(Error::from);
-    reserved?;
-    closed.context("cannot close the store")
-}
-
 async fn connect(dialer: &Dialer) -> Result<Upstream<'_>> {
-    let source = Upstream::connect(dialer).await?;
-    warn_of_others(dialer, &source.client, true).await?;
+    let mut source = Upstream::connect(dialer).await?;
+    source.check_no_v2_keys().await?;
     Ok(source)
 }
 
-async fn make_plan(
-    args: &MigrateArgs,
-    dialer: &Dialer,
-    (backend, instance): (Backend, String),
-) -> Result<plan::Plan> {
-    let plan = plan::make(&mut connect(dialer).await?, backend, instance, args.anew).await;
-    plan.map_err(with_remedy)
+impl<'a> Run<'a> {
+    fn new(args: &'a MigrateArgs, dialer: &'a Dialer, cut_over: Option<&'a CutOver>) -> Self {
+        let interruption = async move {
+            // With `--follow`, the first signal may request the cut-over. Only the next one
+            // interrupts.
+            if let Some(cut_over) = cut_over {
+                cut_over.listen().await?;
+            }
+            interrupted::<!>(REMOVAL_GRACE).await
+        };
+        Self {
+            args,
+            dialer,
+            cut_over,
+            interruption: interruption.boxed_local().fuse(),
+        }
+    }
+
+    /// Copies the keyspace that `dialer` selects.
+    async fn copy(
+        &mut self,
+        dialer: &Dialer,
+        (backend, instance): (Backend, String),
+        part: Part,
+        settings: Option<Settings>,
+    ) -> Result<Report> {
+        let mut source = connect(dialer).await?;
+        let cluster = source.cluster;
+        let interruption = &mut self.interruption;
+        let filling = fill_new_directory(&mut source, backend.clone(), &instance, interruption);
+        let filled = filling.await.map_err(with_remedy)?;
+
+        let target = Target::open(backend, instance).await?;
+        let mut migration = Migration {
+            source,
+            target: &target,
+            part,
+            cut_over: match part {
+                Part::Whole | Part::OwnKeyspace => self.cut_over,
+                Part::EarlyRound | Part::LastRound => None,
+            },
+            compare: !self.args.skip_hash_check,
+            anew: self.args.anew,
+        };
+
+        // Once the snapshot is restored, the copy is kept even if a later step fails, because the
+        // next run can continue from it. A signal drops `migrate`, so this flag lives outside of it.
+        let is_restored = Cell::new(false);
+        let migrate = async {
+            let restored = migration
+                .restore_unless_copied()
+                .await
+                .context("nothing was copied")?;
+            is_restored.set(true);
+            let report = migration.complete(filled.or(restored)).await?;
+            if let Some(settings) = settings {
+                settings.save(&target.store, &target.instance).await?;
+            }
+            anyhow::Ok(report)
+        };
+        let mut copied = unless_interrupted(&mut self.interruption, migrate).await;
+
+        if is_restored.get()
+            && let Err(error) = copied
+        {
+            copied = Err(clean_up(&target, cluster, error).await);
+        }
+        let closed = target.close(is_restored.get()).await;
+        let report = copied.map_err(with_remedy)?;
+        closed.map(|()| report)
+    }
 }
 
-async fn copy(
-    args: &MigrateArgs,
-    dialer: &Dialer,
-    (backend, instance): (Backend, String),
-    settings: Option<Settings>,
-) -> Result<Report> {
-    let mut source = connect(dialer).await?;
-    let cut_over = args.follow.then(|| CutOver::new(args.until_quiet));
-    let mut interruption = pin!(async {
-        // With `--follow`, the first signal may request the cut-over. Only the next one interrupts.
-        if let Some(cut_over) = &cut_over {
-            cut_over.listen().await?;
+/// Removes a copy that `error` has left unusable, and returns the error to report.
+///
+/// A copy that has filled FoundationDB is removed too, because it cannot be continued and makes the
+/// other instances reject puts.
+async fn clean_up(target: &Target, cluster: u64, error: anyhow::Error) -> anyhow::Error {
+    let cause = error.downcast_ref().map(SourceError::root);
+    let is_full = matches!(cause, Some(SourceError::Local(Error::NoSpace)));
+    if is_full && target.store.is_remote_full() {
+        let discarded = Mirror::discard(&target.store, &target.instance, cluster).await;
+        if discarded.is_ok() {
+            return error.context("FoundationDB is full, so the copy was removed");
         }
-        interrupted::<!>(REMOVAL_GRACE).await
-    });
+    }
 
-    let filling = fill_new_directory(&mut source, backend.clone(), &instance, &mut interruption);
-    let filled = filling.await.map_err(with_remedy)?;
-
-    let target = Target::open(backend, instance).await?;
-    let mut migration = Migration {
-        source,
-        target: &target,
-        cut_over: cut_over.as_ref(),
-        compare: !args.skip_hash_check,
-        anew: args.anew,
-    };
-
-    // Once the snapshot is restored, the copy is kept even if a later step fails, because the next
-    // run can continue from it. A signal drops `migrate`, so this flag lives outside of it.
-    let is_complete = Cell::new(false);
-    let migrate = async {
-        let restored = migration
-            .restore_unless_copied()
-            .await
-            .context("nothing was copied")?;
-        is_complete.set(true);
-        let report = migration.complete(filled.or(restored)).await?;
-        if let Some(settings) = settings {
-            settings.save(&target.store, &target.instance).await?;
-        }
-        Ok(report)
-    };
-    let copied = unless_interrupted(interruption, migrate).await;
-
-    let closed = target.close(is_complete.get()).await;
-    let report = copied.map_err(with_remedy)?;
-    closed.map(|()| report)
+    target.remove_partial_copy().await;
+    error
 }
 
 /// Restores a snapshot of the source if `backend` is a data directory without a store. Returns the
@@ -397,6 +460,16 @@ impl Migration<'_> {
         let layout = layout_of(target).await?;
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
 
+        if self.part == Part::EarlyRound {
+            catch_up(&mut self.source, target, &mut mirror).await?;
+            self.source.check_health(mirror.revision()).await?;
+            return Ok(Report {
+                revision: mirror.revision(),
+                cluster: self.source.cluster,
+                ..Report::default()
+            });
+        }
+
         if restored.is_none() && mirror.auth().enabled {
             // A source that was restored since the last run can have other users at the same auth
             // revision, so they are copied again.
@@ -410,12 +483,12 @@ impl Migration<'_> {
             return self.finish(&mut mirror, restored).await;
         };
         loop {
-            follow(&mut self.source, target, &mut mirror, cut_over).await?;
+            follow(&mut self.source, target, &mut mirror, cut_over, self.part).await?;
             let report = self.finish(&mut mirror, restored).await?;
             // If `kvtool promote` has fenced the source, it has no new writes because they go to
             // the promoted standby. The copy would look complete and lack them, so this fails.
             self.source.check_health(report.revision).await?;
-            // After a signal, the run ends in any case, and `run` reports any writes that are
+            // After a signal, the run ends in any case, and `Report::check` reports any writes that are
             // missing. With `--until-quiet`, a write during the last steps shows that the writers
             // have not stopped, so following resumes.
             if cut_over.is_signalled() || report.source_revision == report.revision {
@@ -454,6 +527,11 @@ impl Migration<'_> {
         };
         source.reconnect().await?;
 
+        source.check_no_v2_keys().await?;
+        if self.part == Part::Whole {
+            require_keyspace(&source.scope().await?)?;
+        }
+
         let mut warnings = Vec::new();
         if !has_users {
             let text = "users and roles were not copied, because the source offers no snapshots: \
@@ -466,10 +544,11 @@ impl Migration<'_> {
             ));
         }
         if leases.is_corrupt {
-            let text = "the source has a CORRUPT alarm, which was not copied: unless the alarm is a \
-                        fence, make sure that --endpoints names a member with intact data";
+            let text = "the source has a CORRUPT alarm, which was not copied: either the member's \
+                        data may be corrupt, or a promoted standby has later writes";
             warnings.push(text.to_owned());
         }
+        let is_incomplete = !warnings.is_empty();
         if source.range == KeyRange::prefix(b"/") {
             warnings.push(ONLY_SLASH_KEYS.to_owned());
         }
@@ -482,6 +561,8 @@ impl Migration<'_> {
             compared: comparison.is_some(),
             comparison,
             warnings,
+            is_incomplete,
+            cluster: source.cluster,
         })
     }
 }

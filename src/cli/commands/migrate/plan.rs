@@ -1,16 +1,18 @@
 //! `migrate --dry-run`: checks both sides and describes what a run would copy.
 
+use super::catch_up::with_remedy;
+use super::{MigrateArgs, connect};
 use crate::cli::commands::restore_target::{Target, check_target};
-use crate::client::ServerKind;
+use crate::client::{Dialer, ServerKind};
 use crate::mvcc::snapshot::copied_revision;
 use crate::output::{bytes, or_dash, table};
 use crate::pb::etcdserverpb::{AuthUserListRequest, StatusRequest};
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
-use crate::store::local::FORMAT;
+use crate::store::local::{FORMAT, JOURNALS_BYTES};
 use crate::upstream::continuity::check_not_ahead;
 use crate::upstream::{SourceError, Upstream};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use rustix::fs::statvfs;
 use serde::Serialize;
 use tonic::Code;
@@ -27,6 +29,18 @@ pub struct Plan {
     leases: Option<usize>,
     source_bytes: u64,
     free_bytes: Option<u64>,
+    /// The estimated space that the copy keeps.
+    #[serde(skip)]
+    pub copy_bytes: u64,
+}
+
+/// What the target has now.
+#[derive(Default)]
+struct Existing {
+    /// The revision of an earlier run's copy.
+    revision: Option<i64>,
+    /// The free space of FoundationDB, if that is the target and reports it.
+    remote_room_bytes: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -37,16 +51,31 @@ enum Method {
     Changes,
 }
 
-/// Returns the plan, or the error that a run would start with.
+/// Returns the plan, or the error that a run would start with. The copies of earlier tenants would
+/// take `planned_bytes` of the target.
 pub async fn make(
+    args: &MigrateArgs,
+    dialer: &Dialer,
+    (backend, instance): (Backend, String),
+    planned_bytes: u64,
+) -> Result<Plan> {
+    let mut source = connect(dialer).await?;
+    let plan = make_for(&mut source, backend, instance, args.anew, planned_bytes);
+    plan.await.map_err(with_remedy)
+}
+
+async fn make_for(
     source: &mut Upstream<'_>,
     backend: Backend,
     instance: String,
     anew: bool,
+    planned_bytes: u64,
 ) -> Result<Plan> {
     check_target(&backend)?;
     let directory = std::path::absolute(backend.temp_dir())?;
-    let revision = existing_copy(source, backend, instance).await?;
+    let is_remote = backend.directory().is_none();
+    let existing = inspect_target(source, backend, instance).await?;
+    let revision = existing.revision;
     let source_revision = source.revision().await?;
 
     let first_method = if source.known_kind() == Some(ServerKind::Kine) {
@@ -74,13 +103,42 @@ pub async fn make(
 
     let request = source.client.request(StatusRequest {});
     let status = source.client.maintenance.status(request).await?;
-    let source_bytes = status.into_inner().db_size.max(0) as u64;
+    let status = status.into_inner();
+    let source_bytes = status.db_size.max(0) as u64;
+    // The snapshot has the free pages of the source's database too, and the copy does not.
+    let copy_bytes = match status.db_size_in_use {
+        _ if method == Method::Changes => 0,
+        used_bytes @ 1.. => used_bytes as u64,
+        _ => source_bytes,
+    };
+    let stored_bytes = planned_bytes + copy_bytes;
+
     // A dry run creates no directory, so the free space is that of its nearest existing ancestor.
-    let existing = directory.ancestors().find(|ancestor| ancestor.exists());
-    let disk = statvfs(existing.unwrap_or(&directory))?;
+    let ancestor = directory.ancestors().find(|ancestor| ancestor.exists());
+    let disk = statvfs(ancestor.unwrap_or(&directory))?;
+    let (free_bytes, disk_bytes) = if is_remote {
+        (existing.remote_room_bytes, source_bytes)
+    } else {
+        // The snapshot stays on the same disk until the copy is complete, and the copy's latest
+        // writes are also in the journals.
+        let journal_bytes = copy_bytes.min(JOURNALS_BYTES);
+        (
+            spare_bytes(&disk),
+            source_bytes + stored_bytes + journal_bytes,
+        )
+    };
+
     if method != Method::Changes {
-        check_room(&disk, source_bytes)
-            .with_context(|| format!("the snapshot would not fit in {}", directory.display()))?;
+        check_room(&disk, disk_bytes)
+            .with_context(|| format!("the data would not fit in {}", directory.display()))?;
+        if let Some(room_bytes) = existing.remote_room_bytes {
+            ensure!(
+                stored_bytes <= room_bytes,
+                "the source has {} of data, but FoundationDB has space for only {}",
+                bytes(stored_bytes),
+                bytes(room_bytes)
+            );
+        }
     }
 
     Ok(Plan {
@@ -92,7 +150,8 @@ pub async fn make(
         keys: source.scan(source_revision).await?.count().await?,
         leases: source.lease_ids().await?.map(|ids| ids.len()),
         source_bytes,
-        free_bytes: spare_bytes(&disk),
+        free_bytes,
+        copy_bytes,
     })
 }
 
@@ -107,25 +166,29 @@ async fn check_may_save_snapshot(source: &mut Upstream<'_>) -> Result<()> {
     }
 }
 
-/// Returns the revision of an earlier run's copy, without creating a store.
-async fn existing_copy(
+/// Reads the target, without creating a store.
+async fn inspect_target(
     source: &Upstream<'_>,
     backend: Backend,
     instance: String,
-) -> Result<Option<i64>> {
+) -> Result<Existing> {
     if backend
         .directory()
         .is_some_and(|path| !path.join(FORMAT).exists())
     {
-        return Ok(None);
+        return Ok(Existing::default());
     }
 
     let target = Target::open(backend, instance).await?;
     let revision = copied_revision(&target.store, &target.instance, source.cluster).await;
+    let remote_room_bytes = target.remote_room_bytes().await;
     // The store is declared complete, so that closing it does not remove it.
     let closed = target.close(true).await;
     let revision = revision?;
-    closed.map(|()| revision)
+    closed.map(|()| Existing {
+        revision,
+        remote_room_bytes,
+    })
 }
 
 /// Formats a plan for people.

@@ -1,0 +1,73 @@
+//! Tests that an operator's `kvtool migrate` covers all tenants without being asked to.
+
+use super::*;
+
+async fn put(site: &TenantServer, tenant: &str, value: &'static str) {
+    let mut client = site.client(tenant).await;
+    client.kv.put(put_request("a", value)).await.unwrap();
+}
+
+/// Returns what `kvtool dump` prints for a tenant in the copy, or `None` if it fails.
+fn copied(site: &TenantServer, tenant: &str) -> Option<String> {
+    let mut dump = support::kvtool();
+    dump.args(["dump", "--instance", &site.name(tenant), "--data-dir"]);
+    let output = dump.arg(site.directory.path().join("operator/copy"));
+    let output = output.output().unwrap();
+    let keys = String::from_utf8(output.stdout).unwrap();
+    output.status.success().then_some(keys)
+}
+
+fn follow(site: &TenantServer, flags: &[&str]) -> Server {
+    let mut command = site.operator(&["migrate", "--data-dir=copy", "--follow"]);
+    command.args(flags);
+    Server::run(command, ([127, 0, 0, 1], 0).into())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tenants_are_copied_by_default() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    put(&site, "one", "first").await;
+
+    site.operate(&["migrate", "--data-dir=copy", "--instance=renamed"], 2);
+    site.operate(
+        &["migrate", "--data-dir=copy", "--own-keyspace", "--dry-run"],
+        0,
+    );
+    let (plans, _) = site.operate(&["migrate", "--data-dir=copy", "--dry-run"], 0);
+    assert!(plans.contains(&site.name("one")), "{plans}");
+    site.operate(&["migrate", "--data-dir=copy"], 0);
+    assert!(copied(&site, "one").unwrap().contains("first"));
+
+    put(&site, "one", "second").await;
+    let mut follower = follow(&site, &["--until-quiet=1s"]);
+    assert!(follower.wait_exit().success());
+    assert!(copied(&site, "one").unwrap().contains("second"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tenants_that_come_and_go_are_followed() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut follower = follow(&site, &["--instance", &site.name("own")]);
+    assert!(follower.wait_for_log("lag 0 revisions"));
+
+    put(&site, "gone", "first").await;
+    assert!(follower.wait_for_log("all its tenants"));
+    put(&site, "late", "second").await;
+    site.operate(&["instance", "delete", &site.name("gone"), "--yes"], 0);
+    assert!(follower.terminate().success());
+
+    assert!(copied(&site, "late").unwrap().contains("second"));
+    assert_eq!(copied(&site, "gone"), None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn renamed_copy_fails_when_the_first_tenant_arrives() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut follower = follow(&site, &[]);
+    assert!(follower.wait_for_log("lag 0 revisions"));
+
+    put(&site, "one", "first").await;
+    follower.signal("TERM");
+    assert!(!follower.wait_exit().success());
+    assert!(follower.log().contains("now has tenants"));
+}
