@@ -5,8 +5,9 @@ use crate::recovery::snapshots::{etcdutl, run, text};
 use crate::support::client::{Client, get};
 use crate::support::keyspace::{put, revision};
 use crate::support::server::{Etcd, Program, Server, free_port};
-use crate::support::{KVTOOL, skip};
+use crate::support::{self, KVTOOL, skip};
 use std::fs;
+use std::path::Path;
 
 #[track_caller]
 fn succeed(program: &str, arguments: &[&str]) -> String {
@@ -37,7 +38,28 @@ async fn etcd_refuses_each_directory_that_only_kvtool_can_serve() {
     );
     assert!(output.contains("etcdutl snapshot restore"), "{output}");
 
-    for data_dir in [served, restored, migrated] {
+    // Without `member`, a directory is as 0.8.0 has left it.
+    let [managed, upgraded] = ["managed", "upgraded"].map(|name| directory.path().join(name));
+    let peer = format!("http://127.0.0.1:{}", free_port());
+    let serve_managed = |data_dir: &Path| {
+        let port = free_port();
+        let mut command = support::kvtool();
+        command.args(["serve", "--name=a", "--cluster-size=1", "--data-dir"]);
+        command.arg(data_dir).args([
+            format!("--listen-client-urls=http://127.0.0.1:{port}"),
+            format!("--listen-peer-urls={peer}"),
+            format!("--initial-advertise-peer-urls={peer}"),
+            format!("--initial-cluster=a={peer}"),
+        ]);
+        let server = Server::run(command, ([127, 0, 0, 1], port).into());
+        assert!(server.wait_for_log("ready to serve"));
+    };
+    serve_managed(&managed);
+    serve_managed(&upgraded);
+    let _ = fs::remove_dir_all(upgraded.join("member"));
+    serve_managed(&upgraded);
+
+    for data_dir in [served, restored, migrated, managed, upgraded] {
         let server = Server::spawn(&Program::Etcd(etcd.clone()), &data_dir, free_port(), &[]);
         assert!(!server.wait_for_log("serving client traffic"));
         assert!(server.log().contains("member/snap"), "{}", server.log());

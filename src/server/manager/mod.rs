@@ -32,6 +32,7 @@ use super::listeners::texts;
 use super::member;
 use super::settings::membership::{Membership, Server, read_size};
 use super::settings::{ClusterConfig, Settings};
+use super::takeover::keep_etcd_out;
 use crate::advice::Advice;
 use crate::advice::procedures::replace_member;
 use crate::api::limits::Limits;
@@ -182,6 +183,11 @@ impl Manager {
             let contents = self.on_disk(Contents::of).await?;
             self.status.liveness.lock().served_ms = load_served(&self.path);
             self.lock_for_requests();
+            // A server may wait for long before it opens its store. It tries again then, and reports
+            // a failure.
+            if contents != Contents::Nothing && !self.is_in_memory {
+                let _ = keep_etcd_out(&self.path);
+            }
 
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
