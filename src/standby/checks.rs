@@ -6,6 +6,7 @@
 
 use super::comparison::is_overtaken;
 use super::context::Standby;
+use super::coverage;
 use super::describe;
 use super::fence::{self, Sides};
 use super::former_source::is_standby;
@@ -27,7 +28,6 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{HashKvRequest, RangeRequest, RequestOp, TxnRequest};
 use crate::pb::kvtool::admin::v1::{PromoteRequest, PromoteResponse};
 use crate::upstream::continuity::check_not_fenced;
-use crate::upstream::tenants::refuse_standby_of_tenants;
 use crate::upstream::verify::first_difference;
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Context, Result, bail, ensure};
@@ -67,7 +67,7 @@ pub(super) async fn check<'a>(
         !is_standby(&source.client).await?,
         "the source is itself a standby, so a fence would not stop its writes: promote it first"
     );
-    refuse_standby_of_tenants(&source.client).await?;
+    coverage::check(standby.options, &mut source).await?;
 
     check_standby(&standby.instance).await?;
     check_lag(standby, &mut source).await?;

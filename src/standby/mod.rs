@@ -10,6 +10,7 @@
 //!   (`requests`) and measures the `lag`.
 //! - On the leader, `revisions` and `unversioned` copy the changes, `members` follows the source's
 //!   membership, and `comparison` makes sure that the copy equals the source.
+//! - `coverage` checks that the source has no data besides its keyspace.
 //! - `promote` serves the command after its `checks`. The leader then makes the `switch`, by the rules
 //!   of `fence`, and looks after the `former_source`.
 //! - `task` restarts the tasks, `context` has what they share, and `problem` describes their errors.
@@ -17,6 +18,7 @@
 mod checks;
 mod comparison;
 mod context;
+mod coverage;
 mod fence;
 mod former_source;
 mod lag;
@@ -55,6 +57,8 @@ pub(crate) struct Options {
     /// The flags from which the dialer was made.
     pub(crate) args: ClientArgs,
     pub(crate) is_proxy: bool,
+    /// Whether the source may have tenants or groups, which are not copied.
+    pub(crate) is_own_keyspace_only: bool,
 }
 
 /// Connects `instance` to the source, and returns the work that the server must drive.
@@ -166,6 +170,9 @@ async fn copy<'a>(standby: &'a Standby<'a>, replacer: &'a Replacer<'a>) -> ! {
         Task::Users.poll(standby, async |source| copy_users(instance, source).await),
         Task::Members.poll(standby, async |source| {
             members::store(standby, source).await
+        }),
+        Task::Coverage.poll(standby, async |source| {
+            coverage::check_scope(standby.options, source).await
         }),
         Task::Comparison.repeat(standby, |source| {
             comparison::compare_regularly(standby, source)

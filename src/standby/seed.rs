@@ -1,7 +1,7 @@
 //! Makes the first copy of the source, before any server opens the keyspace.
 
 use super::problem::is_outage;
-use super::{Options, describe};
+use super::{Options, coverage, describe};
 use crate::client::ServerKind;
 use crate::error::retry::Backoff;
 use crate::error::{Error, UsageError};
@@ -9,7 +9,6 @@ use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{Layout, clock, identity};
 use crate::mvcc::snapshot::{Bump, Mirror, has_copy, restore_with_progress};
 use crate::store::{Consistency, Store, StoreError};
-use crate::upstream::tenants::refuse_standby_of_tenants;
 use crate::upstream::{SourceError, Upstream};
 use anyhow::{Result, anyhow, ensure};
 use std::collections::HashSet;
@@ -91,14 +90,19 @@ async fn is_ready(store: &Store, name: &str) -> Result<bool, Error> {
 /// Restores a snapshot of the source, unless a migration or a restore has left a copy.
 async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> Result<()> {
     let mut source = Upstream::connect(&options.dialer).await?;
-    refuse_standby_of_tenants(&source.client).await?;
+    coverage::check(options, &mut source).await?;
 
     let record = if has_copy(store, name).await? {
         // The age of an existing copy is unknown.
         StandbyRecord::new(source.cluster, 0)
     } else {
         let compresses = identity::starts_compressed(store, name).await?;
-        download(&mut source, store, name, temp_dir, compresses).await?
+        let downloaded = download(&mut source, store, name, temp_dir, compresses).await;
+        if downloaded.is_err() && store.is_remote_full() {
+            // This deletes the partial copy, which makes the other instances reject puts.
+            has_copy(store, name).await?;
+        }
+        downloaded?
     };
 
     let layout = Layout::new(store.instance_prefix(name).await.map_err(Error::from)?);

@@ -5,6 +5,7 @@ use super::problem::{Problem, describe};
 use crate::error::retry::{Backoff, needs_reauthentication};
 use crate::mvcc::instance::standby::Update;
 use crate::mvcc::keyspace::standby::{Mismatch, StandbyRecord};
+use crate::runtime::timers;
 use crate::upstream::{Result, SourceError, Upstream};
 use futures_util::future::LocalBoxFuture;
 use std::fmt;
@@ -26,6 +27,7 @@ pub(super) enum Task {
     Comparison,
     Revisions,
     Compactions,
+    Coverage,
     Leases,
     Users,
     FormerSource,
@@ -41,6 +43,7 @@ impl fmt::Display for Task {
             Self::Comparison => "compare the copy with the source",
             Self::Revisions => "copy the source's changes",
             Self::Compactions => "copy the source's compactions",
+            Self::Coverage => "copy all of the source",
             Self::Leases => "copy the source's leases",
             Self::Users => "copy the source's users and roles",
             Self::FormerSource => "fence the former source, which may accept writes",
@@ -115,11 +118,14 @@ impl Task {
                 step(&mut source).await?;
                 standby.link.succeeded(self);
 
-                // Polling the leases is expensive if the source has many, so that task slows down.
-                // A step of 0.3 s is followed by a pause of 3 s. The others always pause for
-                // `POLL`.
-                let pause_max = if self == Self::Leases { POLL_MAX } else { POLL };
-                sleep((IDLE_FACTOR * started_at.elapsed()).clamp(POLL, pause_max)).await;
+                let pause = match self {
+                    // Polling the leases is expensive if the source has many, so that task slows
+                    // down. A step of 0.3 s is followed by a pause of 3 s.
+                    Self::Leases => (IDLE_FACTOR * started_at.elapsed()).clamp(POLL, POLL_MAX),
+                    Self::Coverage => timers::SOURCE_CHECK_INTERVAL.get(),
+                    _ => POLL,
+                };
+                sleep(pause).await;
             }
         })
     }

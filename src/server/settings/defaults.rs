@@ -67,6 +67,7 @@ pub(crate) const DEFAULTS: &[(&str, &str)] = &[
     ("auto-repair", "true"),
     ("follow", ""),
     ("follow-proxy", "false"),
+    ("follow-own-keyspace", "false"),
     ("follow-cacert", ""),
     ("follow-cert", ""),
     ("follow-key", ""),

@@ -52,6 +52,7 @@ pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Opt
         dialer: dialer.without_silent_reconnects().sharing_logins(),
         args,
         is_proxy: parse(layers.get("follow-proxy"), str::parse)?,
+        is_own_keyspace_only: parse(layers.get("follow-own-keyspace"), str::parse)?,
     }))
 }
 

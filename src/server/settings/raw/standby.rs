@@ -25,6 +25,12 @@ pub(super) struct StandbyFlags {
     /// Clients can then use either side. The source's users and roles apply to them.
     #[arg(long, boolean(), help_heading = "Standby")]
     follow_proxy: Option<String>,
+    /// Copy only the source's own keyspace [default: false]
+    ///
+    /// A standby needs this if its source is the master of a sharded service, or has tenants and
+    /// takes the standby for an operator. It has none of the keys of the groups or tenants.
+    #[arg(long, boolean(), help_heading = "Standby")]
+    follow_own_keyspace: Option<String>,
     /// CA bundle for verifying the source's certificates
     #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath, help_heading = "Standby")]
     follow_cacert: Option<String>,
