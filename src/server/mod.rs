@@ -292,12 +292,8 @@ async fn wait_for_release(manager: Option<&Arc<Manager>>) {
 fn mark_data_dir_as_used(settings: &Settings, extras: &Extras) {
     let marked = match (extras.etcd_dir.as_deref(), settings.home.directory()) {
         (Some(etcd_dir), _) => takeover::mark_as_used(etcd_dir),
-        // A server with `--cluster-size` may move its store out and start empty. After a downgrade,
-        // 0.7.0 would then take the placeholder for another program's file, and not start.
-        (None, Some(directory)) if extras.membership.is_none() => {
-            takeover::keep_etcd_out(directory)
-        }
-        (None, _) => Ok(()),
+        (None, Some(directory)) => takeover::keep_etcd_out(directory),
+        (None, None) => Ok(()),
     };
 
     if let Err(error) = marked {
