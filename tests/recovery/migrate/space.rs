@@ -74,7 +74,7 @@ fn size_of_files(path: &Path) -> u64 {
 async fn failed_restore_frees_its_space_beside_another_instance() {
     let directory = tempfile::tempdir().unwrap();
     let [file, copy, data] = ["db", "copy", "data"].map(|name| directory.path().join(name));
-    write_broken_database(&file, 40);
+    write_broken_database(&file, 160);
     let source = source_with(&data, 0).await;
     let target = ["--data-dir", text(&copy)];
     migrated(&source.endpoint(), &target);
@@ -83,8 +83,9 @@ async fn failed_restore_frees_its_space_beside_another_instance() {
     let restore = [&restore[..], &target, &["--instance=other"]].concat();
     let (done, output) = run(KVTOOL, &restore);
     assert!(!done && output.contains("invalid revision"), "{output}");
+    // The storage engine keeps its newest journal, which has up to 64 MiB.
     let bytes = size_of_files(&copy);
-    assert!(bytes < 10 * MIB, "{bytes}");
+    assert!(bytes < 100 * MIB, "{bytes}");
 }
 
 #[test]
