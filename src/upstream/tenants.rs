@@ -306,19 +306,6 @@ pub(crate) async fn warn_of_own_only(dialer: &Dialer, client: &Client) {
     }
 }
 
-/// Fails if a standby of `client` would have only the operators' instance of a server with tenants.
-pub(crate) async fn refuse_standby_of_tenants(client: &Client) -> Result<()> {
-    // The standby's own requests report a server that refuses this one.
-    match client.selection().await {
-        Ok(Some(selection)) if selection.is_operator && !selection.others.is_empty() => bail!(
-            "the source has tenants, and a standby would leave out the instances {}: use `kvtool \
-             backup run --all-tenants` for them, or follow with one tenant's certificate",
-            some_of(&selection.others)
-        ),
-        _ => Ok(()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -293,7 +293,13 @@ async fn promoted_standby_joins_while_its_fenced_source_runs() {
     let source = setup.start("source", free_port(), &[]);
     plane.done(&["join", "a", &source.endpoint()]);
     let old_copy = setup.directory.path().join("old").display().to_string();
-    let migrate = ["migrate", "--data-dir", &old_copy, "--endpoints"];
+    let migrate = [
+        "migrate",
+        "--own-keyspace",
+        "--data-dir",
+        &old_copy,
+        "--endpoints",
+    ];
     assert!(
         kvtool(&[&migrate[..], &[&source.endpoint()]].concat())
             .status

@@ -121,7 +121,7 @@ async fn snapshot_and_standby_do_not_leave_the_tenants_out() {
     command.arg(format!("--listen-client-urls=http://{address}"));
     let mut standby = Server::run(command, address);
     assert!(!standby.wait_exit().success());
-    assert!(standby.log().contains("backup run --all-tenants"));
+    assert!(standby.log().contains("the source has tenants"));
 }
 
 /// Each server knows only the instances that it has open.
