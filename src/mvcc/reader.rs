@@ -64,6 +64,14 @@ impl KeyspaceReader {
         Ok(!matches!(format, None | Some(UNFINISHED)))
     }
 
+    /// Returns whether `key` is live in this store's copy of the data, which needs no quorum.
+    pub(crate) async fn has_key(&self, key: &str) -> Result<bool> {
+        let available = self.store.reading(Replica::Available);
+        let view = available.view(Consistency::Serializable).await?;
+        let current = lookup::current(&view, &self.layout, key.as_bytes()).await?;
+        Ok(current.is_some())
+    }
+
     /// Opens a view and returns it with its state.
     pub(crate) async fn view(&self) -> Result<(View, State)> {
         lookup::open_view(&self.store, &self.layout, Consistency::Linearizable).await

@@ -1,10 +1,13 @@
 //! The clusters of a sharded service, and the warning about those that a command leaves out.
 
+use super::is_unsupported;
 use super::tenants::some_of;
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
-use crate::client::{Client, ConnectError};
+use crate::client::{Client, ConnectError, is_denied};
 use crate::error::{Error, UsageError};
+use crate::mvcc::reader::KeyspaceReader;
+use crate::mvcc::snapshot::MASTER_KEY;
 use crate::output::progress;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::shard::{self, Configuration, Router};
@@ -12,8 +15,7 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use tonic::Status;
 
-/// The key that only a master has, and the one that only a group has. `docs/LAYOUT.md` lists them.
-const MASTER_KEY: &str = "kvtool/shard/configuration";
+/// The key that only a group has. `docs/LAYOUT.md` lists it.
 const GROUP_KEY: &str = "kvtool/shard/group";
 
 /// A sharded service, which is reached through its master.
@@ -34,7 +36,7 @@ impl Service {
         let configuration = match router.newest_known().await {
             Err(shard::Error::NoGroups) => bail!(UsageError::new(format!(
                 "{} is not the master of a sharded service that has groups: give the master in \
-                 --endpoints, or omit --all-groups",
+                 --endpoints, or use --own-keyspace for this cluster alone",
                 client.url()
             ))),
             loaded => loaded.map_err(Error::from)?,
@@ -95,8 +97,14 @@ pub(super) async fn role(client: &Client) -> Result<Option<Role>, Status> {
         Ok((None, None)) => Ok(None),
         // A user who may not read these keys cannot reach the service through the cluster.
         Err(status) if status.code() == tonic::Code::PermissionDenied => Ok(None),
+        Err(status) if is_denied(&status) || is_unsupported(&status) => Ok(None),
         Err(status) => Err(status),
     }
+}
+
+/// Returns whether a stored keyspace is the master or a group of a sharded service.
+pub(crate) async fn is_part_of_service(reader: &KeyspaceReader) -> Result<bool, Error> {
+    Ok(reader.has_key(MASTER_KEY).await? || reader.has_key(GROUP_KEY).await?)
 }
 
 /// Returns whether the cluster is the master of a sharded service.

@@ -3,7 +3,7 @@
 use crate::bolt::{Database, open_snapshot};
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
-use crate::mvcc::snapshot::WARNING_HEADER;
+use crate::mvcc::snapshot::{OWN_KEYSPACE_HEADER, WARNING_HEADER};
 use crate::output::progress;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
 use crate::store::StoreError;
@@ -58,7 +58,11 @@ pub(crate) async fn fetch(
         .maintenance
         .clone()
         .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-    let response = maintenance.snapshot(SnapshotRequest {}).await;
+    // Each caller has already settled its scope, so the server need not refuse a part.
+    let mut request = tonic::Request::new(SnapshotRequest {});
+    let metadata = request.metadata_mut();
+    metadata.insert(OWN_KEYSPACE_HEADER, 1_u32.into());
+    let response = maintenance.snapshot(request).await;
     let (headers, blobs, _) = response
         .context("the snapshot request failed")?
         .into_parts();

@@ -8,7 +8,8 @@ use crate::mvcc::Instance;
 use crate::mvcc::instance::SHARED_NAME;
 use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::mvcc::snapshot::{Part, WARNING_HEADER};
+use crate::mvcc::reader::KeyspaceReader;
+use crate::mvcc::snapshot::{MASTER_KEY, OWN_KEYSPACE_HEADER, Part, WARNING_HEADER};
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::raft::Summary;
@@ -280,8 +281,11 @@ impl maintenance_server::Maintenance for Maintenance {
             .await?;
         let origin = request.extensions().get::<Arc<Origin>>();
         let has_selected_none = origin.is_some_and(|origin| origin.selected().is_none());
-        if self.authenticator.is_for_operators() && has_selected_none {
-            check_omitted_tenants(&instance).await?;
+        if !request.metadata().contains_key(OWN_KEYSPACE_HEADER) {
+            if self.authenticator.is_for_operators() && has_selected_none {
+                refuse_omitted_tenants(&instance).await?;
+            }
+            refuse_omitted_groups(&instance).await?;
         }
 
         let version = self.version.cluster_during(&instance.downgrade().await?);
@@ -333,28 +337,36 @@ impl maintenance_server::Maintenance for Maintenance {
     }
 }
 
-/// Checks a snapshot for which an operator has named no instance.
-///
-/// Such a snapshot holds only the server's own instance, but may be meant as a backup of the whole
-/// server. If there are tenants, this logs a warning. If the own instance is also empty, the
-/// snapshot would save nothing, so this fails.
-async fn check_omitted_tenants(own: &Instance) -> Result<(), Status> {
-    const FIX: &str = "use `kvtool snapshot save --all-tenants`";
+/// Fails if the server has tenants. The snapshot of an operator who has named no instance would
+/// hold only the server's own, but may be meant as a backup of the whole server.
+async fn refuse_omitted_tenants(own: &Instance) -> Result<(), Status> {
     let instances = own.store().known_instances().await.map_err(Error::from)?;
     // The list includes the server's own instance.
-    if instances.len() <= 1 {
-        return Ok(());
+    if instances.len() > 1 {
+        return Err(partial_snapshot("the tenants"));
     }
-
-    // An instance that has never been written to is at revision 1.
-    if own.state().revision <= 1 {
-        return Err(Status::failed_precondition(format!(
-            "kvtool: the server's own instance is empty, and the snapshot would leave out the \
-             tenants: {FIX}"
-        )));
-    }
-    tracing::warn!("the snapshot leaves out the tenants: {FIX}");
     Ok(())
+}
+
+/// Fails if the instance is the master of a sharded service.
+async fn refuse_omitted_groups(instance: &Instance) -> Result<(), Status> {
+    let reader = KeyspaceReader {
+        store: instance.store().clone(),
+        layout: instance.layout().clone(),
+    };
+    if reader.has_key(MASTER_KEY).await? {
+        return Err(partial_snapshot(
+            "the keys of this master's sharded service",
+        ));
+    }
+    Ok(())
+}
+
+fn partial_snapshot(omitted: &str) -> Status {
+    Status::failed_precondition(format!(
+        "kvtool: the snapshot would leave out {omitted}: use `kvtool snapshot save`, which saves \
+         everything, or only this keyspace with --own-keyspace"
+    ))
 }
 
 #[cfg(test)]

@@ -25,7 +25,9 @@ pub use mirror::{Lease, Mirror, has_copy};
 pub(crate) use mirror::{copied_revision, has_copy_or_reserve};
 pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
 pub use restore::{Bump, Restored, restore};
-pub(crate) use save::{Part, UNSENT_PARTS_MAX, WARNING_HEADER, newest_view, send};
+pub(crate) use save::{
+    MASTER_KEY, OWN_KEYSPACE_HEADER, Part, UNSENT_PARTS_MAX, WARNING_HEADER, newest_view, send,
+};
 pub use save::{SnapshotMeta, save};
 pub use space::SpaceCheckedFile;
 

@@ -35,6 +35,10 @@ const SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The response header that says why a snapshot may lack acknowledged writes.
 pub(crate) const WARNING_HEADER: &str = "kvtool-snapshot-warning";
+/// The request header of a client that knows that a snapshot has only one keyspace.
+pub(crate) const OWN_KEYSPACE_HEADER: &str = "kvtool-own-keyspace";
+/// The key that only the master of a sharded service has, whose snapshot lacks the service's keys.
+pub(crate) const MASTER_KEY: &str = "kvtool/shard/configuration";
 
 /// The metadata stored in a snapshot alongside the keyspace.
 #[derive(Debug, Clone)]
