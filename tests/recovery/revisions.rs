@@ -29,6 +29,7 @@ use tempfile::TempDir;
 
 /// The number in the manual.
 const BUMP: &str = "--bump-revision=1000000000";
+const NO_BUMP: &str = "--bump-revision=0";
 /// This bump does not pass the clock, even just after another one.
 const SMALL_BUMP: &str = "--bump-revision=1";
 /// This bump gives an instance the revision that a recovery of 0.4.0 gives it.
@@ -40,6 +41,7 @@ pub enum Way {
     SnapshotRestore,
     ForceNewClusterOnline,
     SnapshotRestoreOnEachMember,
+    PlainRestoreOnEachMember,
     EtcdForceNewCluster,
     /// The operator's step after any rollback that no server can notice.
     CompactOldCopy,
@@ -50,13 +52,14 @@ pub enum Way {
     Promote,
 }
 
-pub const WAYS: [Way; 11] = [
+pub const WAYS: [Way; 12] = [
     Way::ForceNewCluster,
     Way::SnapshotRestore,
     Way::ForceNewClusterOnline,
     Way::SnapshotRestoreOnEachMember,
     Way::EtcdForceNewCluster,
     Way::CompactOldCopy,
+    Way::PlainRestoreOnEachMember,
     Way::BackupRestore,
     Way::RestoreFromSnapshot,
     Way::RestoreFromArchive,
@@ -181,7 +184,9 @@ impl Site {
 
     /// Makes the first server a standby of the second one, which has the saved state.
     fn follow(&mut self) {
-        self.run("snapshot restore saved.db --data-dir=m1");
+        self.run(&format!(
+            "snapshot restore saved.db --data-dir=m1 {NO_BUMP}"
+        ));
         self.serve(1, "");
         self.serve(0, &format!("--follow={}", self.endpoint(1)));
         self.wait_until_healthy(0);
@@ -200,7 +205,7 @@ impl Site {
         let bumped = format!("{} --mark-compacted", self.bump);
         match way {
             Way::ForceNewCluster => {
-                self.restore(0, "");
+                self.restore(0, NO_BUMP);
                 self.run("force-new-cluster --data-dir=m0");
                 self.serve(0, "");
             }
@@ -209,7 +214,7 @@ impl Site {
                 self.serve(0, "");
             }
             Way::ForceNewClusterOnline => {
-                self.restore(0, "");
+                self.restore(0, NO_BUMP);
                 (0..2).for_each(|it| self.serve(it, &format!("{both} --cluster-size=2")));
                 let force = "force-new-cluster --online --data-dir=m0";
                 block_until(force, || self.output(force).status.success());
@@ -219,12 +224,20 @@ impl Site {
                 (0..2).for_each(|it| self.serve(it, &both));
                 self.wait_until_healthy(1);
             }
+            Way::PlainRestoreOnEachMember => {
+                // The token keeps the cluster ID apart from that of the other restores.
+                (0..2).for_each(|it| self.restore(it, "--initial-cluster-token=plain"));
+                (0..2).for_each(|it| self.serve(it, &both));
+                self.wait_until_healthy(1);
+            }
             Way::EtcdForceNewCluster => {
-                self.restore(0, "");
+                self.restore(0, NO_BUMP);
                 self.launch(0, &format!("etcd --force-new-cluster {both}"));
             }
             Way::CompactOldCopy => {
-                self.run("snapshot restore saved.db --data-dir=m0");
+                self.run(&format!(
+                    "snapshot restore saved.db --data-dir=m0 {NO_BUMP}"
+                ));
                 self.serve(0, "");
                 self.wait_until_healthy(0);
                 self.run(&self.at(0, &format!("compact {}", self.bump)));

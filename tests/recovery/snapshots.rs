@@ -179,9 +179,17 @@ pub fn text(path: &Path) -> &str {
     path.to_str().expect("a path of ours")
 }
 
+const KEEP_REVISIONS: &str = "--bump-revision=0";
+
 /// Restores `file` with the given backend flags, starts kvtool on it and describes its keyspace.
 async fn restore_and_describe(file: &Path, backend: &[&str]) -> Vec<String> {
-    kvtool(&[&["snapshot", "restore", text(file)], backend].concat());
+    kvtool(
+        &[
+            &["snapshot", "restore", text(file), KEEP_REVISIONS],
+            backend,
+        ]
+        .concat(),
+    );
     let again = run(
         support::KVTOOL,
         &[&["snapshot", "restore", text(file)], backend].concat(),
@@ -206,6 +214,7 @@ fn restore_member(file: &Path, cluster: &RaftCluster, number: usize) -> (bool, S
             "snapshot",
             "restore",
             text(file),
+            KEEP_REVISIONS,
             "--data-dir",
             text(cluster.directory(number)),
             "--name",

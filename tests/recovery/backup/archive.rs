@@ -27,13 +27,18 @@ pub async fn catch_up(backup: &Server, source: &Source) {
     });
 }
 
-/// Restores a snapshot with the program's own tool, and starts a server on it.
+/// Restores a snapshot with the program's own tool, and starts a server on it. Without `flags`, the
+/// revisions are kept.
 pub fn start_from(program: &Program, file: &Path, flags: &[&str]) -> Server {
     let (tool, data) = match program {
         Program::Kvtool => (support::KVTOOL, file.with_extension("kvtool")),
         Program::Etcd(_) => (etcdutl().expect("etcdutl"), file.with_extension("etcd")),
     };
     let restore = ["snapshot", "restore", text(file), "--data-dir", text(&data)];
+    let flags = match (program, flags) {
+        (Program::Kvtool, []) => &["--bump-revision=0"],
+        _ => flags,
+    };
     let (done, output) = run(tool, &[&restore, flags].concat());
     assert!(done, "{output}");
     Server::start(program, &data, &[])

@@ -68,6 +68,7 @@ async fn damaged_records_of_a_store_are_found() {
         "snapshot",
         "restore",
         &snapshot,
+        "--bump-revision=0",
         "--store=local",
         "--data-dir",
         &directory,
@@ -300,7 +301,11 @@ async fn damage_behind_a_running_server_is_found() {
     let (snapshot, directory) = (snapshot(&files).await, path_in(&files, "data"));
     let store = ["--store=local", "--data-dir", &directory];
     succeeded(kvtool(
-        &[&["snapshot", "restore", &snapshot][..], &store].concat(),
+        &[
+            &["snapshot", "restore", &snapshot, "--bump-revision=0"][..],
+            &store,
+        ]
+        .concat(),
     ));
     let opened = Store::Local(Local::open(directory.as_ref(), BlockCache::default()).unwrap());
     let layout = Layout::new(opened.instance_prefix("default").await.unwrap());

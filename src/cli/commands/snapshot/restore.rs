@@ -14,7 +14,7 @@ use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::raft::bootstrap_in_term;
 use crate::upstream::snapshot::open;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use clap::Args;
 use serde::Serialize;
@@ -31,7 +31,8 @@ const CHUNK_BYTES: usize = 1 << 20;
 /// The target must be empty: a new data directory, or a new instance on FoundationDB. By default,
 /// the directory becomes a single-member cluster: start it with `kvtool serve` and add other
 /// members. To restore a whole cluster instead, list all members in --initial-cluster and restore
-/// the same file for each of them.
+/// the same file for each of them. The first start raises the revision, so that clients that have
+/// seen later writes list again.
 ///
 /// Only kvtool can serve the result. To restore for etcd, use `etcdutl snapshot restore`, which takes
 /// the same file. If the command is interrupted once it has begun to write, servers refuse the target
@@ -40,17 +41,17 @@ const CHUNK_BYTES: usize = 1 << 20;
 #[command(after_help = "\
 Examples:
   kvtool snapshot restore backup.db --data-dir /var/lib/kvtool --name a \\
-      --bump-revision 1000000000 --mark-compacted \\
       --initial-advertise-peer-urls http://10.0.0.5:2380 \\
       --initial-cluster a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380
-  kvtool snapshot restore backup.db --store fdb --instance prod \\
-      --bump-revision 1000000000 --mark-compacted
+  kvtool snapshot restore backup.db --store fdb --instance prod
 
-Only a move that loses no write, such as that of a stopped etcd, needs no bump:
-  kvtool snapshot restore /var/lib/etcd/member/snap/db --skip-hash-check --data-dir /var/lib/kvtool
+A move that loses no write, such as that of a stopped etcd, can keep its revisions and history:
+  kvtool snapshot restore /var/lib/etcd/member/snap/db --skip-hash-check --bump-revision 0 \\
+      --data-dir /var/lib/kvtool
 
 JSON and YAML fields:
-  revision, compacted (-1 if never), keys (live keys), changes, leases")]
+  revision (the least that the first start gives), compacted (-1 if never), keys (live keys),
+  changes, leases")]
 pub(super) struct RestoreArgs {
     /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
     file: PathBuf,
@@ -60,17 +61,15 @@ pub(super) struct RestoreArgs {
     /// the command can check that etcd's WAL has no later writes.
     #[arg(long)]
     skip_hash_check: bool,
-    /// Raise the revision by at least this number
+    /// Raise the revision by at least this number, or keep it with 0
     ///
-    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
-    /// recoveries. The first start reads that clock, so the printed revision is a minimum. 0 keeps the
-    /// revisions, which is safe only if no client has seen a later one. Requires --mark-compacted.
-    #[arg(long, value_name = "REVISIONS", default_value_t = 0, value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX), requires = "mark_compacted")]
+    /// The first start takes the new revision from the clock, so it exceeds those of earlier
+    /// recoveries too. All history is marked as compacted. 0 keeps the revisions and the history,
+    /// which is safe only if no client has seen a later revision.
+    #[arg(long, value_name = "REVISIONS", default_value_t = 1, value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
     bump_revision: i64,
-    /// Mark all earlier revisions as compacted
-    ///
-    /// This forces clients to reload their caches. Requires --bump-revision.
-    #[arg(long, requires = "bump_revision")]
+    /// Mark all earlier revisions as compacted, even with --bump-revision 0
+    #[arg(long)]
     mark_compacted: bool,
     #[command(flatten)]
     output: OutputArgs,
@@ -144,6 +143,15 @@ pub(super) async fn restore_file(
     args: RestoreArgs,
     interruption: impl Future<Output = Result<(Restored, Option<u64>)>>,
 ) -> Result<()> {
+    ensure!(
+        !args.file.is_dir(),
+        UsageError::new(format!(
+            "{} is a directory: `kvtool instance restore --all-tenants` restores that of tenants, \
+             and `kvtool shard restore --all-groups` that of a sharded service",
+            args.file.display()
+        ))
+    );
+
     // The lock keeps the etcd that owns the file from starting until the restore ends.
     let etcd_lock = if args.skip_hash_check {
         hold_stopped(&args.file)?
@@ -184,7 +192,7 @@ pub(super) async fn restore_file(
 
     let bump = Bump {
         by: args.bump_revision,
-        mark_compacted: args.mark_compacted,
+        mark_compacted: args.mark_compacted || args.bump_revision > 0,
     };
     let restore = async {
         // This call discards any partial copy that an interrupted restore has left. That frees
@@ -246,8 +254,8 @@ fn print_restored(output: &OutputArgs, restored: &Restored, bump: Bump) -> Resul
         );
         if bump.by > 0 {
             text += &format!(
-                "; the first start raises it by at least {}, to a number from the clock (now {})",
-                bump.by,
+                "; the first start raises it to a number from the clock (now {}), and discards the \
+                 history",
                 revision_at_least(saved_revision, bump.by, now_ms())
             );
         }
