@@ -26,11 +26,11 @@ pub(crate) const CLUSTER_FLAGS: &str = "<flags of the cluster>";
 /// The note for a command that has `--endpoints`. A client that adds its own credentials drops it.
 pub(crate) const MAY_NEED_CREDENTIALS: &str = "The snapshot may need TLS flags or --user";
 
-/// Expands to the command that saves a snapshot, without connection flags. The name has no extension,
-/// because it is that of a directory with `--all-tenants`.
+/// Expands to the command that saves what one server has, without connection flags. The name has no
+/// extension, because it is that of a directory if the server has tenants.
 macro_rules! save_snapshot {
     () => {
-        r#"kvtool snapshot save "$(mktemp -u snapshot.XXXXXX)""#
+        r#"kvtool snapshot save "$(mktemp -u snapshot.XXXXXX)" --as-is"#
     };
 }
 

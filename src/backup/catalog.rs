@@ -135,8 +135,8 @@ impl Catalog {
         let problem = if archive.has(&MANIFEST.into()).await? {
             "holds the archives of tenants: choose one with --tenant"
         } else if archive.has_service().await? {
-            "holds the archives of a sharded service: add --all-groups, or add /groups/NAME to the \
-             URL for one group"
+            "holds the archives of a sharded service: `kvtool backup restore` writes all its keys, \
+             and /groups/NAME after the URL selects one group"
         } else {
             "holds no backup: check the URL, or start one with `kvtool backup run`"
         };

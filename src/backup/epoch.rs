@@ -9,7 +9,8 @@
 //! complete point, and is replaced as the last one advances. A group owned its partitions at all
 //! revisions in between too, which is how a restore can go to any time.
 
-use super::archive::{LOG, path};
+use super::archive::path;
+use super::catalog::Catalog;
 use super::encryption::{Identities, Recipients};
 use super::error::Result;
 use super::{Archive, ArchiveError, Time};
@@ -171,13 +172,15 @@ impl Archive {
         self.has(&SERVICE.into()).await
     }
 
-    /// Reserves the archive for the service with this ID.
-    pub(super) async fn reserve_for_service(&self, id: &str) -> Result<()> {
+    /// Reserves the archive for the service with this ID. It may already have the backup of the
+    /// cluster `master`, but no other.
+    pub(super) async fn reserve_for_service(&self, id: &str, master: u64) -> Result<()> {
         let url = &self.url;
         if !self.has_service().await? {
-            let has_log = !self.numbers(LOG, 0).await?.is_empty();
-            if has_log || self.has(&MANIFEST.into()).await? {
-                let text = format!("{url} holds the backup of a single cluster: use another URL");
+            let own = Catalog::read(self).await?.periods.pop();
+            let is_foreign = own.is_some_and(|period| period.end.timeline.cluster != master);
+            if is_foreign || self.has(&MANIFEST.into()).await? {
+                let text = format!("{url} holds the backup of another cluster: use another URL");
                 return Err(UsageError::new(text).into());
             }
             // Two backups can try this at once, so each reads back who has won.

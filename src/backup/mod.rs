@@ -10,6 +10,7 @@
 //! - `run`, `restore`, `verify`, `prune`, `merge`: the operations.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
+//! - `scope`: says whether an archive holds a keyspace, all tenants or a sharded service.
 //! - `service`: restores all groups of a sharded service.
 //! - `base`, `log`, `tenants`, `epoch`, `archive`: read and write the objects.
 //! - `segment`, `merged`, `encryption`: the formats.
@@ -39,6 +40,7 @@ pub(crate) mod restore;
 mod retries;
 mod rollback;
 pub(crate) mod run;
+mod scope;
 mod segment;
 pub(crate) mod service;
 mod tenants;

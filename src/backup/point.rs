@@ -25,7 +25,9 @@ const UNOBSERVED_MAX: Duration = Duration::from_millis(500);
 /// The state that a user asks for.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) enum Target {
+    /// The latest state, unless the source may have lost its data before it.
     #[default]
+    Unspecified,
     Latest,
     Time(Time),
     Revision(i64),
@@ -44,10 +46,21 @@ impl FromStr for Target {
 }
 
 impl Target {
+    /// Returns the time to which all tenants are restored, or `i64::MAX` for their latest states.
+    pub(crate) fn time_of_tenants(self) -> Result<i64, UsageError> {
+        match self {
+            Self::Unspecified | Self::Latest => Ok(i64::MAX),
+            Self::Time(time) => Ok(time.millis()),
+            Self::Revision(_) => Err(UsageError::new(
+                "each tenant has its own revisions: give a time, or choose one with --tenant",
+            )),
+        }
+    }
+
     /// Returns whether something that was seen at a revision and a time is part of the state.
     pub(super) fn includes(self, revision: i64, time: Time) -> bool {
         match self {
-            Self::Latest => true,
+            Self::Unspecified | Self::Latest => true,
             Self::Time(wanted) => time <= wanted,
             Self::Revision(wanted) => revision <= wanted,
         }
@@ -56,7 +69,7 @@ impl Target {
     /// Returns whether a log that ends at a revision and a time is long enough for the state.
     fn is_reached_by(self, revision: i64, time: Time) -> bool {
         match self {
-            Self::Latest => true,
+            Self::Unspecified | Self::Latest => true,
             Self::Time(wanted) => time >= wanted,
             Self::Revision(wanted) => revision >= wanted,
         }
@@ -101,7 +114,7 @@ impl Point {
     pub(super) async fn find(archive: &Archive, period: &Period, target: Target) -> Result<Self> {
         let mut point = Self::end_of(period);
         point.target = target;
-        if let Target::Latest = target {
+        if let Target::Unspecified | Target::Latest = target {
             return match &period.lost_end {
                 Some(problem) => Err(intact_until(problem.clone(), point.revision)),
                 None => Ok(point),
@@ -141,7 +154,7 @@ impl Point {
         (point.revision, point.time) = match target {
             Target::Revision(revision) => (revision, seen.to),
             Target::Time(time) => (seen.revision, seen.to.min(time)),
-            Target::Latest => (reached_revision, reached_time),
+            Target::Unspecified | Target::Latest => (reached_revision, reached_time),
         };
 
         // Suppose that the backup saw revision 70 at 12:00, was down, and saw revision 90 at 12:10.
@@ -183,7 +196,7 @@ pub(super) fn select(catalog: &Catalog, timeline: Option<u64>, target: Target) -
     // Several timelines can have the same revision, for example after a restore. Only `Latest` then
     // has an obvious choice, which is the newest timeline.
     match (&covering[..], target) {
-        ([period], _) | ([.., period], Target::Latest) => return Ok(period),
+        ([period], _) | ([.., period], Target::Unspecified | Target::Latest) => return Ok(period),
         ([], _) => {}
         _ => {
             let numbers = covering
@@ -220,7 +233,7 @@ fn explain_uncovered(periods: &[&Period], target: Target) -> BackupError {
         .map(|period| format!("revision {} at {}", period.end.revision, period.end.time));
     let start = base_after.map(|base| format!("revision {} at {}", base.revision, base.time));
     let wanted = match target {
-        Target::Latest => String::new(),
+        Target::Unspecified | Target::Latest => String::new(),
         Target::Time(time) => time.to_string(),
         Target::Revision(revision) => format!("revision {revision}"),
     };

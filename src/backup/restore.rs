@@ -14,7 +14,7 @@ use super::segment::{Base, Record};
 use super::{Archive, ArchiveError, Rollback, Target, Time, base};
 use crate::client::ServerKind;
 use crate::mvcc::keyspace::AuthState;
-use crate::mvcc::keyspace::bump::BUMP_MARGIN;
+use crate::mvcc::keyspace::bump::{BUMP_MARGIN, revision_after};
 use crate::mvcc::snapshot::UNKNOWN_LEASE_SECONDS;
 use crate::mvcc::snapshot::extension::Extension;
 use crate::mvcc::snapshot::reader::SnapshotReader;
@@ -40,6 +40,14 @@ pub(crate) struct Restored {
     time: Time,
     /// What to add to the revision, so that it exceeds every one that a client can have seen.
     pub(crate) bump_revision: i64,
+}
+
+impl Restored {
+    /// Returns whether a restore that follows the clock exceeds all revisions of the archive.
+    pub(crate) fn is_covered_by_clock(&self) -> bool {
+        let highest = self.revision + self.bump_revision - BUMP_MARGIN;
+        revision_after(self.revision, BUMP_MARGIN, Time::now().millis()) > highest
+    }
 }
 
 impl fmt::Display for Restored {
@@ -155,13 +163,18 @@ pub(crate) async fn plan(
     Ok((restored, needed))
 }
 
-/// Finds the state at `target`, and tells the user if another timeline may be the wanted one.
+/// Finds the state at `target`. Fails if the user has to choose a timeline.
 async fn find(
     archive: &Archive,
     timeline: Option<u64>,
     target: Target,
 ) -> Result<(Restored, Point)> {
     let mut catalog = Catalog::read_existing(archive).await?;
+    let is_default = matches!(target, Target::Unspecified) && timeline.is_none();
+    if is_default {
+        catalog.refuse_rollback(archive)?;
+    }
+
     // The backup of an idle tenant stops, so its log may end at noon although the state was still
     // the same at six. Other objects record that, and are read only if the log alone falls short.
     if matches!(target, Target::Time(_)) && select(&catalog, timeline, target).is_err() {
@@ -170,19 +183,12 @@ async fn find(
     let period = select(&catalog, timeline, target)?;
     let point = Point::find(archive, period, target).await?;
 
-    let is_default = matches!(target, Target::Latest) && timeline.is_none();
     if is_default && catalog.periods.len() > 1 {
         progress::note(format_args!(
             "the newest timeline began at {} because {}; --timeline selects an older one",
             period.start().time,
             point.timeline.cause
         ));
-        for rollback in catalog.rollbacks(archive) {
-            progress::warn(format_args!(
-                "{rollback}: in that case, add --timeline {}",
-                rollback.timeline
-            ));
-        }
     }
 
     // Clients can have seen the revisions of any timeline, so the bump starts from the highest. If

@@ -8,6 +8,7 @@
 use super::catalog::{Catalog, Period};
 use super::{Archive, Time};
 use crate::advice::raise_revision;
+use crate::error::UsageError;
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 
 /// The end of a timeline that may have the only copy of the data.
@@ -33,6 +34,18 @@ impl Catalog {
     /// Returns the rollbacks that wait for a choice, from the oldest on.
     pub(crate) fn rollbacks(&self, archive: &Archive) -> Vec<Rollback> {
         undecided(&self.periods, archive.parent.is_some())
+    }
+
+    /// Fails if the latest state may be the one that the source had after losing its data.
+    pub(super) fn refuse_rollback(&self, archive: &Archive) -> Result<(), UsageError> {
+        let rollbacks = self.rollbacks(archive);
+        let Some((rollback, newest)) = rollbacks.first().zip(self.periods.last()) else {
+            return Ok(());
+        };
+        Err(UsageError::new(format!(
+            "{rollback}: add --timeline {} for the earlier data, or --timeline {} for the newest",
+            rollback.timeline, newest.end.timeline.number
+        )))
     }
 }
 

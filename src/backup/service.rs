@@ -2,7 +2,7 @@
 
 use super::catalog::Catalog;
 use super::epoch::{Epoch, Position, Tenure, complete_to};
-use super::error::Result;
+use super::error::{BackupError, Result};
 use super::point::{Point, select};
 use super::restore::{plan, restore};
 use super::{Archive, ArchiveError, IdentityArgs, Target, Time};
@@ -103,7 +103,7 @@ async fn list_epochs(archive: &Archive) -> Result<(u64, Vec<u64>)> {
     let problem = if archive.has_service().await? {
         "has no complete point: the backup must first reach every group that owns partitions"
     } else {
-        "was not made with --all-groups: check the URL, or omit the flag"
+        "is not the archive of a sharded service: check the URL, or omit --all-groups"
     };
     Err(UsageError::new(format!("{} {problem}", archive.url)).into())
 }
@@ -118,13 +118,13 @@ async fn find_epoch(archive: &Archive, time: Option<Time>) -> Result<Epoch> {
 
     // As in the archive of one cluster, a time beyond the end is more likely a mistake than a way
     // to ask for the latest state.
-    let times = epoch.groups.values().map(|tenure| tenure.last.time);
-    let end = times.max().unwrap_or_default().max(epoch.from);
+    let end = end_of(&epoch);
     if time > end {
         let reason = format!("{time} is after the latest state ({end}), which is the default");
         return Err(ArchiveError::NotCovered(reason).into());
     }
 
+    let mut loss = None;
     while epoch.from > time {
         let Some(number) = earlier.pop() else {
             let reason = format!(
@@ -134,13 +134,26 @@ async fn find_epoch(archive: &Archive, time: Option<Time>) -> Result<Epoch> {
             return Err(ArchiveError::NotCovered(reason).into());
         };
         match archive.epoch(number).await {
-            Err(error) if error.is_data_loss() => {
-                progress::warn(format_args!("{error}; an earlier state is used instead"));
+            Err(error) if error.is_data_loss() => loss = Some(error),
+            read => {
+                epoch = read?;
+                // The lost epoch may have had the wanted state only if this one ends before it.
+                if let Some(loss) = loss.take()
+                    && time > end_of(&epoch)
+                {
+                    let context = format!("no state after {} can be found", end_of(&epoch));
+                    return Err(BackupError::from(loss).context(context));
+                }
             }
-            read => epoch = read?,
         }
     }
     Ok(epoch)
+}
+
+/// Returns the time of the latest state of an epoch.
+fn end_of(epoch: &Epoch) -> Time {
+    let times = epoch.groups.values().map(|tenure| tenure.last.time);
+    times.max().unwrap_or_default().max(epoch.from)
 }
 
 /// Returns the state of a group's archive at `time`, or the nearest one within its `tenure`.
@@ -190,8 +203,8 @@ pub(crate) async fn restore_service(
 
     if time.is_none() {
         for name in epoch.groups.keys() {
-            let warned = progress::about(name, warn_of_rollbacks(&archive.of_group(name))).await;
-            warned.map_err(|error| error.context(cannot_restore(name)))?;
+            let checked = refuse_rollback(&archive.of_group(name), end_of(&epoch)).await;
+            checked.map_err(|error| error.context(cannot_restore(name)))?;
         }
     }
 
@@ -209,14 +222,19 @@ pub(crate) async fn restore_service(
     })
 }
 
-/// Warns if the latest state of a group may be the one that it had after losing its data.
-async fn warn_of_rollbacks(archive: &Archive) -> Result<()> {
-    for rollback in Catalog::read_existing(archive).await?.rollbacks(archive) {
-        progress::warn(format_args!(
-            "{rollback}: in that case, --to-time with that time takes all groups back to it"
-        ));
-    }
-    Ok(())
+/// Fails if the latest state of a group may be the one that it had after losing its data. The
+/// service's latest state has the time `end`.
+async fn refuse_rollback(archive: &Archive, end: Time) -> Result<()> {
+    let rollbacks = Catalog::read_existing(archive).await?.rollbacks(archive);
+    let Some(rollback) = rollbacks.first() else {
+        return Ok(());
+    };
+    Err(UsageError::new(format!(
+        "{rollback}: add --to-time '{}' to take all groups back to that time, or --to-time '{end}' \
+         for the newest data",
+        rollback.time
+    ))
+    .into())
 }
 
 fn cannot_restore(group: &str) -> String {

@@ -141,7 +141,8 @@ impl Archive {
     pub(super) async fn reserve_for(&self, name: &str) -> Result<(), BackupError> {
         if self.has(&MANIFEST.into()).await? {
             Err(UsageError::new(format!(
-                "{} holds the archives of all tenants: add --all-tenants, or use another URL",
+                "{} holds the archives of all tenants: back up all of them with --all-tenants, or use \
+                 another URL",
                 self.url
             )))?;
         }

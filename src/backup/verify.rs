@@ -9,11 +9,12 @@ use super::catalog::{Catalog, Period};
 use super::encryption::Identities;
 use super::error::{BackupError, Result};
 use super::log::follow_chain;
-use super::point::Point;
+use super::point::{Point, select};
 use super::restore::rebuild;
 use super::segment::{Base, Cause, Segment};
 use super::{Archive, ArchiveError, Target, base};
 use crate::client::ServerKind;
+use crate::error::UsageError;
 use crate::files::input::TemporaryFile;
 use crate::mvcc::check::quoted;
 use crate::mvcc::keyspace::KeyRange;
@@ -42,15 +43,25 @@ pub(crate) struct Verified {
     /// they become `problems` only at the end, and only if the archive still needs them.
     #[serde(skip)]
     missing: BTreeSet<String>,
+    /// Why a restore of the latest state would fail, although the archive may be intact.
+    #[serde(skip)]
+    pub(crate) open_choice: Option<UsageError>,
 }
 
-pub(crate) async fn verify(archive: Archive, identities: Identities) -> Result<Verified> {
+/// Verifies all timelines. With `chosen`, which must be one of them, a rollback is no failure.
+pub(crate) async fn verify(
+    archive: Archive,
+    identities: Identities,
+    chosen: Option<u64>,
+) -> Result<Verified> {
     let catalog = Catalog::read_existing(&archive).await?;
-    for rollback in catalog.rollbacks(&archive) {
-        progress::warn(rollback.to_string());
+    let mut verified = Verified::default();
+    if chosen.is_some() {
+        select(&catalog, chosen, Target::Latest)?;
+    } else {
+        verified.open_choice = catalog.refuse_rollback(&archive).err();
     }
 
-    let mut verified = Verified::default();
     let problems = catalog.problems.iter().map(ToString::to_string);
     verified.problems.extend(problems);
     verified.check_log(&archive, &catalog).await?;

@@ -6,7 +6,7 @@ use super::snapshot::corrupt;
 use crate::client::tenant::explain;
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
-use crate::mvcc::tenant::catalog::STALE_LIST_HEADER;
+use crate::mvcc::tenant::catalog::{Details, Entry, STALE_LIST_HEADER};
 use crate::mvcc::tenant::replace::original_of;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
@@ -43,6 +43,9 @@ pub(crate) struct Manifest {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) tenancy: Option<String>,
     pub(crate) tenants: BTreeMap<String, Recorded>,
+    /// The instances that are not among `tenants`, because they wait for a restore or a migration.
+    #[serde(skip)]
+    pub(crate) reserved: Vec<String>,
 }
 
 /// What a manifest records about one instance. A limit is `None` if each server's flag applies, and
@@ -102,7 +105,77 @@ impl Manifest {
             origin: None,
             tenancy: listed.tenancy.clone(),
             tenants: listed.tenants.iter().map(record).collect(),
+            reserved: Vec::new(),
         }
+    }
+
+    /// Describes the instances in the store of a stopped server, whose own instance is `own`.
+    pub(crate) fn of_stored(instances: Vec<Details>, own: &str) -> Self {
+        let mut manifest = Self::of(&ListTenantsResponse::default());
+        for details in instances {
+            let Entry {
+                name, overrides, ..
+            } = details.entry;
+            if original_of(&name).is_some() {
+                continue;
+            }
+            if details.version.is_empty() {
+                manifest.reserved.push(name);
+                continue;
+            }
+
+            let recorded = Recorded {
+                size_bytes: overrides.size_bytes,
+                requests_per_second: overrides.requests_per_second,
+                write_bytes_per_second: overrides.write_bytes_per_second,
+                is_suspended: details.suspension.is_some(),
+                is_own: name == own,
+                ..Recorded::default()
+            };
+            manifest.tenants.insert(name, recorded);
+        }
+        manifest
+    }
+
+    /// Fails if a command for all tenants has had to leave some out.
+    pub(crate) fn check_complete(&self) -> Result<()> {
+        refuse_reserved(&self.reserved)
+    }
+
+    /// Keeps the instances that existed at `time_ms`, and names the others. Fails if no tenant is
+    /// left, as after a backup of a cluster that has lost its data.
+    pub(crate) fn at(mut self, time_ms: i64) -> Result<Self> {
+        let mut later = Vec::new();
+        let mut deleted = Vec::new();
+        self.tenants.retain(|name, recorded| {
+            if recorded.is_later_than(time_ms) {
+                later.push(name.clone());
+                return false;
+            }
+            if recorded.deleted_ms.take().is_some_and(|at| at <= time_ms) {
+                deleted.push(name.clone());
+                return false;
+            }
+            true
+        });
+
+        if !later.is_empty() {
+            progress::warn(format_args!(
+                "the instances {} are left out, because they were created later",
+                some_of(&later)
+            ));
+        }
+        if !deleted.is_empty() {
+            progress::warn(format_args!(
+                "the deleted instances {} are left out: an earlier time has them",
+                some_of(&deleted)
+            ));
+        }
+        ensure!(
+            self.tenants.values().any(|recorded| !recorded.is_own),
+            UsageError::new("the source has no tenant to restore")
+        );
+        Ok(self)
     }
 
     /// Adds the creation and deletion times that follow from a comparison with the `old` manifest,
@@ -202,8 +275,9 @@ pub(crate) async fn list_with_reserved(
     without_reserved(client.tenants(false).await)
 }
 
-/// Like [`list`], but falls back to the copy of a member that has no quorum, with a warning.
-pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsResponse> {
+/// Returns the manifest of a source. A member without a quorum gives its own copy, which may lack
+/// new instances, but then its snapshots count as outdated too.
+pub(crate) async fn list_available(client: &Client) -> Result<Manifest> {
     let mut listed = client.tenants(false).await;
     if listed
         .as_ref()
@@ -214,25 +288,24 @@ pub(crate) async fn list_available(client: &Client) -> Result<ListTenantsRespons
             .metadata_mut()
             .insert(STALE_LIST_HEADER, 1_u32.into());
         listed = client.list_tenants(request).await;
-        if listed.is_ok() {
-            progress::warn(
-                "no quorum has confirmed the list of instances, so it may lack new ones",
-            );
-        }
     }
+
     let (listed, reserved) = without_reserved(listed)?;
-    warn_of_reserved(&reserved);
-    Ok(listed)
+    Ok(Manifest {
+        reserved,
+        ..Manifest::of(&listed)
+    })
 }
 
-/// Names the instances that a command for all tenants leaves out.
-pub(crate) fn warn_of_reserved(reserved: &[String]) {
-    if !reserved.is_empty() {
-        progress::warn(format_args!(
-            "this leaves out the instances that wait for a restore or a migration: {}",
-            some_of(reserved)
-        ));
-    }
+/// Fails if there are `reserved` instances, which no command for all tenants can cover.
+pub(crate) fn refuse_reserved(reserved: &[String]) -> Result<()> {
+    ensure!(
+        reserved.is_empty(),
+        "the instances {} are left out, because they wait for a restore or a migration: finish \
+         that, or use `kvtool instance resume` or `kvtool instance delete`",
+        some_of(reserved)
+    );
+    Ok(())
 }
 
 /// Splits off the names of the instances that wait for a restore, and omits those that a restore

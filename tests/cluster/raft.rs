@@ -208,7 +208,7 @@ async fn members_wait_for_a_quorum_and_serve_with_one() {
         command.args(arguments).args(["--endpoints", &endpoint]);
         command
     };
-    let mut save = kvtool(&["snapshot", "save"]);
+    let mut save = kvtool(&["snapshot", "save", "--as-is"]);
     save.arg(directory.path().join("saved.db"));
     let saving = save.stdout(Stdio::null()).spawn();
     let mut range = RangeRequest {

@@ -80,7 +80,7 @@ async fn login_gives_status_and_snapshot_and_the_rest_once_a_quorum_confirms_it(
     for command in [
         &["status"][..],
         &["member", "list"],
-        &["snapshot", "save", "saved.db"],
+        &["snapshot", "save", "saved.db", "--as-is"],
     ] {
         let output = kvtool()
             .args(command)

@@ -4,11 +4,14 @@ use super::Plane;
 use super::toolkit::{Service, assert_fails, fruit, kvtool, path_in, report, stderr};
 use crate::recovery::backup::{PUBLIC_KEY, SECRET_KEY};
 use crate::support;
-use crate::support::server::{Server, free_port};
+use crate::support::client::Client;
+use crate::support::keyspace::put_request;
+use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::{eventually, until_some};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use futures_util::future::join_all;
+use kvtool::pb::etcdserverpb::SnapshotRequest;
 use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashSet};
@@ -303,8 +306,21 @@ async fn emptied_group_replaces_its_archive_only_when_it_has_joined() {
 
     let directory = path_in(&backup.files, "latest");
     let restore = ["backup", "restore", &backup.archive, &directory];
-    let output = kvtool(&[&restore[..], &["--all-groups"]].concat());
-    assert!(stderr(&output).contains("b: warning: the source's revision went back"));
+    let refused = kvtool(&restore);
+    assert_fails(&refused, 2, "the group b: the source's revision went back");
+    assert_fails(
+        &kvtool(&["backup", "verify", &backup.archive]),
+        2,
+        "went back",
+    );
+
+    // The error names a time before the loss, and one for the newest data.
+    let advice = stderr(&refused);
+    let times = Vec::from_iter(advice.split("--to-time '").skip(1));
+    assert_eq!(times.len(), 2, "{advice}");
+    for text in times {
+        backup.restore(&["--to-time", text.split('\'').next().unwrap()]);
+    }
 }
 
 #[tokio::test]
@@ -321,14 +337,8 @@ async fn stopped_backup_has_the_last_write_and_verify_finds_what_it_loses() {
     assert_eq!(backup.restore(&[])["keys"], 4);
 
     let archive = &backup.archive;
-    let file = path_in(&backup.files, "one.db");
-    let without_flag = [
-        kvtool(&["backup", "restore", archive, &file]),
-        service.run(&["backup", "run", archive]),
-    ];
-    for output in &without_flag {
-        assert_fails(output, 2, "add --all-groups");
-    }
+    let only_master = service.run(&["backup", "run", archive, "--own-keyspace"]);
+    assert_fails(&only_master, 2, "holds the archives of a sharded service");
 
     // The archive of a group looks intact if its last segments are lost, but the point shows it.
     let log = Path::new(archive).join("groups/b/log");
@@ -441,15 +451,88 @@ async fn samples_of_format_1_are_restored() {
 }
 
 #[tokio::test]
-async fn backup_of_the_master_alone_says_that_it_lacks_the_groups() {
+async fn backup_of_a_master_takes_in_its_first_group_and_keeps_its_own_keys() {
+    let mut service = Service::start(&[]).await;
+    let files = tempfile::tempdir().unwrap();
+    let [archive, restored, own] = ["archive", "restored", "own"].map(|name| path_in(&files, name));
+    let mut process = spawn(&service, &[&archive]);
+    assert!(process.wait_for_log("backing up"), "{}", process.log());
+
+    service.add_group("a").await;
+    assert!(process.wait_for_log("can be restored"), "{}", process.log());
+    service.plane.done(&["put", "k", "v"]);
+    let mut master = Client::connect(&service.plane.0).await.unwrap();
+    master.kv.put(put_request("own-key", "1")).await.unwrap();
+    assert!(process.terminate().success(), "{}", process.log());
+
+    for command in [&["list"][..], &["verify"], &["prune", "--keep=1d"]] {
+        let parts = report(&kvtool(
+            &[&["backup"], command, &[&archive, "-ojson"]].concat(),
+        ));
+        assert_eq!(parts["groups"][0]["name"], "a");
+        assert!(parts["master"].is_object());
+    }
+    let restore = ["backup", "restore", &archive, "-ojson"];
+    assert_eq!(
+        report(&kvtool(&[&restore[..], &[&restored]].concat()))["keys"],
+        1
+    );
+    report(&kvtool(&[&restore[..], &[&own, "--own-keyspace"]].concat()));
+    let keys = kvtool(&["dump", "--snapshot", &own, "--prefix=own-key"]);
+    assert!(!keys.stdout.is_empty());
+}
+
+#[tokio::test]
+async fn service_does_not_take_the_archive_of_another_cluster() {
     let service = Service::start(&["a"]).await;
     let files = tempfile::tempdir().unwrap();
     let archive = path_in(&files, "archive");
-    let mut process = spawn(&service, &[&archive]);
-    assert!(process.wait_for_log("backing up"), "{}", process.log());
-    assert_eq!(process.logged("leaves out its groups"), 1);
-    process.terminate();
+    let flags = ["--initial-cluster-token=other"];
+    let other = Server::start(&Program::Kvtool, &files.path().join("other"), &flags);
+    let mut command = support::kvtool();
+    command.args(["backup", "run", &archive, "--endpoints", &other.endpoint()]);
+    let mut process = Server::run(command, ([127, 0, 0, 1], 0).into());
+    assert!(process.wait_for_log("backing up") && process.terminate().success());
 
-    let output = service.run(&["backup", "run", &archive, "--all-groups"]);
-    assert_fails(&output, 2, "holds the backup of a single cluster");
+    let output = service.run(&["backup", "run", &archive]);
+    assert_fails(&output, 2, "holds the backup of another cluster");
+}
+
+#[tokio::test]
+async fn snapshot_has_the_whole_service_unless_a_part_is_asked_for() {
+    let service = Service::with_fruit().await;
+    let files = tempfile::tempdir().unwrap();
+    let [all, part] = ["all", "part.db"].map(|name| path_in(&files, name));
+    let saved = report(&service.run(&["snapshot", "save", &all, "-ojson"]));
+    assert_eq!(saved["keys"], 3);
+
+    // etcd's clients cannot ask for a part.
+    let mut master = Client::connect(&service.plane.0).await.unwrap();
+    let refusal = master.maintenance.snapshot(SnapshotRequest {}).await;
+    assert!(refusal.unwrap_err().message().contains("sharded service"));
+
+    let save_part = |source: &str, flags: &[&str]| {
+        kvtool(&[&["snapshot", "save", &part, source, "-ojson"], flags].concat())
+    };
+    let [master, group] = [&service.master, &service.nodes["a"]]
+        .map(|server| format!("--endpoints={}", server.endpoint()));
+    assert_fails(&save_part(&group, &[]), 2, "only the group a");
+    assert_fails(
+        &kvtool(&["backup", "run", &all, &group]),
+        2,
+        "only the group a",
+    );
+    for flag in ["--own-keyspace", "--as-is"] {
+        for source in [&master, &group] {
+            assert_eq!(report(&save_part(source, &[flag]))["file"], part);
+        }
+    }
+
+    // The directory of a stopped master has none of the service's keys either.
+    let directory = tempfile::tempdir().unwrap();
+    let stopped = format!("--data-dir={}", directory.path().display());
+    report(&save_part(&master, &["--own-keyspace"]));
+    report(&kvtool(&["snapshot", "restore", &part, &stopped, "-ojson"]));
+    assert_fails(&save_part(&stopped, &[]), 2, "--own-keyspace");
+    report(&save_part(&stopped, &["--own-keyspace"]));
 }

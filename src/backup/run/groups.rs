@@ -15,6 +15,7 @@ use crate::backup::Time;
 use crate::backup::epoch::{Epoch, Position, Tenures, advance, complete_to, is_ahead};
 use crate::backup::error::Result;
 use crate::client::Dialer;
+use crate::client::survey::Reached;
 use crate::error::Error;
 use crate::output::progress;
 use crate::shard::Configuration;
@@ -62,6 +63,8 @@ struct Observation {
 struct Recorder<'a> {
     backup: &'a Backup,
     service: &'a Service,
+    /// The status of the backup of the master's own keyspace, if that runs too.
+    master: Option<&'a Status>,
     parts: BTreeMap<String, Part>,
     /// Passes new parts to the loop that polls them. That loop takes each at once.
     starts: mpsc::UnboundedSender<LocalBoxFuture<'a, Result<()>>>,
@@ -76,16 +79,48 @@ struct Recorder<'a> {
 
 impl Backup {
     /// Like [`run`](Self::run), for all groups. Returns the time of the last complete point.
-    pub(crate) async fn run_groups(&self, service: &Service) -> Result<Time> {
+    ///
+    /// If the archive has the master's own keyspace, as it does from before the first group, that
+    /// backup goes on too. The master may have other keys, and may be restored from it.
+    pub(super) async fn run_service(&self, service: &Service) -> Result<Time> {
         self.archive.check_writable().await?;
+        let client = service.master.client().await?;
+        let master = Reached::over(client).await.map_err(SourceError::from)?;
         let id = &service.configuration.plane;
-        self.archive.reserve_for_service(id).await?;
+        let reserved = self.archive.reserve_for_service(id, master.id.cluster);
+        reserved.await?;
+        if !self.archive.has_log().await? {
+            return self.run_groups(service, None).await;
+        }
 
+        let own = Self {
+            archive: self.archive.clone(),
+            dialer: self.dialer.for_tenant(self.dialer.tenant.as_deref()),
+            recipients: self.recipients.clone(),
+            status: Arc::default(),
+            group: None,
+            stop: SetOnce::new(),
+            ..*self
+        };
+        // A master that fails during the stop must not keep the groups from storing their changes.
+        let run_own = async {
+            match own.run_until(&self.stop).await {
+                Err(error) if !self.stop.initialized() => Err(error),
+                outcome => Ok(outcome),
+            }
+        };
+        let run_groups = Box::pin(self.run_groups(service, Some(&own.status)));
+        let (time, own_outcome) = tokio::try_join!(run_groups, run_own)?;
+        own_outcome.map(|()| time)
+    }
+
+    async fn run_groups(&self, service: &Service, master: Option<&Status>) -> Result<Time> {
         let stop_parts = SetOnce::new();
         let (starts, started) = mpsc::unbounded_channel();
         let recorder = Recorder {
             backup: self,
             service,
+            master,
             parts: BTreeMap::new(),
             starts,
             stop_parts: &stop_parts,
@@ -298,7 +333,7 @@ impl<'a> Recorder<'a> {
 
         let owners = self.tenures.keys().filter_map(|name| self.parts.get(name));
         let statuses = owners.map(|part| &*part.status).chain([&point]);
-        self.backup.status.summarize(statuses);
+        self.backup.status.summarize(statuses.chain(self.master));
     }
 
     /// Makes each group of `configuration` have a part that reads from its present URLs.
@@ -413,14 +448,6 @@ impl PartTask<'_> {
             stop: SetOnce::new(),
             ..*self.whole
         };
-        let pass_on_stop = async {
-            self.stop.wait().await;
-            let _ = backup.stop.set(());
-            std::future::pending::<!>().await
-        };
-        tokio::select! {
-            result = Box::pin(backup.run()) => result,
-            never = pass_on_stop => never,
-        }
+        backup.run_until(self.stop).await
     }
 }

@@ -17,6 +17,7 @@
 //! - `snapshots`: stores bases.
 //! - `other`: waits for another backup of the same archive.
 //! - `pending`: what waits for the next segment.
+//! - `scope`: chooses between one keyspace, all tenants and a sharded service.
 //! - `tenants`: runs a backup for each instance of the source.
 //! - `groups`: runs a backup for each group of a sharded service.
 //! - `status`: the metrics and the reports of errors.
@@ -29,6 +30,7 @@ mod ownership;
 mod pending;
 mod reader;
 mod recorder;
+mod scope;
 mod snapshots;
 mod status;
 mod tenants;
@@ -38,6 +40,7 @@ mod unversioned;
 mod upkeep;
 mod writer;
 
+pub(crate) use scope::Stored;
 pub(crate) use status::Status;
 
 use super::archive::BASES;
@@ -53,8 +56,8 @@ use crate::error::retry::Backoff;
 use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthUserListRequest;
-use crate::upstream::shards::{ShardGroup, warn_of_groups};
-use crate::upstream::tenants::{list, warn_of_others};
+use crate::upstream::shards::ShardGroup;
+use crate::upstream::tenants::list;
 use crate::upstream::{SourceError, Upstream, is_unsupported, logged_in};
 use anyhow::{Context, anyhow};
 use bytes::Bytes;
@@ -85,7 +88,7 @@ pub(crate) struct Backup {
     pub(crate) new_cluster: Option<u64>,
     /// The ID of a generation that may take over the archive of another one.
     pub(crate) take_over: Option<u64>,
-    /// The group that the source must be, if this is a part of `--all-groups`.
+    /// The group that the source must be, if this is a part of a service's backup.
     pub(crate) group: Option<ShardGroup>,
     pub(crate) status: Arc<Status>,
     /// Asks the backup to store the source's current revision and to return.
@@ -129,7 +132,7 @@ pub(crate) async fn check_creation(url: &str, dialer: &Dialer, is_all_tenants: b
 
 impl Backup {
     /// Runs until it is stopped, or until an error [is fatal](decisions::is_fatal).
-    pub(crate) async fn run(&self) -> Result<()> {
+    async fn run(&self) -> Result<()> {
         let mut backoff = Backoff::endless();
         let mut is_overtaken = false;
         loop {
@@ -154,6 +157,19 @@ impl Backup {
         }
     }
 
+    /// Like [`run`](Self::run), for a backup that stops with the larger one that it is a part of.
+    async fn run_until(&self, stop: &SetOnce<()>) -> Result<()> {
+        let pass_on_stop = async {
+            stop.wait().await;
+            let _ = self.stop.set(());
+            std::future::pending::<!>().await
+        };
+        tokio::select! {
+            result = Box::pin(self.run()) => result,
+            never = pass_on_stop => never,
+        }
+    }
+
     fn candidate<'a>(&'a self, source: &'a Source) -> Candidate<'a> {
         Candidate {
             source,
@@ -173,13 +189,6 @@ impl Backup {
 
         let mut source = Upstream::connect(&self.dialer).await?;
         check_root_role(&mut source).await?;
-        if !self.status.has_started() {
-            warn_of_others(&self.dialer, &source.client, true).await?;
-        }
-        if !self.status.has_started() && !self.status.is_part() {
-            self.refuse_archive_of_service().await?;
-            warn_of_groups(&source.client).await;
-        }
 
         if let Some(name) = self.instance_name(&source.client).await {
             self.archive.reserve_for(&name).await?;
@@ -222,13 +231,13 @@ impl Backup {
         }
     }
 
-    /// Fails if `--all-groups` has made the archive. Its complete points would cease to advance.
+    /// Fails if this is the archive of a sharded service. Its complete points would cease to advance.
     async fn refuse_archive_of_service(&self) -> Result<()> {
         if !self.archive.has_service().await? {
             return Ok(());
         }
         let url = &self.archive.url;
-        let fix = "add --all-groups, or use another URL";
+        let fix = "back up all of that service, or use another URL";
         Err(UsageError::new(format!(
             "{url} holds the archives of a sharded service: {fix}"
         ))

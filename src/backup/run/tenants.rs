@@ -51,6 +51,8 @@ const SCHEDULE_INTERVAL: Duration = Duration::from_millis(100);
 /// The instances of the source at one time.
 struct Listing {
     listed: ListTenantsResponse,
+    /// The instances that wait for a restore, and so have no backup.
+    reserved: Vec<String>,
     generation: Option<u64>,
     time: Time,
     /// Whether this is the final listing, made after the request to stop. The backup ends once it
@@ -132,7 +134,7 @@ impl Part {
 
 impl Backup {
     /// Like [`run`](Self::run), for all instances. Returns their number at the end.
-    pub(crate) async fn run_all(&self) -> Result<usize> {
+    pub(super) async fn run_all(&self) -> Result<usize> {
         self.archive.check_writable().await?;
         self.refuse_archive_of_service().await?;
         let mut manifest = self.archive.manifest().await?;
@@ -269,6 +271,8 @@ impl Backup {
                 new.origin = new.origin.or(old.origin.clone());
             }
             new.continue_from(old, &reserved, listed_at.millis(), time.millis());
+        } else {
+            self.check_own_archive(&source, &new).await?;
         }
 
         if manifest.as_ref() != Some(&new) {
@@ -279,10 +283,30 @@ impl Backup {
         self.status.set_active(true);
         Ok(Listing {
             listed,
+            reserved,
             generation: source.summary.map(|summary| summary.generation.id),
             time,
             is_last,
         })
+    }
+
+    /// Fails if the archive, which has no manifest yet, holds the backup of another keyspace than
+    /// the source's own instance, or is encrypted although this backup is not.
+    async fn check_own_archive(&self, source: &Source, manifest: &Manifest) -> Result<()> {
+        let Some(period) = Catalog::read(&self.archive).await?.periods.pop() else {
+            return Ok(());
+        };
+        let end = period.end;
+        let candidate = self.candidate(source);
+        candidate.check_keys(end.timeline.recipients.is_some())?;
+        candidate.check_cluster(end.timeline.cluster)?;
+        candidate.check_generation(end.timeline.cluster, end.origin.as_ref(), end.time)?;
+
+        let mut instances = manifest.tenants.iter();
+        if let Some((own, _)) = instances.find(|(_, recorded)| recorded.is_own) {
+            self.archive.reserve_for(own).await?;
+        }
+        Ok(())
     }
 
     /// Fails unless `source` may replace the manifest `old`.
@@ -365,6 +389,9 @@ impl Backup {
                 self.apply_listing(&mut parts, &listing);
                 is_last = listing.is_last;
                 listed_at = listing.time;
+                if !is_last && let Err(error) = tenants::refuse_reserved(&listing.reserved) {
+                    self.status.report(error);
+                }
                 report_idle(&parts, listed_at);
             }
 
@@ -384,6 +411,7 @@ impl Backup {
                 if !failed.is_empty() {
                     bail!("the last changes of {} were not stored", some_of(&failed));
                 }
+                tenants::refuse_reserved(&listings.borrow().reserved)?;
                 return Ok(parts.len());
             }
 

@@ -1,4 +1,4 @@
-//! `--all-groups`: repeats a command for the master and each group of a sharded service.
+//! Repeats a command for the master and each group of a sharded service.
 
 use super::each::{Named, Repetition, Reported};
 use crate::client::endpoint::ClientArgs;

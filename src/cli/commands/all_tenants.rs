@@ -1,4 +1,4 @@
-//! `--all-tenants`: repeats a command for each instance of a server.
+//! Repeats a command for each instance of a server.
 
 pub(super) use super::each::Reported;
 
@@ -41,12 +41,14 @@ struct Reports<R> {
 pub(super) async fn list(client: &ClientArgs) -> Result<Manifest> {
     let client = Client::connect(client).await?;
     let (listed, reserved) = tenants::list_with_reserved(&client).await?;
-    tenants::warn_of_reserved(&reserved);
-    Ok(Manifest::of(&listed))
+    let mut manifest = Manifest::of(&listed);
+    manifest.reserved = reserved;
+    Ok(manifest)
 }
 
 /// Selects each instance in turn, calls `run`, and prints all reports at the end. A failure does
 /// not stop the loop unless the user has interrupted the command. The first error is returned.
+/// Instances that wait for a restore are an error too.
 pub(super) async fn each<R: Serialize>(
     manifest: &Manifest,
     output: &OutputArgs,
@@ -63,5 +65,6 @@ pub(super) async fn each<R: Serialize>(
     output.print(&Reports { tenants }, |Reports { tenants }| {
         tenants.iter().map(|tenant| tenant.draw(&draw)).collect()
     })?;
-    repetition.finish()
+    repetition.finish()?;
+    manifest.check_complete()
 }

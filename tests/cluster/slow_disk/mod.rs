@@ -625,7 +625,7 @@ async fn lagging_survivor_gives_its_status_and_a_snapshot_that_says_so() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("saved.db").display().to_string();
     let endpoint = cluster.endpoint(survivor);
-    let said = kvtool(&endpoint, &["snapshot", "save", &file, "-ojson"], 0);
+    let said = kvtool(&endpoint, &["snapshot", "save", &file, "-ojson"], 4);
     assert_eq!(said.matches("the snapshot is behind").count(), 2, "{said}");
     assert!(kvtool("", &["dump", "--snapshot", &file], 0).contains("precious"));
 }

@@ -51,7 +51,7 @@ async fn replaced_source_starts_a_timeline() {
     let backup = archive.run(&source.server, &[]);
     source.put("a", "old").await;
     source.put("b", "old").await;
-    let latest = || archive.kvtool(&["dump", "--backup", &archive.url]);
+    let latest = || archive.kvtool(&["dump", "--backup", &archive.url, "--at=latest"]);
     // The source is at the same revision, then at a lower one, and then is empty and has another ID.
     for (timeline, puts, flags, cause) in [
         (2, 2, &[][..], "another history"),
@@ -82,7 +82,9 @@ async fn replaced_source_starts_a_timeline() {
         }
         assert!(backup.wait_for_log(&format!("of timeline {timeline}")));
         let warning = "went back from 3 to 2 after timeline 2";
-        assert_eq!(latest().2.contains(warning), timeline >= 3);
+        let (code, _, errors) = archive.kvtool(&["dump", "--backup", &archive.url]);
+        let expected = if timeline >= 3 { (2, true) } else { (0, false) };
+        assert_eq!((code, errors.contains(warning)), expected, "{errors}");
         assert_eq!(
             backup.logged(&format!("{timeline}, because the source has {cause}")),
             1
@@ -97,7 +99,15 @@ async fn replaced_source_starts_a_timeline() {
                 .contains(value)
         );
     }
-    archive.json("verify", &[]);
+
+    // Neither command chooses between the data before and after the lower revision.
+    let choice = "--timeline 2 for the earlier data, or --timeline 4 for the newest";
+    archive.refuses(&[], 2, choice);
+    archive.refuses(&["--dry-run"], 2, choice);
+    let (code, _, errors) = archive.kvtool(&["backup", "verify", &archive.url]);
+    assert!(code == 2 && errors.contains(choice), "{errors}");
+    archive.json("verify", &["--timeline=2"]);
+    assert_eq!(archive.restore(&["--timeline=4"]).1["revision"], 2);
 
     // The timeline before the lower revision expires only after a choice.
     let oldest_after = |flags: &[&str]| {
@@ -117,6 +127,7 @@ async fn replaced_source_starts_a_timeline() {
         &endpoint,
     ]);
     assert!(backup.wait_for_log("of timeline 5"));
+    assert_eq!(archive.restore(&[]).1["timeline"], 5);
     assert_eq!(oldest_after(&[]), 5);
 }
 

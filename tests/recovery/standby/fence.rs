@@ -257,15 +257,21 @@ async fn quorum_of_each_single_member_can_be_ended_after_the_switch() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn snapshots_of_a_fenced_source_and_of_its_other_standby_have_a_warning() {
+async fn snapshots_of_a_fenced_source_and_of_its_other_standby_are_written_but_fail() {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("last.db");
     let warning = |node: &Node| {
         let mut save = std::process::Command::new(crate::support::KVTOOL);
         save.args(["snapshot", "save", "--endpoints", &node.url()]);
         let output = save.arg(&file).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stderr).unwrap()
+        let warning = String::from_utf8(output.stderr).unwrap();
+        let code = if warning.is_empty() { 0 } else { 4 };
+        assert_eq!(output.status.code(), Some(code), "{warning}");
+        std::fs::remove_file(&file).expect("it is written");
+
+        assert!(save.arg("--as-is").output().unwrap().status.success());
+        std::fs::remove_file(&file).expect("it is written");
+        warning
     };
     for (_, program) in versions().into_iter().chain([("kvtool", Program::Kvtool)]) {
         let source = Node::start(program, &[]).await;

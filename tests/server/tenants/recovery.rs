@@ -1,5 +1,7 @@
 //! Backs up tenants, and restores one of them or all.
 
+mod whole;
+
 use super::*;
 use crate::support;
 use crate::support::keyspace::put_request;
@@ -223,12 +225,30 @@ async fn snapshot_moves_in_with_its_revisions_and_manifest_format_1_is_read() {
     site.operate(&["snapshot", "save", file, "--tenant", &name], 0);
 
     site.operate(
-        &["instance", "restore", &site.name("two"), "--snapshot", file],
+        &[
+            "instance",
+            "restore",
+            &site.name("two"),
+            "--snapshot",
+            file,
+            "--bump-revision=0",
+        ],
         0,
     );
     let history = |name: &str| site.operate(&["dump", "--history", "--tenant", name], 0).0;
     assert_eq!(history(&site.name("two")), history(&name));
     assert_eq!(site.listed("two")["revision"], 2);
+    site.operate(
+        &[
+            "instance",
+            "restore",
+            &site.name("three"),
+            "--snapshot",
+            file,
+        ],
+        0,
+    );
+    assert!(site.listed("three")["revision"].as_i64() > Some(1_000_000_000));
 
     let (_, errors) = site.operate(
         &[

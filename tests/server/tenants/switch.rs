@@ -90,15 +90,10 @@ async fn snapshot_and_standby_do_not_leave_the_tenants_out() {
     let mut tenant = site.client("one").await;
     tenant.kv.put(put_request("a", value())).await.unwrap();
     let mut operator = connect(&site.authority, site.port, "operator");
+    operator.kv.put(put_request("own", value())).await.unwrap();
     let refusal = operator.maintenance.snapshot(SnapshotRequest {}).await;
     let refusal = refusal.unwrap_err();
-    assert!(refusal.message().contains("--all-tenants"), "{refusal}");
-
-    operator.kv.put(put_request("own", value())).await.unwrap();
-    let snapshot = operator.maintenance.snapshot(SnapshotRequest {}).await;
-    drop(snapshot.unwrap());
-    let server = site.server.as_ref().unwrap();
-    assert!(server.wait_for_log("the snapshot leaves out the tenants"));
+    assert!(refusal.message().contains("the tenants"), "{refusal}");
 
     let address = std::net::SocketAddr::from(([127, 0, 0, 1], free_port()));
     let mut command = site.operator(&["serve", "--store=memory"]);
@@ -184,7 +179,7 @@ async fn member_without_a_quorum_saves_all_tenants() {
         String::from_utf8(output.stdout).unwrap()
     };
     let save = |name: &str| {
-        run(&format!("snapshot save {name} --all-tenants"));
+        run(&format!("snapshot save {name} --as-is"));
         assert!(run(&format!("snapshot status {name}/tenants/one.db")).contains(" 1 keys"));
     };
     let mut members = [0, 1].map(start);

@@ -1,4 +1,4 @@
-//! `--all-groups` of the commands that read the archive of a sharded service.
+//! The parts of the commands that read the archive of a sharded service.
 
 use crate::backup::service::{Overview, restore_service};
 use crate::backup::{Archive, IdentityArgs, Time};
@@ -16,30 +16,44 @@ use std::path::Path;
 struct Reports<'a, R> {
     complete_to: Time,
     problems: &'a BTreeSet<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    master: Option<Named<R>>,
     groups: Vec<Named<R>>,
 }
 
-/// Calls `run` with the name of each group, and prints all reports at the end. A failure does not
-/// keep the command from the other groups.
+/// Calls `run` with the name and the archive of each group, and prints all reports at the end. The
+/// master's own keyspace comes first, if `root` has it. A failure does not keep the command from the
+/// other groups.
 pub(super) async fn each<R: Serialize>(
+    root: &Archive,
     overview: &Overview,
     output: &OutputArgs,
     draw: impl Fn(&R) -> String,
-    mut run: impl AsyncFnMut(&str) -> Result<Reported<R>>,
+    mut run: impl AsyncFnMut(Option<&str>, Archive) -> Result<Reported<R>>,
 ) -> Result<()> {
-    let mut repetition = Repetition::new(overview.groups.len());
+    let has_master = root.has_log().await?;
+    let mut repetition = Repetition::new(usize::from(has_master) + overview.groups.len());
+    let mut master = None;
+    if has_master {
+        let command = Box::pin(run(None, root.clone()));
+        master = Some(repetition.run("the master", command).await?);
+    }
+
     let mut groups = Vec::new();
     for name in &overview.groups {
-        groups.push(repetition.run(name, Box::pin(run(name))).await?);
+        let command = Box::pin(run(Some(name), root.of_group(name)));
+        groups.push(repetition.run(name, command).await?);
     }
 
     let reports = Reports {
         complete_to: overview.complete_to(),
         problems: &overview.problems,
+        master,
         groups,
     };
     let printed = output.print(&reports, |reports| {
-        let mut text = String::from_iter(reports.groups.iter().map(|group| group.draw(&draw)));
+        let clusters = reports.master.iter().chain(&reports.groups);
+        let mut text = String::from_iter(clusters.map(|cluster| cluster.draw(&draw)));
         for problem in reports.problems {
             text += &format!("problem: {problem}\n");
         }

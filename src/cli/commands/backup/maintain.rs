@@ -1,18 +1,19 @@
 //! `kvtool backup list`, `verify` and `prune`.
 
-use super::{ArchiveArgs, groups};
+use super::{ArchiveArgs, groups, manifest_of, refuse_timeline};
 use crate::backup::catalog::{Catalog, Period};
 use crate::backup::prune::Pruned;
 use crate::backup::service::Overview;
 use crate::backup::verify::Verified;
 use crate::backup::{self, Archive, IdentityArgs, Time};
 use crate::cli::commands::all_tenants;
-use crate::client::tenant;
-use crate::error::UsageError;
+use crate::cli::commands::each::Reported;
+use crate::cli::commands::scope::ScopeArgs;
 use crate::output::{OutputArgs, bytes, progress, table};
 use crate::units::duration;
+use crate::upstream::scope::Scope;
 use crate::upstream::snapshot::corrupt;
-use crate::upstream::tenants::MANIFEST;
+use crate::upstream::tenants::Manifest;
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -33,13 +34,13 @@ The exit code is 5 if an object is missing or corrupt.
 JSON and YAML fields:
   periods (timeline, from, to, first_revision, last_revision, bases, encrypted, cluster_id),
   gaps (from, to, reason), bytes, problems, warnings
-  With --all-groups: complete_to, problems, groups (each with name, error and the fields above)")]
+  For all tenants: tenants (each with name, error and the fields above)
+  For a sharded service: complete_to, problems, groups (each with name, error and those fields)")]
 pub(super) struct ListArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
-    /// List each group of a sharded service, and the last complete point
-    #[arg(long)]
-    all_groups: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -47,33 +48,30 @@ pub(super) struct ListArgs {
 /// Read a whole archive and verify it
 ///
 /// Follows the chain of hashes, and rebuilds each base from the one before it. Without --identity,
-/// only the hashes of an encrypted archive are verified.
+/// only the hashes of an encrypted archive are verified. Deleted tenants are left out.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool backup verify /mnt/backup
   kvtool backup verify s3://backups/prod --identity backup.key -o json
-  kvtool backup verify /mnt/fleet --all-tenants
+  kvtool backup verify /mnt/fleet --tenant team-a
 
-The exit code is 5 if an object is missing or corrupt.
+The exit code is 5 if an object is missing or corrupt, and 2 if a restore would need --timeline.
 
 JSON and YAML fields:
   segments, bases, rebuilt_bases, problems (up to 1000), not_verified
-  With --all-tenants: tenants (each with name, error and those fields)
-  With --all-groups: complete_to, problems, groups (each with name, error and those fields)")]
+  For all tenants: tenants (each with name, error and those fields)
+  For a sharded service: complete_to, problems, groups (each with name, error and those fields)")]
 pub(super) struct VerifyArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
     #[command(flatten)]
     identities: IdentityArgs,
-    /// Verify the archive of each instance that `backup run --all-tenants` has recorded
-    ///
-    /// Deleted tenants are left out. A failure does not keep the command from the other instances.
-    #[arg(long)]
-    all_tenants: bool,
-    /// Verify each group of a sharded service, and that it has the last complete point
-    #[arg(long, conflicts_with = "all_tenants")]
-    all_groups: bool,
+    /// Accept that the source's revision went back, because this timeline has the right data
+    #[arg(long, value_name = "NUMBER")]
+    timeline: Option<u64>,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -92,7 +90,8 @@ Examples:
 JSON and YAML fields:
   objects, bytes (both deleted), thinned_bases, merged_segments, first_revision, first_time (the
   earliest remaining state)
-  With --all-groups: complete_to, problems, groups (each with name, error and the fields above)")]
+  For all tenants: tenants (each with name, error and the fields above)
+  For a sharded service: complete_to, problems, groups (each with name, error and those fields)")]
 pub(super) struct PruneArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -109,9 +108,8 @@ pub(super) struct PruneArgs {
     /// Show what would be deleted and merged
     #[arg(long)]
     dry_run: bool,
-    /// Prune each group of a sharded service
-    #[arg(long, conflicts_with = "expire_timeline")]
-    all_groups: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
@@ -153,19 +151,40 @@ struct Gap {
 }
 
 pub(super) async fn list(args: ListArgs) -> Result<()> {
-    let archive = args.archive.open()?;
-    if args.all_groups {
-        let overview = Overview::read(&archive).await?;
-        let list_one = async |name: &str| {
-            let listing = read_listing(&archive.of_group(name)).await?;
-            let outcome = fail_on(&listing.problems, Ok(()));
-            Ok((listing, outcome))
-        };
-        return groups::each(&overview, &args.output, draw, list_one).await;
-    }
+    let list_one = async |archive: Archive| -> Result<Reported<Listing>> {
+        let listing = read_listing(&archive).await?;
+        let outcome = fail_on(&listing.problems);
+        Ok((listing, outcome))
+    };
 
-    let listing = read_listing(&archive).await?;
-    fail_on(&listing.problems, args.output.print(&listing, draw))
+    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    match scope {
+        Scope::Service => {
+            let overview = Overview::read(&root).await?;
+            let list_group = async |_: Option<&str>, archive| list_one(archive).await;
+            groups::each(&root, &overview, &args.output, draw, list_group).await
+        }
+        Scope::Tenants => {
+            let manifest = archived_tenants(&root).await?;
+            let list_tenant = async |name: &str| list_one(root.of_tenant(Some(name))).await;
+            all_tenants::each(&manifest, &args.output, draw, list_tenant).await
+        }
+        Scope::Keyspace | Scope::Group(_) => {
+            let (listing, outcome) = list_one(root).await?;
+            outcome.and(args.output.print(&listing, draw))
+        }
+    }
+}
+
+/// Returns the instances of an archive, without the deleted ones that never had a backup.
+async fn archived_tenants(root: &Archive) -> Result<Manifest> {
+    let mut manifest = manifest_of(root).await?;
+    for (name, recorded) in manifest.tenants.clone() {
+        if recorded.deleted_ms.is_some() && !root.of_tenant(Some(&name)).has_log().await? {
+            manifest.tenants.remove(&name);
+        }
+    }
+    Ok(manifest)
 }
 
 async fn read_listing(archive: &Archive) -> Result<Listing> {
@@ -225,59 +244,65 @@ fn labelled<'a>(label: &str, lines: impl IntoIterator<Item = &'a String>) -> Str
         .collect()
 }
 
-/// Problems decide the exit code even if the report could not be printed.
-fn fail_on(problems: &BTreeSet<String>, printed: Result<()>) -> Result<()> {
+fn fail_on(problems: &BTreeSet<String>) -> Result<()> {
     ensure!(
         problems.is_empty(),
         corrupt("parts of the archive are missing or corrupt")
     );
-    printed
+    Ok(())
 }
 
 pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
-    let root = args.archive.open()?;
-    if args.all_groups {
-        return verify_groups(&root, &args).await;
+    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    refuse_timeline(&scope, args.timeline)?;
+    match scope {
+        Scope::Service => verify_groups(&root, &args).await,
+        Scope::Tenants => verify_tenants(&root, &args).await,
+        Scope::Keyspace | Scope::Group(_) => {
+            let (verified, outcome) = verify_one(root, &args).await?;
+            outcome.and(args.output.print(&verified, draw_verified))
+        }
     }
-    if !args.all_tenants {
-        let verified = backup::verify::verify(root, args.identities.load()?).await?;
-        let printed = args.output.print(&verified, draw_verified);
-        return fail_on(&verified.problems, printed);
-    }
+}
 
-    let conflict = "--all-tenants conflicts with --tenant";
-    ensure!(tenant::selected().is_none(), UsageError::new(conflict));
-    let missing = format!("the archive has no {MANIFEST}, so it was not made with --all-tenants");
-    let mut manifest = root.manifest().await?.ok_or(UsageError::new(missing))?;
+async fn verify_one(archive: Archive, args: &VerifyArgs) -> Result<Reported<Verified>> {
+    let identities = args.identities.load()?;
+    let mut verified = backup::verify::verify(archive, identities, args.timeline).await?;
+    let is_chosen = verified.open_choice.take().map_or(Ok(()), Err);
+    let outcome = fail_on(&verified.problems).and(is_chosen.map_err(Into::into));
+    Ok((verified, outcome))
+}
+
+async fn verify_tenants(root: &Archive, args: &VerifyArgs) -> Result<()> {
+    let mut manifest = manifest_of(root).await?;
     manifest
         .tenants
         .retain(|_, recorded| recorded.deleted_ms.is_none());
 
-    let verify_one = async |name: &str| {
+    let verify_tenant = async |name: &str| {
         let archive = root.of_tenant(Some(name));
         let has_backup = backup::restore::latest(&archive).await?.is_some();
         ensure!(has_backup, corrupt("the instance has no backup"));
-        let verified = backup::verify::verify(archive, args.identities.load()?).await?;
-        let outcome = fail_on(&verified.problems, Ok(()));
-        Ok((verified, outcome))
+        verify_one(archive, args).await
     };
-    all_tenants::each(&manifest, &args.output, draw_verified, verify_one).await
+    all_tenants::each(&manifest, &args.output, draw_verified, verify_tenant).await
 }
 
 async fn verify_groups(root: &Archive, args: &VerifyArgs) -> Result<()> {
     let overview = Overview::read(root).await?;
     overview.check_configuration(&args.identities)?;
 
-    let verify_one = async |name: &str| {
-        let archive = root.of_group(name);
+    let verify_group = async |name: Option<&str>, archive: Archive| {
         let has_backup = backup::restore::latest(&archive).await?.is_some();
         ensure!(has_backup, corrupt("the group has no backup"));
-        let verified = backup::verify::verify(archive, args.identities.load()?).await?;
-        let has_point = overview.check_group(root, name).await;
-        let outcome = fail_on(&verified.problems, has_point.map_err(anyhow::Error::from));
-        Ok((verified, outcome))
+        let (verified, outcome) = verify_one(archive, args).await?;
+        let has_point = match name {
+            Some(name) => overview.check_group(root, name).await,
+            None => Ok(()),
+        };
+        Ok((verified, outcome.and(has_point.map_err(Into::into))))
     };
-    groups::each(&overview, &args.output, draw_verified, verify_one).await
+    groups::each(root, &overview, &args.output, draw_verified, verify_group).await
 }
 
 fn draw_verified(verified: &Verified) -> String {
@@ -294,7 +319,8 @@ fn draw_verified(verified: &Verified) -> String {
 }
 
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
-    let archive = args.archive.open()?;
+    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    refuse_timeline(&scope, args.expire_timeline)?;
     let expirable = args.expire_timeline.unwrap_or(0);
     let draw = |pruned: &Pruned| {
         let deleted = if args.dry_run {
@@ -313,19 +339,25 @@ pub(super) async fn prune(args: PruneArgs) -> Result<()> {
             pruned.first_time
         )
     };
-    if !args.all_groups {
+    let prune_one = async |archive: Archive| -> Result<Reported<Pruned>> {
         let pruned = backup::prune::prune(&archive, args.keep, expirable, args.dry_run).await?;
-        return args.output.print(&pruned, draw);
-    }
-
-    let overview = Overview::read(&archive).await?;
-    if !args.dry_run {
-        archive.prune_epochs(args.keep).await?;
-    }
-    let prune_one = async |name: &str| {
-        let group = archive.of_group(name);
-        let pruned = backup::prune::prune(&group, args.keep, expirable, args.dry_run).await?;
         Ok((pruned, Ok(())))
     };
-    groups::each(&overview, &args.output, draw, prune_one).await
+
+    match scope {
+        Scope::Service => {
+            let overview = Overview::read(&root).await?;
+            if !args.dry_run {
+                root.prune_epochs(args.keep).await?;
+            }
+            let prune_group = async |_: Option<&str>, archive| prune_one(archive).await;
+            groups::each(&root, &overview, &args.output, draw, prune_group).await
+        }
+        Scope::Tenants => {
+            let manifest = archived_tenants(&root).await?;
+            let prune_tenant = async |name: &str| prune_one(root.of_tenant(Some(name))).await;
+            all_tenants::each(&manifest, &args.output, draw, prune_tenant).await
+        }
+        Scope::Keyspace | Scope::Group(_) => args.output.print(&prune_one(root).await?.0, draw),
+    }
 }

@@ -6,8 +6,12 @@ mod restore;
 mod run;
 
 use crate::backup::{Archive, CredentialArgs};
+use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::interruptible;
 use crate::client::tenant;
+use crate::error::UsageError;
+use crate::upstream::scope::Scope;
+use crate::upstream::tenants::{MANIFEST, Manifest};
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueHint};
 
@@ -55,6 +59,34 @@ impl ArchiveArgs {
         let archive = Archive::open(&self.url, self.credentials)?;
         Ok(archive.of_tenant(tenant::selected().as_deref()))
     }
+
+    /// Opens the archive, and returns the scope that `flags` ask for, or else the archive's own.
+    async fn open_scope(&self, flags: ScopeArgs) -> Result<(Archive, Scope)> {
+        let archive = self.open()?;
+        let scope = match flags.requested()? {
+            Some(scope) => scope,
+            None => archive.scope().await?,
+        };
+        Ok((archive, scope))
+    }
+}
+
+/// Reads the record of the tenants, which the archive must have.
+async fn manifest_of(root: &Archive) -> Result<Manifest> {
+    let missing = format!("the archive has no {MANIFEST}, so it is not one of all tenants");
+    Ok(root.manifest().await?.ok_or(UsageError::new(missing))?)
+}
+
+/// Fails if the user has named a `timeline` for several archives, each of which numbers its own.
+fn refuse_timeline(scope: &Scope, timeline: Option<u64>) -> Result<(), UsageError> {
+    let fix = match (scope, timeline) {
+        (Scope::Tenants, Some(_)) => "each tenant has its own timelines: choose one with --tenant",
+        (Scope::Service, Some(_)) => {
+            "each group has its own timelines: add /groups/NAME to the URL for one group"
+        }
+        _ => return Ok(()),
+    };
+    Err(UsageError::new(fix))
 }
 
 pub(crate) async fn run(args: BackupArgs) -> Result<()> {

@@ -4,15 +4,15 @@ use super::ArchiveArgs;
 use super::maintain::positive_duration;
 use crate::api::metrics::CONTENT_TYPE;
 use crate::api::transport::listener::listen;
-use crate::backup::run::{Backup, Status, check_creation};
+use crate::backup::run::{Backup, Status, Stored, check_creation};
 use crate::backup::{Archive, RecipientArgs};
-use crate::cli::commands::all_tenants::AllTenantsArgs;
+use crate::cli::commands::scope::ScopeArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Interrupted;
 use crate::output::{OutputArgs, progress};
 use crate::server::signals::Signals;
-use crate::upstream::shards::Service;
+use crate::upstream::scope::Scope;
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use axum::routing::get;
@@ -29,19 +29,21 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(25);
 /// Stores a snapshot as a base from time to time, and all changes in between. With authentication,
 /// the user needs the root role. Once it runs, the command outlasts outages of the server and the
 /// store. On SIGINT or SIGTERM, it stores the server's current revision and exits.
+///
+/// An operator's backup covers all tenants, and that of a master its whole sharded service, also if
+/// the first tenant or group arrives later. Each of them gets an archive below the URL.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool backup run /mnt/backup --endpoints 10.0.0.5:2379,10.0.0.6:2379
   kvtool backup run s3://backups/prod --recipients-file backup.pub --keep 7d \\
       --listen-metrics 127.0.0.1:2382
-  kvtool backup run s3://backups/fleet --all-tenants --cert operator.pem --key operator.key
-  kvtool backup run s3://backups/service --all-groups --keep 7d
+  kvtool backup run s3://backups/fleet --cert operator.pem --key operator.key
 
 JSON and YAML fields, printed at the end:
   timeline, revision, time
-  With --all-tenants: instances (their number)
-  With --all-groups: complete_to (the time of the last complete point)")]
+  For all tenants: instances (their number)
+  For a sharded service: complete_to (the time of the last complete point)")]
 pub(super) struct RunArgs {
     #[command(flatten)]
     archive: ArchiveArgs,
@@ -67,14 +69,8 @@ pub(super) struct RunArgs {
     /// Serve /metrics over HTTP at this address
     #[arg(long, value_name = "IP:PORT")]
     listen_metrics: Option<SocketAddr>,
-    /// Back up the whole sharded service whose master is at --endpoints
-    ///
-    /// Each group gets an archive below the URL. The backup also records complete points, at which
-    /// those archives together have each key exactly once, even while partitions move.
-    #[arg(long, conflicts_with_all = ["all_tenants", "new_cluster_id", "take_over"])]
-    all_groups: bool,
     #[command(flatten)]
-    all: AllTenantsArgs,
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -82,16 +78,16 @@ pub(super) struct RunArgs {
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
-    let all_tenants = args.all.is_set()?;
+    let requested = args.scope.requested()?;
     let recipients = args.recipients.load()?;
-    let mut service = None;
-    if args.all_groups {
-        service = Some(Service::connect(&args.client).await?);
-    }
+    let dialer = Dialer::new(&args.client)?;
+    let scope = match &requested {
+        Some(scope) => scope.clone(),
+        None => Scope::of(&dialer, &dialer.connect().await?).await?,
+    };
+    let scope = scope.refuse_group()?;
 
-    // The service's flags include the password, so that the user is asked for it only once.
-    let master_args = service.as_ref().map(|service| service.master.args());
-    let dialer = Dialer::new(master_args.unwrap_or(&args.client))?;
+    let all_tenants = scope == Scope::Tenants;
     Box::pin(check_creation(&args.archive.url, &dialer, all_tenants)).await?;
     let archive = Archive::create(&args.archive.url, args.archive.credentials)?;
     if recipients.id.is_none() {
@@ -125,26 +121,11 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         tokio::time::timeout(STOP_TIMEOUT, signals.next()).await
     };
     let run_and_report = async {
-        if let Some(service) = &service {
-            let time = Box::pin(backup.run_groups(service)).await?;
-            let report = serde_json::json!({"complete_to": time});
-            let draw = |_: &_| format!("the last complete point of the archive is {time}");
-            return args.output.print(&report, draw);
-        }
-        if all_tenants {
-            let count = Box::pin(backup.run_all()).await?;
-            let report = serde_json::json!({"instances": count});
-            let draw = |_: &_| format!("the archives of {count} instances are up to date");
-            return args.output.print(&report, draw);
-        }
-
-        Box::pin(backup.run()).await?;
-        args.output.print(&backup.status.newest(), |newest| {
-            format!(
-                "the archive ends at revision {} of timeline {}",
-                newest.revision, newest.timeline
-            )
-        })
+        let stored = match requested {
+            Some(_) => Box::pin(backup.run_scope(scope)).await?,
+            None => Box::pin(backup.run_widening(scope)).await?,
+        };
+        args.output.print(&stored, draw)
     };
 
     tokio::select! {
@@ -153,6 +134,21 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
             Ok(()) => bail!(Interrupted),
             Err(_timed_out) => bail!(ConnectError::new("the last changes could not be stored in time")),
         },
+    }
+}
+
+fn draw(stored: &Stored) -> String {
+    match stored {
+        Stored::Keyspace(newest) => format!(
+            "the archive ends at revision {} of timeline {}",
+            newest.revision, newest.timeline
+        ),
+        Stored::Tenants { instances } => {
+            format!("the archives of {instances} instances are up to date")
+        }
+        Stored::Service { complete_to } => {
+            format!("the last complete point of the archive is {complete_to}")
+        }
     }
 }
 

@@ -2,13 +2,13 @@
 //!
 //! Every source is first turned into a local snapshot file. The upload is one stream, whose first
 //! message names the instance and has the options, and whose other messages carry the file. A
-//! source that was made with `--all-tenants` has a *manifest*, which lists its tenants.
+//! source that has all tenants has a *manifest*, which lists its tenants.
 
 use super::connection::Common;
 use super::unwrap_response;
 #[cfg(feature = "backup")]
 use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
-use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
+use crate::cli::commands::all_tenants;
 use crate::cli::commands::restore_target::warn_if_copied_database;
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
@@ -18,7 +18,7 @@ use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::RestoreTenantRequest;
 use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use clap::{ArgGroup, Args};
 use futures_util::{StreamExt, stream};
 use serde::Serialize;
@@ -57,7 +57,7 @@ JSON and YAML fields:
 pub(super) struct RestoreArgs {
     /// The instance to create or replace
     name: Option<String>,
-    /// Snapshot file, or a directory of `snapshot save --all-tenants`
+    /// Snapshot file, or a directory with the snapshots of all tenants
     #[arg(long, value_name = "PATH", group = "source")]
     snapshot: Option<PathBuf>,
     #[cfg(feature = "backup")]
@@ -71,15 +71,17 @@ pub(super) struct RestoreArgs {
     /// Discard the data of an instance that has been written to
     #[arg(long)]
     replace: bool,
-    /// Raise the revision by at least this number
+    /// Raise the revision by at least this number, or keep it with 0
     ///
-    /// Use 1000000000. The new revision comes from the clock, so it also exceeds those of earlier
-    /// recoveries. All history is marked as compacted. By default, the revision is raised unless the
-    /// source is a single snapshot file. 0 keeps the revisions, unless an instance is replaced.
+    /// By default, the new revision comes from the clock, so it exceeds those of earlier recoveries
+    /// too. All history is marked as compacted. 0 keeps the revisions, unless an instance is replaced.
     #[arg(long, value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(0..=BUMP_MAX))]
     bump_revision: Option<i64>,
-    #[command(flatten)]
-    all: AllTenantsArgs,
+    /// Restore all tenants of the source
+    ///
+    /// A failure does not keep the command from the other instances.
+    #[arg(long)]
+    all_tenants: bool,
     #[command(flatten)]
     common: Common,
 }
@@ -128,8 +130,10 @@ struct Report {
 /// Restores one instance or all tenants. The server discards an instance's data only with
 /// `--replace`.
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
-    // This call fails if the flag conflicts with --tenant.
-    args.all.is_set()?;
+    ensure!(
+        !args.all_tenants || tenant::selected().is_none(),
+        UsageError::new("--all-tenants conflicts with --tenant")
+    );
     let source = args.source()?;
     // The lock keeps the etcd that owns the file from starting until the restore ends.
     let etcd_lock = match &args.snapshot {
@@ -170,7 +174,7 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
 
     let Some(manifest) = manifest.clone() else {
         bail!(UsageError::new(format!(
-            "the source has no {MANIFEST}, so it was not made with --all-tenants"
+            "the source has no {MANIFEST}, so it has only one keyspace: name the instance to restore"
         )));
     };
     let manifest = restorable_tenants(manifest, source.time_ms()?)?;
@@ -179,45 +183,17 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
 }
 
 /// Leaves out the server's own instance, and the tenants that did not exist at `time_ms`.
-fn restorable_tenants(mut manifest: Manifest, time_ms: i64) -> Result<Manifest> {
-    let later = manifest
+fn restorable_tenants(manifest: Manifest, time_ms: i64) -> Result<Manifest> {
+    let mut manifest = manifest.at(time_ms)?;
+    let own = manifest
         .tenants
-        .iter()
-        .filter(|(_, recorded)| recorded.is_later_than(time_ms));
-    let later = Vec::from_iter(later.map(|(name, _)| name.clone()));
-    manifest
-        .tenants
-        .retain(|_, recorded| !recorded.is_later_than(time_ms));
-    if !later.is_empty() {
-        progress::warn(format_args!(
-            "the instances {} are left out, because they were created later",
-            some_of(&later)
+        .extract_if(.., |_, recorded| recorded.is_own);
+    for (name, _) in own {
+        progress::note(format_args!(
+            "{} is left out, because it is the server's own instance: if it had data, `kvtool \
+             snapshot restore` restores it",
+            some_of(&[name])
         ));
-    }
-
-    let mut deleted = Vec::new();
-    manifest.tenants.retain(|name, recorded| {
-        let is_deleted = recorded.deleted_ms.is_some_and(|at| at <= time_ms);
-        if recorded.is_own {
-            progress::note(format_args!(
-                "{} is left out, because it is the server's own instance: if it had data, \
-                 `kvtool snapshot restore` restores it",
-                some_of(&[name])
-            ));
-        } else if is_deleted {
-            deleted.push(name.clone());
-        }
-        !recorded.is_own && !is_deleted
-    });
-    if !deleted.is_empty() {
-        progress::warn(format_args!(
-            "the deleted instances {} are left out: --at chooses an earlier time",
-            some_of(&deleted)
-        ));
-    }
-
-    if manifest.tenants.is_empty() {
-        bail!(UsageError::new("the source has no tenant to restore"));
     }
     Ok(manifest)
 }
@@ -267,13 +243,7 @@ impl Source<'_> {
     fn time_ms(&self) -> Result<i64> {
         #[cfg(feature = "backup")]
         if let Self::Archive(_, args) = self {
-            match args.at.unwrap_or_default() {
-                Target::Time(time) => return Ok(time.millis()),
-                Target::Revision(_) => bail!(UsageError::new(
-                    "each tenant has its own revisions: give --at a time"
-                )),
-                Target::Latest => {}
-            }
+            return Ok(args.at.unwrap_or_default().time_of_tenants()?);
         }
         Ok(i64::MAX)
     }
@@ -290,13 +260,11 @@ impl Source<'_> {
                     crate::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = open_task.await??;
-
-                let default_bump = if tenant.is_some() { BUMP_MARGIN } else { 0 };
                 Ok(Prepared {
                     description,
                     file,
                     bytes,
-                    default_bump,
+                    default_bump: BUMP_MARGIN,
                 })
             }
             #[cfg(feature = "backup")]

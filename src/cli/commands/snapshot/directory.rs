@@ -1,4 +1,4 @@
-//! The directory that `snapshot save --all-tenants` writes.
+//! The directory that holds the snapshots of all tenants.
 
 use crate::error::UsageError;
 use crate::files::output::sync_name;
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 const PARTIAL_MANIFEST: &str = "tenants.json.partial";
 
 /// A directory whose snapshots are being saved.
-pub(super) struct PartialDirectory {
+pub(crate) struct PartialDirectory {
     path: PathBuf,
     /// The manifest, whose lock keeps other runs out.
     _manifest: File,
@@ -23,11 +23,12 @@ pub(super) struct PartialDirectory {
 impl PartialDirectory {
     /// Prepares `path`, which must be new, empty or left by an interrupted run. It then has no
     /// snapshots, so that those of two runs do not get mixed.
-    pub(super) fn begin(path: &Path, manifest: &Manifest) -> Result<Self> {
+    pub(crate) fn begin(path: &Path, manifest: &Manifest) -> Result<Self> {
         let shown = path.display();
         let not_empty = || {
             UsageError::new(format!(
-                "{shown} is not a new or empty directory: choose another one"
+                "{shown} is not a new or empty directory, which the snapshots of all tenants need: \
+                 choose another one"
             ))
         };
         let cannot_write = || format!("cannot write {shown}");
@@ -69,8 +70,13 @@ impl PartialDirectory {
         })
     }
 
+    /// Returns the path of the snapshot of the instance `name`.
+    pub(crate) fn file_of(&self, name: &str) -> PathBuf {
+        self.path.join(path_of(name) + ".db")
+    }
+
     /// Makes the directory available to readers.
-    pub(super) fn finish(self) -> Result<()> {
+    pub(crate) fn finish(self) -> Result<()> {
         let manifest = self.path.join(MANIFEST);
         fs::rename(self.path.join(PARTIAL_MANIFEST), &manifest)
             .and_then(|()| sync_name(&manifest))

@@ -1,6 +1,6 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
-mod directory;
+pub(super) mod directory;
 mod restore;
 mod save;
 mod status;
@@ -31,7 +31,7 @@ pub(super) const REMOVAL_GRACE: Duration = Duration::from_secs(60);
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot status backup.db
-  kvtool snapshot restore backup.db --data-dir data --bump-revision 1000000000 --mark-compacted")]
+  kvtool snapshot restore backup.db --data-dir data")]
 pub struct SnapshotArgs {
     #[command(subcommand)]
     action: Action,

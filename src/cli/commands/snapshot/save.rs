@@ -1,20 +1,22 @@
 //! `kvtool snapshot save`.
 
 use super::directory::PartialDirectory;
-use super::{create_output, etcd_quota, note_quota, stopped};
+use super::stopped::DataDirectory;
+use super::{create_output, etcd_quota, note_quota};
 use crate::cli::commands::all_groups::describe;
-use crate::cli::commands::all_tenants::{self, AllTenantsArgs};
+use crate::cli::commands::scope::ScopeArgs;
+use crate::cli::commands::{all_tenants, refusal};
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, Dialer, ServerKind, survey, tenant};
+use crate::client::{Dialer, ServerKind, survey, tenant};
 use crate::error::UsageError;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::source::EndpointsFlag;
 use crate::source::service::Groups;
-use crate::upstream::shards::warn_of_groups;
+use crate::upstream::scope::Scope;
 use crate::upstream::snapshot::download;
-use crate::upstream::tenants::{Manifest, list_available, path_of, warn_of_others};
-use anyhow::{Context, Result, bail};
+use crate::upstream::tenants::{Manifest, list_available};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
 use std::fs::File;
@@ -22,45 +24,47 @@ use std::path::{Path, PathBuf};
 
 /// Save a snapshot of a server or of its data directory
 ///
-/// A member without a quorum gives its own copy of the data, with a warning.
+/// The output is a directory if the source has tenants or is the master of a sharded service. If a
+/// snapshot may lack the latest writes, as without a quorum, it is written but the command fails.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot save backup.db.gz --endpoints http://10.0.0.5:2379
-  kvtool snapshot save backups/monday --all-tenants
-  kvtool snapshot save last.db --data-dir /var/lib/kvtool
+  kvtool snapshot save backups/monday --cert operator.pem --key operator.key
+  kvtool snapshot save last.db --data-dir /var/lib/kvtool --as-is
 
 JSON and YAML fields:
   file, total_size (bytes), etcd_quota_bytes (the least --quota-backend-bytes to give an etcd
   that is restored from it), warning (only if the snapshot may lack the latest writes)
-  With --all-tenants: tenants (each with name, error and the fields above)
-  With --all-groups: directory, keys, partitions (each with partition, group, revision, keys)")]
+  For all tenants: tenants (each with name, error and the fields above)
+  For a sharded service: directory, keys, partitions (each with partition, group, revision, keys)")]
 pub(super) struct SaveArgs {
     /// Output file, created only when the snapshot is complete
     ///
     /// A name that ends in .gz or .zst gets a compressed file, which etcdutl cannot read directly.
-    /// With --all-tenants, this is a directory. It gets a snapshot of each instance, and their limits.
+    /// For all tenants, this is a new directory with a snapshot of each instance, and their limits.
+    /// For a sharded service, it is a new directory for `kvtool shard restore --all-groups`.
     file: PathBuf,
     /// Read the data directory of a stopped kvtool
     ///
     /// The snapshot includes the committed writes that are only in the log. The directory is not
     /// modified. Its logs are copied to TMPDIR while they are read.
-    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, conflicts_with = "all_tenants")]
+    #[arg(long, value_name = "DIR", value_hint = clap::ValueHint::DirPath, conflicts_with = "all_groups")]
     data_dir: Option<PathBuf>,
-    /// Instance to read in --data-dir [default: `default`, or the only one]
-    #[arg(long, value_name = "NAME", requires = "data_dir")]
+    /// Read only this instance in --data-dir
+    #[arg(long, value_name = "NAME", requires = "data_dir", conflicts_with_all = ["all_tenants", "own_keyspace"])]
     instance: Option<String>,
     #[command(flatten)]
     endpoints_flag: EndpointsFlag,
-    /// Save all keys of the sharded service whose master is at --endpoints
+    /// Save what this server has, even if it may lack the latest writes
     ///
-    /// The output is then a new directory with a file for each partition, which `kvtool shard restore
-    /// --all-groups` loads into a running service. Partitions may move meanwhile.
-    #[arg(long, conflicts_with_all = ["all_tenants", "data_dir"])]
-    all_groups: bool,
+    /// Use this before a recovery, and not for regular backups. It covers all tenants, but of a
+    /// sharded service only the cluster that this server belongs to.
+    #[arg(long, conflicts_with = "all_groups")]
+    as_is: bool,
     #[command(flatten)]
-    all: AllTenantsArgs,
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -80,74 +84,130 @@ fn draw_saved(saved: &Saved) -> String {
     format!("saved {}", saved.file)
 }
 
-pub(super) async fn save(args: &SaveArgs) -> Result<()> {
-    if let Some(directory) = &args.data_dir {
-        return save_data_dir(args, directory).await;
-    }
-    if args.all_groups {
-        let saved = Groups::open(&args.client).await?.save(&args.file).await?;
-        return args.output.print(&saved, |saved| {
-            format!("saved {} with {}", saved.directory, describe(saved))
-        });
-    }
-    if args.all.is_set()? {
-        return save_all_tenants(args).await;
+impl SaveArgs {
+    /// Fails if the snapshot may be outdated, unless the user has asked for such a one.
+    fn check_current(&self, saved: &Saved) -> Result<()> {
+        if saved.warning.is_none() || self.as_is {
+            return Ok(());
+        }
+        Err(refusal(&format!(
+            "{} was written, but may be outdated: save a current server, or add --as-is to accept \
+             this one's data",
+            saved.file
+        )))
     }
 
-    let saved = save_from_server(&args.file, &args.client).await?;
-    args.output.print(&saved, draw_saved)
+    /// An outdated snapshot decides the exit code even if the report could not be printed.
+    fn report(&self, saved: &Saved) -> Result<()> {
+        let printed = self.output.print(saved, draw_saved);
+        self.check_current(saved).and(printed)
+    }
 }
 
-async fn save_data_dir(args: &SaveArgs, directory: &Path) -> Result<()> {
+pub(super) async fn save(args: &SaveArgs) -> Result<()> {
+    if let Some(directory) = &args.data_dir {
+        return Box::pin(save_data_dir(args, directory)).await;
+    }
+
+    // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
+    // So the dialer, which shows that prompt, is created before any file.
+    let dialer = Dialer::new(&args.client)?;
+    let scope = match args.scope.requested()? {
+        Some(scope) => scope,
+        None if args.as_is => Scope::of_instances(&dialer, &dialer.connect().await?).await?,
+        None => Scope::of(&dialer, &dialer.connect().await?).await?,
+    };
+
+    match scope.refuse_group()? {
+        Scope::Service => {
+            let saved = Groups::open(&args.client).await?.save(&args.file).await?;
+            args.output.print(&saved, |saved| {
+                format!("saved {} with {}", saved.directory, describe(saved))
+            })
+        }
+        Scope::Tenants => {
+            let manifest = list_available(&dialer.connect().await?).await?;
+            let save_one = async |name: &str, file: &Path| {
+                save_from_server(file, &dialer.for_tenant(Some(name))).await
+            };
+            save_all_tenants(args, manifest, save_one).await
+        }
+        Scope::Keyspace | Scope::Group(_) => {
+            args.report(&save_from_server(&args.file, &dialer).await?)
+        }
+    }
+}
+
+async fn save_data_dir(args: &SaveArgs, path: &Path) -> Result<()> {
     if args.endpoints_flag.0 || tenant::selected().is_some() {
         bail!(UsageError::new(
             "--data-dir conflicts with --endpoints and --tenant: give one source"
         ));
     }
 
-    let write = async |file| {
-        stopped::save(directory, args.instance.as_deref(), file)
-            .await
-            .with_context(|| format!("{} was not saved", args.file.display()))
+    let not_saved = |file: &Path| format!("{} was not saved", file.display());
+    let opened = DataDirectory::open(path, args.instance.as_deref()).await;
+    let directory = opened.with_context(|| not_saved(&args.file))?;
+    let save_one = async |name: &str, output: &Path| {
+        let write = async |file| {
+            let saved = directory.save(name, file).await;
+            saved.with_context(|| not_saved(output))
+        };
+        save_with(output, write).await
     };
-    let saved = save_with(&args.file, write).await?;
 
+    let requested = args.scope.requested()?;
+    if args.instance.is_none() && requested != Some(Scope::Keyspace) {
+        if directory.has_tenants || requested == Some(Scope::Tenants) {
+            return save_all_tenants(args, directory.manifest().await?, save_one).await;
+        }
+        ensure!(
+            args.as_is || !directory.is_part_of_service().await?,
+            UsageError::new(format!(
+                "{} has only one cluster of a sharded service: give the running master in \
+                 --endpoints, or add --own-keyspace for this cluster alone",
+                path.display()
+            ))
+        );
+    }
+
+    let saved = save_one(&directory.instance, &args.file).await?;
     note_quota(saved.etcd_quota_bytes);
-    args.output.print(&saved, draw_saved)
+    args.report(&saved)
 }
 
 /// Saves a manifest, and a snapshot of each instance that it lists.
-async fn save_all_tenants(args: &SaveArgs) -> Result<()> {
-    let manifest = Manifest::of(&list_available(&Client::connect(&args.client).await?).await?);
+async fn save_all_tenants(
+    args: &SaveArgs,
+    mut manifest: Manifest,
+    save_one: impl AsyncFn(&str, &Path) -> Result<Saved>,
+) -> Result<()> {
+    // The server has no data of an instance that waits for a restore.
+    if args.as_is {
+        manifest.reserved.clear();
+    }
     let directory = PartialDirectory::begin(&args.file, &manifest)?;
 
-    let save_one = async |name: &str| {
-        let file = args.file.join(path_of(name) + ".db");
-        let saved = save_from_server(&file, &args.client).await?;
-        Ok((saved, Ok(())))
+    let save_and_check = async |name: &str| {
+        let saved = save_one(name, &directory.file_of(name)).await?;
+        let outcome = args.check_current(&saved);
+        Ok((saved, outcome))
     };
-    let saved = all_tenants::each(&manifest, &args.output, draw_saved, save_one).await;
+    let saved = all_tenants::each(&manifest, &args.output, draw_saved, save_and_check).await;
 
     // A tenant that has failed must not make the snapshots of the others unusable.
     let finished = directory.finish();
     saved.and(finished)
 }
 
-async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
+async fn save_from_server(output: &Path, dialer: &Dialer) -> Result<Saved> {
     let shown = output.display();
-
-    // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
-    // So the dialer, which shows that prompt, is created before the file.
-    let dialer = Dialer::new(client)?;
-
     let write = async |file: File| {
         let client = dialer.connect().await?;
-        warn_of_others(&dialer, &client, true).await?;
         let saved = download(&client, file.try_clone()?, crate::store::disk::check_fit).await;
         let server_warning = saved.with_context(|| format!("{shown} was not saved"))?;
 
         // The snapshot is complete, so it is kept even if the server no longer responds.
-        warn_of_groups(&client).await;
         let Ok(server) = survey::Reached::over(client).await else {
             return Ok(server_warning);
         };
@@ -162,7 +222,7 @@ async fn save_from_server(output: &Path, client: &ClientArgs) -> Result<Saved> {
             note_quota(etcd_quota(bytes));
         }
 
-        Ok(warn_if_outdated(&dialer, &server, server_warning).await)
+        Ok(warn_if_outdated(dialer, &server, server_warning).await)
     };
     save_with(output, write).await
 }

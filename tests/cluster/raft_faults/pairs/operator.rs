@@ -93,7 +93,7 @@ pub async fn save_snapshot(site: &dyn Servers, member: usize) -> Result<i64> {
     succeeded(
         ask(
             &site.endpoint(member),
-            &["snapshot", "save", &file],
+            &["snapshot", "save", &file, "--as-is"],
             COMMAND_LIMIT,
         )
         .await?,

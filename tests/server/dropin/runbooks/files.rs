@@ -129,7 +129,7 @@ async fn snapshot_of_a_killed_member_has_the_writes_of_its_log() {
         "saved x\n"
     );
     let said = site
-        .shell("rm -r m0/member; mkdir -p m0/member/snap; cp x m0/member/snap/db; $K snapshot save y --data-dir m0");
+        .shell("rm -r m0/member; mkdir -p m0/member/snap; cp x m0/member/snap/db; ! $K snapshot save y --data-dir m0 && test -s y");
     assert!(said.contains("may lack"), "{said}");
     assert!(
         site.shell("$K snapshot status last.db.gz -o json")

@@ -23,7 +23,8 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
     site.client(0).await.enable_auth().await;
     let save = |source: &str| {
         let said = site.shell(&format!(
-            "$K snapshot save last.db {source}; $K snapshot status last.db"
+            "! $K snapshot save last.db {source} && $K snapshot save last.db {source} --as-is && \
+             $K snapshot status last.db"
         ));
         assert!(
             said.contains("may lack") && said.contains(" 1 keys"),
@@ -114,10 +115,10 @@ async fn snapshot_comes_from_the_survivor_with_the_newest_data() {
 
     let [newer, older] = [0, 3].map(|member| &site.urls[member].0);
     let said = site.shell(&format!(
-        "$K snapshot save last.db --endpoints {older},{newer}; $K snapshot status last.db"
+        "$K snapshot save last.db --as-is --endpoints {older},{newer}; $K snapshot status last.db"
     ));
     assert!(said.contains(" 2 keys"), "{said}");
-    let said = site.shell(&format!("$K snapshot save old.db --endpoints {older}"));
+    let said = site.shell(&format!("! $K snapshot save old.db --endpoints {older}"));
     assert!(said.contains(&format!("--endpoints {newer}")), "{said}");
 }
 
@@ -139,7 +140,9 @@ async fn only_the_snapshot_of_the_last_voter_has_no_warning() {
     site.put("b").await;
     servers.clear();
     for (member, warns) in [(0, false), (1, true)] {
-        let said = site.shell(&format!("$K snapshot save last.db --data-dir m{member}"));
+        let said = site.shell(&format!(
+            "$K snapshot save last.db --as-is --data-dir m{member}"
+        ));
         assert_eq!(said.contains("may lack"), warns, "{said}");
     }
 }
