@@ -8,12 +8,14 @@ use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::{Part, SnapshotMeta, UNSENT_PARTS_MAX, send};
 use crate::mvcc::tenant::catalog::{self, META_TENANCY};
+use crate::mvcc::{Instance, Options};
 use crate::output::progress;
 use crate::server::settings::{Backend, Layers};
 use crate::server::takeover::{check_beside, store_in};
 use crate::source::store::OpenStore;
 use crate::store::disk::check_fit;
 use crate::store::local::ETCD_DATABASE;
+use crate::store::memory::Memory;
 use crate::store::raft::Raft;
 use crate::store::raft::directory::marker;
 use crate::store::raft::directory::offline::is_sole_voter;
@@ -113,6 +115,16 @@ impl DataDirectory {
                 "the store has no instance {name}: check --instance"
             ))
         })?;
+
+        // A tenant that was created but has never connected has no records, and is empty.
+        let is_unused = name != self.instance && !KeyspaceReader::has_data(store, &prefix).await?;
+        if is_unused {
+            let store = Store::Memory(Memory::new());
+            let empty = Instance::open(store.clone(), name, Options::default()).await?;
+            let layout = empty.layout().clone();
+            return Ok(KeyspaceReader { store, layout });
+        }
+
         let reader = KeyspaceReader::open(store.clone(), prefix).await;
         reader.with_context(|| format!("cannot read {}", self.path.display()))
     }

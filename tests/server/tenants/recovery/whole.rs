@@ -40,6 +40,7 @@ async fn snapshot_of_a_running_or_stopped_server_has_all_tenants() {
             continue;
         }
 
+        site.operate(&["instance", "create", "unused"], 0);
         site.server = None;
         site.operate(&["snapshot", "save", "stopped", "--data-dir=../data"], 0);
         assert_saved(&site, "stopped", "one");
@@ -48,7 +49,10 @@ async fn snapshot_of_a_running_or_stopped_server_has_all_tenants() {
             let manifest = std::fs::read(path.join("tenants.json")).unwrap();
             serde_json::from_slice::<Value>(&manifest).unwrap()["tenants"].take()
         };
-        assert_eq!(recorded("stopped"), recorded("running"));
+        let mut stopped = recorded("stopped");
+        assert!(stopped.as_object_mut().unwrap().remove("unused").is_some());
+        assert_eq!(stopped, recorded("running"));
+        site.operate(&["check", "--snapshot=stopped/tenants/unused.db"], 0);
     }
 }
 
