@@ -34,6 +34,21 @@ pub const PAGE_KEYS_MAX: u32 = 2000;
 /// How long the scan waits without progress. This allows time for a leader election.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Repeats a request while a rate limit rejects it, as that of a tenant may in a series of requests.
+pub(crate) async fn within_rate<T, F>(send: impl Fn() -> F) -> Result<T, Status>
+where
+    F: Future<Output = Result<T, Status>>,
+{
+    let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
+    loop {
+        match send().await {
+            Err(status) if super::is_too_many(&status) && backoff.may_retry() => {}
+            response => return response,
+        }
+        backoff.pause().await;
+    }
+}
+
 /// A half-open key range in etcd's encoding: an `end` of one zero byte means no upper bound.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyRange {

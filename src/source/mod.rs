@@ -3,12 +3,14 @@
 //!
 //! - `args`: the flags and operands that name a source.
 //! - `records`: the stream of records.
+//! - `history`: reads the history of a server through a watch.
 //! - `server`, `service`, `snapshot`, `store`, `backup`, `dump`: the ways of reading.
 
 mod args;
 #[cfg(feature = "backup")]
 mod backup;
 pub(crate) mod dump;
+pub(crate) mod history;
 mod records;
 pub(crate) mod server;
 pub(crate) mod service;
@@ -22,8 +24,6 @@ use crate::client::ServerKind;
 use crate::error::UsageError;
 use crate::files::input::{self, Input, forms};
 use crate::store::local::scratch::Scratch;
-use crate::upstream::shards::warn_of_groups;
-use crate::upstream::tenants::warn_of_own_only;
 use anyhow::{Context, Result, bail};
 use dump::{Dump, Format};
 use records::Sink;
@@ -137,33 +137,6 @@ impl Source {
         Ok(Self::Snapshot(Arc::new(Snapshot::open(input, path, hash)?)))
     }
 
-    /// Says which instances of a server with tenants the source leaves out.
-    pub(crate) async fn warn_of_others(&self) {
-        let Self::Server(server) = self else {
-            return;
-        };
-        let uses_tls = server
-            .dialer
-            .endpoints()
-            .iter()
-            .any(|endpoint| endpoint.is_encrypted());
-
-        // The first read reports a server that is unavailable.
-        if uses_tls && let Ok(client) = server.dialer.connect().await {
-            warn_of_own_only(&server.dialer, &client).await;
-        }
-    }
-
-    /// Warns if the source is only one cluster of a sharded service. Call this after a read has
-    /// succeeded, so that a server that is unavailable does not delay the command twice.
-    pub(crate) async fn warn_of_groups(&self) {
-        if let Self::Server(server) = self
-            && let Ok(client) = server.dialer.connect().await
-        {
-            warn_of_groups(&client).await;
-        }
-    }
-
     /// Recognizes a kine server. Returns `None` for every other source.
     pub(crate) async fn known_kind(&self) -> Result<Option<ServerKind>> {
         match self {
@@ -216,6 +189,10 @@ impl Source {
     }
 
     async fn read(&self, query: Query, versions: Versions) -> Result<Records> {
+        if let Self::Store { stored, .. } = self {
+            stored.require_choice()?;
+        }
+
         let (mut sink, pending) = Sink::new(&query);
         let task = match self {
             Self::Server(server) => {
@@ -228,7 +205,10 @@ impl Source {
                 })
             }
             Self::Groups(_) if versions == Versions::History || query.revision != 0 => {
-                bail!(UsageError::new("each group has its own revisions"))
+                bail!(UsageError::new(
+                    "each group of a sharded service has its own revisions: give one group in \
+                     --endpoints, with --own-keyspace"
+                ))
             }
             Self::Groups(groups) => {
                 let groups = groups.clone();

@@ -1,17 +1,17 @@
 //! Reads a running etcd or kvtool through its API.
 
+use super::history;
 use super::records::{Head, Query, Sink, Values};
 use super::snapshot::Snapshot;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
-use crate::client::scan::{Scan, ScanRequest};
-use crate::client::watch::{RangeWatch, Step};
+use crate::client::scan::{KeyRange, Scan, ScanRequest};
 use crate::client::{Client, Dialer, LEASES_AT_ONCE, ServerKind};
 use crate::error::retry::{Backoff, may_succeed_later};
+use crate::mvcc::keyspace;
 use crate::output::progress;
-use crate::pb::mvccpb::event::EventType;
-use crate::pb::mvccpb::{Event, KeyValue};
+use crate::pb::etcdserverpb::RangeRequest;
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
 use std::time::Duration;
@@ -31,20 +31,11 @@ pub(crate) struct Server {
     /// The connection for looking up leases.
     client: Mutex<Option<Client>>,
     known_kind: OnceCell<Option<ServerKind>>,
-    /// Set once the server has refused a snapshot, so that it is not asked again.
-    denies_snapshots: OnceCell<()>,
+    /// Set once the server has refused a snapshot or sent one of other keys, so that
+    /// it is not asked again.
+    lacks_snapshots: OnceCell<()>,
     /// The URL of the endpoint that responded last.
     pub(super) url: parking_lot::Mutex<String>,
-}
-
-/// Where the history of a range ends.
-struct HistoryEnd {
-    /// The revision up to which the history is read.
-    revision: i64,
-    /// The revision of the latest change to a key that is live at `revision`. A server may report
-    /// that a watch has reached `revision` before it has sent all events, which would cut the
-    /// history short. So such a report counts only once this change has arrived.
-    newest_change: i64,
 }
 
 /// Returns whether the history of a server is read from a snapshot.
@@ -60,7 +51,7 @@ pub(super) async fn is_large_etcd(client: &mut Client) -> Result<bool> {
     Ok(kine.is_none() && !is_small && client.lacks_kvtool_services().await)
 }
 
-fn scan_request(query: &Query) -> ScanRequest {
+pub(super) fn scan_request(query: &Query) -> ScanRequest {
     ScanRequest {
         range: query.range.clone(),
         revision: query.revision,
@@ -77,7 +68,7 @@ impl Server {
             args: args.clone(),
             client: Mutex::default(),
             known_kind: OnceCell::new(),
-            denies_snapshots: OnceCell::new(),
+            lacks_snapshots: OnceCell::new(),
             url: parking_lot::Mutex::default(),
         })
     }
@@ -131,9 +122,10 @@ impl Server {
     ///
     /// A watch from the first revision harms a large etcd: for every 1,000 revisions that it sends,
     /// it loads the remaining history of all keys, and blocks writes meanwhile. So a watch is used
-    /// only for kvtool, for a small etcd, or if the user may not take snapshots.
+    /// only for kvtool, for a small etcd, for a namespace of a proxy, or if the user may not take
+    /// snapshots.
     pub(super) async fn history_snapshot(&self) -> Result<Option<Snapshot>> {
-        if self.denies_snapshots.initialized() {
+        if self.lacks_snapshots.initialized() {
             return Ok(None);
         }
 
@@ -143,7 +135,14 @@ impl Server {
         }
 
         let error = match Snapshot::download(&client).await {
-            Ok(snapshot) => return Ok(Some(snapshot)),
+            Ok(snapshot) => {
+                let client = self.dialer.connect_again(&client).await?;
+                if has_same_keys(&client, &snapshot).await? {
+                    return Ok(Some(snapshot));
+                }
+                let _ = self.lacks_snapshots.set(());
+                return Ok(None);
+            }
             Err(error) => error,
         };
         let is_denied = error
@@ -159,83 +158,16 @@ impl Server {
             error_message(&error)
         ));
         // A concurrent read may have set the cell already.
-        let _ = self.denies_snapshots.set(());
+        let _ = self.lacks_snapshots.set(());
         Ok(None)
     }
 
-    /// Reads the history through a watch from revision 1. If the server has compacted that, the
-    /// watch starts later, and the keys at the compacted revision are read first.
+    /// Reads the history through a watch.
     pub(super) async fn history(&self, query: &Query, sink: &mut Sink) -> Result<()> {
         if self.known_kind().await? == Some(ServerKind::Kine) {
             bail!(kine::no_history());
         }
-        let HistoryEnd {
-            revision,
-            newest_change,
-        } = self.history_end(query).await?;
-        let client = self.connect().await?;
-
-        let mut head = Head {
-            revision,
-            ..Head::default()
-        };
-        let mut watch = RangeWatch::open(&client, query.range.clone(), 1, false).await?;
-        // The revision up to which the history has been read.
-        let mut read_up_to = 0;
-        while read_up_to <= revision {
-            match watch.next().await? {
-                Step::StartsAt(start) if read_up_to > 0 || start > revision => {
-                    bail!("the history was compacted while it was read: run the command again")
-                }
-                Step::StartsAt(start) => {
-                    // The history begins with the keys that were live at the compacted revision.
-                    head.compacted = start;
-                    read_up_to = start;
-                    sink.start(&head);
-                    let at_compaction = Query {
-                        revision: start,
-                        wants_count: false,
-                        ..query.clone()
-                    };
-                    self.keys(&at_compaction, sink).await?;
-                }
-                Step::Events(events) => {
-                    sink.start(&head);
-                    let mut batch: Vec<KeyValue> = events.into_iter().filter_map(record).collect();
-                    read_up_to = batch.last().map_or(read_up_to, |kv| kv.mod_revision);
-                    batch.retain(|kv| (head.compacted + 1..=revision).contains(&kv.mod_revision));
-                    sink.send(batch).await?;
-                }
-                Step::Reached(reached) if reached >= revision && read_up_to >= newest_change => {
-                    break;
-                }
-                Step::Reached(_) => {}
-            }
-        }
-        // An empty history has not started the stream yet.
-        sink.start(&head);
-        Ok(())
-    }
-
-    /// Scans the live keys of the range to find out where its history ends.
-    async fn history_end(&self, query: &Query) -> Result<HistoryEnd> {
-        let request = ScanRequest {
-            keys_only: true,
-            limit: 0,
-            ..scan_request(query)
-        };
-        let mut scan = Scan::open(&self.dialer, request).await?;
-        let mut newest = 0;
-        while let Some(batch) = scan.next().await? {
-            newest = batch
-                .iter()
-                .map(|kv| kv.mod_revision)
-                .fold(newest, i64::max);
-        }
-        Ok(HistoryEnd {
-            revision: scan.revision(),
-            newest_change: newest,
-        })
+        history::read(self, query, sink).await
     }
 
     /// Returns the granted TTL of each lease, or `None` if the server rejects the lookups for good.
@@ -273,10 +205,28 @@ impl Server {
     }
 }
 
-/// Converts an event to a record of the history, in which only a deletion has the version 0.
-fn record(event: Event) -> Option<KeyValue> {
-    let is_put = event.r#type() == EventType::Put;
-    let mut kv = event.kv?;
-    kv.version = if is_put { kv.version.max(1) } else { 0 };
-    Some(kv)
+/// Returns whether a snapshot has the keys that `client` sees. A gRPC proxy with `--namespace` shows
+/// only the keys under a prefix, and without that prefix, but passes on the whole database.
+async fn has_same_keys(client: &Client, snapshot: &Snapshot) -> Result<bool> {
+    if !history::is_proxy(client).await? {
+        return Ok(true);
+    }
+
+    let all = keyspace::KeyRange::Span(Default::default(), None);
+    let stored = snapshot.reader.index(&all, 0)?;
+    let range = KeyRange::prefix(b"");
+    let request = client.request(RangeRequest {
+        key: range.start,
+        range_end: range.end,
+        revision: stored.revision,
+        limit: 1,
+        keys_only: true,
+        ..RangeRequest::default()
+    });
+    let seen = client.kv.clone().range(request).await?.into_inner();
+
+    // A namespace either has fewer keys, or shortens all of them.
+    let firsts = seen.kvs.first().zip(stored.entries.first());
+    let has_same_first = firsts.is_some_and(|(seen, stored)| seen.key[..] == stored.key[..]);
+    Ok(has_same_first && seen.count == stored.entries.len() as i64)
 }

@@ -114,6 +114,9 @@ fn with_original_path(error: Error, (copy, original): &(String, String)) -> Erro
 pub(crate) struct Stored {
     pub(crate) name: String,
     pub(crate) reader: KeyspaceReader,
+    /// The names and prefixes of the other instances of a data directory, unless one was chosen.
+    /// Those in FoundationDB usually belong to other clusters.
+    pub(crate) others: Vec<(String, Bytes)>,
     /// A rough size, for progress bars.
     pub(crate) bytes: u64,
     /// The paths of the temporary copy and of the data directory, if there is one.
@@ -127,7 +130,13 @@ impl Stored {
         instance: Option<&str>,
     ) -> Result<(Self, Option<Scratch>)> {
         let opened = OpenStore::open(backend).await?;
+        let is_chosen = instance.is_some();
         let (instance, prefix) = find_instance(&opened.store, instance).await?;
+        let mut others = Vec::new();
+        if !is_chosen && opened.store.is_on_disk() {
+            others = opened.store.instances().await.map_err(Error::from)?;
+            others.retain(|(name, _)| *name != instance);
+        }
         let name = match backend.directory() {
             Some(path) => path.display().to_string(),
             None => format!("fdb:{instance}"),
@@ -141,8 +150,22 @@ impl Stored {
             bytes: estimate.ok().flatten().unwrap_or(opened.table_bytes),
             paths: copy.map(|copy| (copy.display().to_string(), name.clone())),
             name,
+            others,
         };
         Ok((stored, opened.scratch))
+    }
+
+    /// Fails if a read would leave out instances that the user may not know of.
+    pub(super) fn require_choice(&self) -> Result<(), UsageError> {
+        if self.others.is_empty() {
+            return Ok(());
+        }
+        let others = Vec::from_iter(self.others.iter().map(|(name, _)| name));
+        Err(UsageError::new(format!(
+            "{} has the instances {} beside {DEFAULT_INSTANCE}: choose one with --instance",
+            self.name,
+            some_of(&others)
+        )))
     }
 
     /// Adds the name of the source to the error of a read.
@@ -223,12 +246,6 @@ impl Stored {
 async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, Bytes)> {
     let name = wanted.unwrap_or(DEFAULT_INSTANCE);
     if let Some(prefix) = store.find_instance(name).await.map_err(Error::from)? {
-        // The other instances of a data directory are probably tenants that the user wants to know
-        // of. Those in FoundationDB usually belong to other clusters, and need no warning.
-        let is_data_directory = store.is_on_disk();
-        if wanted.is_none() && is_data_directory {
-            warn_of_other_instances(store, name).await?;
-        }
         return Ok((name.to_owned(), prefix));
     }
 
@@ -247,17 +264,4 @@ async fn find_instance(store: &Store, wanted: Option<&str>) -> Result<(String, B
     bail!(UsageError::new(format!(
         "the store has no instance {name}: {hint}"
     )))
-}
-
-async fn warn_of_other_instances(store: &Store, selected: &str) -> Result<()> {
-    let all = store.instances().await.map_err(Error::from)?;
-    let names = all.into_iter().map(|(name, _)| name);
-    let others = Vec::from_iter(names.filter(|name| name != selected));
-    if !others.is_empty() {
-        let others = some_of(&others);
-        progress::warn(format_args!(
-            "the instances {others} are left out: choose one with --instance"
-        ));
-    }
-    Ok(())
 }

@@ -16,6 +16,7 @@ mod everyday;
 mod files;
 mod habits;
 mod harmless;
+mod history;
 mod inspect;
 mod kine;
 mod kubernetes;

@@ -11,13 +11,13 @@
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, Dialer, is_compacted};
+use crate::client::{Client, Dialer};
 use crate::error::Error;
 use crate::error::retry::may_succeed_later;
 use crate::mvcc::keyspace;
 use crate::output::{progress, round};
-use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
+use crate::source::history::oldest_revision;
 use crate::source::snapshot::Snapshot;
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
@@ -58,8 +58,8 @@ pub async fn estimate(
     revision: i64,
     in_use: u64,
 ) -> Result<Estimate> {
-    let mut client = dialer.connect().await?;
-    let oldest = oldest_revision(&mut client, target).await?;
+    let client = dialer.connect().await?;
+    let oldest = oldest_revision(&client, &"/".into(), target).await?;
 
     let share = if oldest >= target {
         0.0
@@ -119,27 +119,6 @@ fn freed_share(Snapshot { reader, .. }: &Snapshot, target: i64) -> Result<f64> {
         freed -= (kept.key.len() + kept.value_bytes as usize + VERSION_BYTES) as f64;
     }
     Ok(freed / f64::max(total, 1.0))
-}
-
-/// Finds the oldest readable revision by bisection. Returns `target` if none below it is readable.
-async fn oldest_revision(client: &mut Client, target: i64) -> Result<i64> {
-    let mut low = 1;
-    let mut high = target;
-    while low < high {
-        let middle = low + (high - low) / 2;
-        let request = client.request(RangeRequest {
-            key: "/".into(),
-            revision: middle,
-            count_only: true,
-            ..RangeRequest::default()
-        });
-        match client.kv.range(request).await {
-            Ok(_) => high = middle,
-            Err(status) if is_compacted(&status) => low = middle + 1,
-            Err(status) => return Err(status.into()),
-        }
-    }
-    Ok(low)
 }
 
 fn size(kv: &KeyValue) -> f64 {

@@ -1,0 +1,149 @@
+//! Tests that a history is complete behind etcd's gRPC proxy, and on an etcd that reports its
+//! progress too early.
+
+use super::{Keyspace, kvtool, lines, piped, programs};
+use crate::support;
+use crate::support::client::Client;
+use crate::support::keyspace::put;
+use crate::support::server::{Etcd, Program, Server, free_port};
+use crate::support::wait::block_until;
+use kvtool::pb::authpb::{Permission, permission};
+use kvtool::pb::etcdserverpb as pb;
+use std::path::Path;
+
+fn start_proxy(etcd: &Etcd, keyspace: &Keyspace, namespace: &str) -> Server {
+    let port = free_port();
+    let mut command = support::clean(&etcd.path);
+    command.current_dir(keyspace.data.path());
+    command.args(["grpc-proxy", "start", "--namespace", namespace]);
+    command.args(["--endpoints", &keyspace.server.endpoint()]);
+    command.args(["--listen-addr", &format!("127.0.0.1:{port}")]);
+    Server::launch(command, ([127, 0, 0, 1], port).into())
+}
+
+/// Runs a command that must end and succeed, and returns its output. That must fit into a pipe.
+fn run_at(server: &Server, args: &[&str]) -> String {
+    let mut child = piped(kvtool(
+        &[args, &["--endpoints", &server.endpoint()]].concat(),
+    ));
+    block_until("the command ends", || child.try_wait().unwrap().is_some());
+    let output = child.wait_with_output().unwrap();
+    assert!(output.status.success(), "{args:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Returns the values in the history of a key. A deletion has an empty one.
+fn values(server: &Server, args: &[&str]) -> Vec<String> {
+    let records = lines(&run_at(server, &[&["dump", "--history"], args].concat()));
+    let values = records.iter().map(|record| record["value"].as_str());
+    Vec::from_iter(values.map(|value| value.unwrap_or_default().to_owned()))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn history_behind_a_proxy_ends_and_is_complete() {
+    let Some(etcd) = Etcd::reference("history behind a proxy") else {
+        return;
+    };
+    for program in programs("history behind a proxy") {
+        let mut keyspace = Keyspace::new(&program).await;
+        let proxy = start_proxy(&etcd, &keyspace, "");
+        assert_eq!(run_at(&proxy, &["dump", "--history"]), "");
+
+        // etcd sends 1,000 revisions at a time.
+        for number in 0..1100 {
+            keyspace.put("/busy/key", number.to_string()).await;
+        }
+        let red = keyspace.put("/app/color", "red").await;
+        keyspace.put("/app/color", "green").await;
+        keyspace.delete("/app/color").await;
+        keyspace.put("/other", "").await;
+
+        assert_eq!(values(&proxy, &["/app/color"]), ["red", "green", ""]);
+        let inspected = run_at(&proxy, &["inspect-keyspace", "--versions", "-ojson"]);
+        let inspected: serde_json::Value = serde_json::from_str(&inspected).unwrap();
+        assert_eq!(inspected["total"]["versions"], 1104);
+
+        keyspace.compact(red).await;
+        assert_eq!(values(&proxy, &["/app/color"]), ["red", "green", ""]);
+        assert_eq!(values(&proxy, &["/busy/key"]), ["1099"]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn history_behind_a_proxy_is_that_of_its_namespace() {
+    let Some(etcd) = Etcd::reference("history in a namespace") else {
+        return;
+    };
+    let mut keyspace = Keyspace::new(&Program::Etcd(etcd.clone())).await;
+    // The history of a database of this size is read from a snapshot.
+    for number in 0..6 {
+        keyspace
+            .put(&format!("/bulk/{number}"), vec![b'v'; 1 << 20])
+            .await;
+    }
+    keyspace.put("/app/color", "theirs").await;
+    keyspace.put("/team/app/color", "ours").await;
+    keyspace.put("/app/color", "still theirs").await;
+    keyspace.compact(2).await;
+
+    let team = start_proxy(&etcd, &keyspace, "/team");
+    assert_eq!(values(&team, &["/app/color"]), ["ours"]);
+    let plain = start_proxy(&etcd, &keyspace, "");
+    assert_eq!(values(&plain, &["/app/color"]), ["theirs", "still theirs"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn user_without_the_root_role_gets_the_history_of_a_deleted_key() {
+    let names = ["etcd359", "etcd34", "etcd"].into_iter();
+    let older = names.filter_map(|name| Etcd::at(Path::new(name)));
+    for program in older.map(Program::Etcd).chain(programs("a user's history")) {
+        let mut keyspace = Keyspace::new(&program).await;
+        // etcd needs longer to read this history than to report its progress.
+        let writers = (0..50).map(async |writer| {
+            for number in 0..3000 / 50 {
+                let key = format!("/other/{writer}/{number}");
+                put(&keyspace.client, key, vec![b'v'; 40_000]).await;
+            }
+        });
+        futures_util::future::join_all(writers).await;
+        keyspace.put("/app/color", "red").await;
+        keyspace.delete("/app/color").await;
+        keyspace.put("/other/last", "").await;
+        enable_auth_with_reader(&mut keyspace.client).await;
+
+        for _ in 0..5 {
+            let read = values(&keyspace.server, &["/app/color", "--user=reader:secret"]);
+            assert_eq!(read, ["red", ""], "{program:?}");
+        }
+    }
+}
+
+/// Adds a user who may read `/app/`.
+async fn enable_auth_with_reader(client: &mut Client) {
+    let name = || "reader".to_owned();
+    let user = pb::AuthUserAddRequest {
+        name: name(),
+        password: "secret".to_owned(),
+        ..Default::default()
+    };
+    client.auth.user_add(user).await.unwrap();
+
+    let role = pb::AuthRoleAddRequest { name: name() };
+    client.auth.role_add(role).await.unwrap();
+    let permission = pb::AuthRoleGrantPermissionRequest {
+        name: name(),
+        perm: Some(Permission {
+            perm_type: permission::Type::Read.into(),
+            key: "/app/".into(),
+            range_end: "/app0".into(),
+        }),
+    };
+    client.auth.role_grant_permission(permission).await.unwrap();
+
+    let grant = pb::AuthUserGrantRoleRequest {
+        user: name(),
+        role: name(),
+    };
+    client.auth.user_grant_role(grant).await.unwrap();
+    client.enable_auth().await;
+}
