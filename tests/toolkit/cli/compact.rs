@@ -2,9 +2,11 @@
 
 use super::{Keyspace, command, failed, programs, succeeded};
 use crate::support::server::{Program, free_port};
-use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, alarm_request::AlarmAction};
+use kvtool::pb::etcdserverpb::{
+    AlarmRequest, AlarmType, LeaseGrantRequest, LeaseLeasesRequest, alarm_request::AlarmAction,
+};
 use serde_json::{Value, json};
-use std::{fs, path::Path};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::net::{TcpListener, TcpStream};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -96,98 +98,114 @@ async fn compact_reports_its_outcome_when_the_server_is_lost_afterwards() {
     );
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn compact_older_than_needs_a_sample_of_that_age() {
-    for program in programs("compact --older-than") {
-        let mut keyspace = Keyspace::new(&program).await;
-        for n in 0..9 {
-            keyspace.put("a", n.to_string()).await;
-        }
-        let state = keyspace.data.path().join("notes.json");
-        let state = state.to_str().unwrap();
-        let compact = |extra: &[&str]| {
-            let args = [
-                "compact",
-                "--older-than",
-                "1h",
-                "--state",
-                state,
-                "-o",
-                "json",
-            ];
-            keyspace.json(&[&args, extra].concat())["outcome"].clone()
-        };
-        assert_eq!(compact(&["--dry-run"]), "nothing-to-do");
-        assert!(!Path::new(state).exists(), "a dry run changes nothing");
-        assert_eq!(compact(&[]), "nothing-to-do");
-        // Simulate a sample saved two hours ago.
-        let mut notes: Value = serde_json::from_str(&fs::read_to_string(state).unwrap()).unwrap();
-        let now = notes["samples"][0]["time"].as_u64().unwrap();
-        let old = json!({"time": now - 7200, "revision": 4});
-        notes["samples"].as_array_mut().unwrap().insert(0, old);
-        fs::write(state, notes.to_string()).unwrap();
-        assert_eq!(compact(&["--dry-run"]), "dry-run");
-        assert_eq!(compact(&[]), "compacted");
-        assert_eq!(compact(&[]), "already-compacted");
-        assert_eq!(keyspace.json(&["dump", "--rev", "4"])["value"], "2");
-        assert_eq!(keyspace.fail(&["dump", "--rev", "3"]).0, 4);
-        // Simulate a state file from another keyspace with the same cluster id.
-        let mut notes: Value = serde_json::from_str(&fs::read_to_string(state).unwrap()).unwrap();
-        notes["mark"] = json!(1);
-        fs::write(state, notes.to_string()).unwrap();
-        assert_eq!(compact(&["--dry-run"]), "nothing-to-do");
-        assert_eq!(compact(&[]), "nothing-to-do");
-        fs::write(state, r#"{"cluster_id":"1","samples":[]}"#).unwrap();
-        let (code, _, error) = keyspace.fail(&["compact", "--older-than", "1h", "--state", state]);
-        assert_eq!(code, 2);
-        assert!(error.contains("belongs to cluster 1"), "{error}");
+/// The lease ID of a sample of revision 0, as `docs/LAYOUT.md` gives it.
+const FIRST_SAMPLE: i64 = 0x6b76_0000_0000_0000;
 
-        let state_dir = keyspace.data.path().join("home");
-        let endpoint = keyspace.server.endpoint();
-        let two = format!("{endpoint},http://127.0.0.1:1");
-        // The certificate files need not exist, because they are not read without TLS.
-        let callers: [(&str, &[&str]); 4] = [
-            (&endpoint, &[]),
-            (&two, &[]),
-            (&endpoint, &["--cert=a.pem", "--key=a.key"]),
-            (&endpoint, &["--cert=b.pem", "--key=b.key"]),
-        ];
-        for (endpoints, cert) in callers {
-            let args = ["compact", "--older-than", "1h", "--endpoints", endpoints];
-            let mut compact = command("kvtool", &[&args[..], cert].concat());
-            compact.env("XDG_STATE_HOME", &state_dir);
-            succeeded(compact);
-        }
-        let files = fs::read_dir(state_dir.join("kvtool")).unwrap();
-        assert_eq!(
-            files.count(),
-            4,
-            "each combination of endpoints and certificate has its own state file"
-        );
+impl Keyspace {
+    /// Records a sample as a run would have done `hours` ago.
+    async fn add_sample(&mut self, revision: i64, hours: i64) {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+        let grant = LeaseGrantRequest {
+            id: FIRST_SAMPLE + revision,
+            ttl: now.as_secs() as i64 - hours * 3600,
+        };
+        self.client.lease.lease_grant(grant).await.unwrap();
+    }
+
+    async fn sampled_revisions(&mut self) -> Vec<i64> {
+        let listed = self.client.lease.lease_leases(LeaseLeasesRequest {}).await;
+        let leases = listed.unwrap().into_inner().leases;
+        let mut revisions = Vec::from_iter(leases.iter().map(|lease| lease.id - FIRST_SAMPLE));
+        revisions.sort_unstable();
+        revisions
     }
 }
 
-/// A full keyspace grants no lease, so a new state file cannot get its marker.
 #[tokio::test(flavor = "multi_thread")]
-async fn compact_older_than_in_a_full_keyspace_needs_existing_state() {
-    for program in programs("compact --older-than in a full keyspace") {
+async fn compact_older_than_works_from_a_new_home_at_each_run() {
+    for program in programs("compact --older-than in a container") {
         let mut keyspace = Keyspace::new(&program).await;
-        let directory = keyspace.data.path().to_owned();
-        let state = |name: &str| format!("--state={}", directory.join(name).display());
-        let (known, new) = (state("known.json"), state("new.json"));
-        keyspace.run(&["compact", "--older-than=1h", &known]);
-        let alarm = AlarmRequest {
-            action: AlarmAction::Activate.into(),
-            alarm: AlarmType::Nospace.into(),
-            ..AlarmRequest::default()
+        let compact = |keyspace: &Keyspace| {
+            let home = tempfile::tempdir().unwrap();
+            let mut command = keyspace.command(&["compact", "--older-than=1s", "-ojson"]);
+            command
+                .env("HOME", home.path())
+                .env_remove("XDG_STATE_HOME");
+            let report: Value = serde_json::from_str(&succeeded(command)).unwrap();
+            report["compact_revision"].clone()
         };
-        keyspace.client.maintenance.alarm(alarm).await.unwrap();
-        let (_, warning) = keyspace.warned(&["compact", "--older-than=1h", &known]);
-        assert!(warning.contains("kvtool defrag"), "{warning}");
-        let (code, _, error) = keyspace.fail(&["compact", "--older-than=1h", &new]);
-        assert_eq!(code, 4, "{error}");
-        assert!(error.contains("--keep-last"), "{error}");
-        assert!(error.contains("database space exceeded"), "{error}");
+
+        keyspace.put("a", "1").await;
+        let sampled = keyspace.put("a", "2").await;
+        assert_eq!(compact(&keyspace), Value::Null);
+        let next = keyspace.put("a", "3").await;
+        assert_eq!(next, sampled + 1, "a run writes no key");
+
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        assert_eq!(compact(&keyspace), sampled);
+        assert_eq!(keyspace.fail(&["dump", "--rev=2"]).0, 4);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn compact_older_than_takes_the_newest_sample_of_that_age() {
+    for program in programs("compact --older-than") {
+        let mut keyspace = Keyspace::new(&program).await;
+        // This lease of another client only has the ID of a sample.
+        keyspace.put_leased("leased", "", FIRST_SAMPLE + 2).await;
+        for n in 1..9 {
+            keyspace.put("a", n.to_string()).await;
+        }
+        for (revision, hours) in [(3, 5), (4, 4), (7, 1)] {
+            keyspace.add_sample(revision, hours).await;
+        }
+        let compact = |keyspace: &Keyspace, extra: &[&str]| {
+            let args = ["compact", "--older-than=3h", "-ojson"];
+            keyspace.json(&[&args, extra].concat())["outcome"].clone()
+        };
+
+        assert_eq!(compact(&keyspace, &["--dry-run"]), "dry-run");
+        assert_eq!(keyspace.sampled_revisions().await, [2, 3, 4, 7]);
+        assert_eq!(compact(&keyspace, &[]), "compacted");
+        assert_eq!(keyspace.json(&["dump", "a", "--rev=4"])["value"], "2");
+        assert_eq!(keyspace.fail(&["dump", "--rev=3"]).0, 4);
+
+        // A run so soon after the last one adds no sample.
+        keyspace.put("a", "9").await;
+        assert_eq!(compact(&keyspace, &["--state=unused"]), "already-compacted");
+        assert_eq!(keyspace.sampled_revisions().await, [2, 4, 7, 10]);
+    }
+}
+
+/// A full keyspace grants no lease.
+#[tokio::test(flavor = "multi_thread")]
+async fn compact_older_than_in_a_full_keyspace_needs_an_earlier_sample() {
+    for program in programs("compact --older-than in a full keyspace") {
+        for has_sample in [false, true] {
+            let mut keyspace = Keyspace::new(&program).await;
+            keyspace.put("a", "1").await;
+            keyspace.put("a", "2").await;
+            if has_sample {
+                keyspace.add_sample(2, 2).await;
+            }
+            let alarm = AlarmRequest {
+                action: AlarmAction::Activate.into(),
+                alarm: AlarmType::Nospace.into(),
+                ..AlarmRequest::default()
+            };
+            keyspace.client.maintenance.alarm(alarm).await.unwrap();
+
+            if has_sample {
+                let (report, warning) = keyspace.warned(&["compact", "--older-than=1h"]);
+                assert!(report.starts_with("compacted to revision 2"), "{report}");
+                assert!(warning.contains("kvtool defrag"), "{warning}");
+            } else {
+                let (code, _, error) = keyspace.fail(&["compact", "--older-than=1h"]);
+                assert_eq!(code, 4, "{error}");
+                assert!(error.contains("--keep-last"), "{error}");
+                assert!(error.contains("database space exceeded"), "{error}");
+            }
+        }
     }
 }
 

@@ -4,16 +4,17 @@
 //! defragments each endpoint. `--bump-revision` takes the place of the first two steps, because
 //! raising the revision also marks all history as compacted.
 //!
-//! For `--older-than`, `samples` remembers which revision was current at each earlier run. A
-//! *marker*, a lease without keys, shows that those samples are from this keyspace.
+//! For `--older-than`, `samples` remembers which revision was current at each earlier run.
 
 mod estimate;
 mod samples;
 
 use super::alarm;
 use super::all_groups::{self, Cluster};
-use super::all_tenants::{self, AllTenantsArgs, Reported};
+use super::all_tenants;
 use super::defrag::steps;
+use super::each::Reported;
+use super::scope::ScopeArgs;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
@@ -25,25 +26,20 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::mvcc::watch::JUMP_MIN;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
-use crate::pb::etcdserverpb::{
-    AlarmType, CompactionRequest, LeaseGrantRequest, LeaseRevokeRequest, StatusRequest,
-};
+use crate::pb::etcdserverpb::{AlarmType, CompactionRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
-use crate::upstream::shards::{Service, warn_of_groups};
-use crate::upstream::tenants::warn_of_others;
+use crate::upstream::scope::Scope;
+use crate::upstream::shards::Service;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use estimate::{Estimate, estimate};
 use futures_util::future::join_all;
-use samples::{Samples, default_file};
+use samples::{Sample, Samples};
 use serde::Serialize;
 use std::path::PathBuf;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use tonic::{Code, Request, Status};
-
-/// The TTL of a run's marker lease, long enough for monthly runs.
-const MARK_TTL_SECONDS: i64 = 40 * 24 * 60 * 60;
 
 /// Discard old revisions
 ///
@@ -51,6 +47,9 @@ const MARK_TTL_SECONDS: i64 = 40 * 24 * 60 * 60;
 /// until the old versions are deleted, and fails if they cannot be. Compacting to an already
 /// compacted revision succeeds, so the command is safe to repeat. etcd reuses the freed space, but
 /// its file shrinks only with --defrag.
+///
+/// At the master of a sharded service, the command compacts the master and each group. With an
+/// operator's certificate, it compacts each tenant. A failure does not keep it from the others.
 #[derive(Debug, Args)]
 #[command(
     group = clap::ArgGroup::new("target").required(true),
@@ -61,12 +60,10 @@ Examples:
   kvtool compact --older-than 1h        # run periodically, such as every 10 minutes
   kvtool compact --keep-last 10000 --dry-run -o json
 
-A server does not record when each revision was written. With --older-than, each run therefore saves
-the current time and revision in the --state file, and compacts to the newest saved revision that is
-old enough. The first run only saves a sample. Nothing newer than the duration is ever discarded.
-
-Each such run also replaces a marker lease, which has no keys and lasts 40 days. It shows that the
-samples belong to this keyspace. If the lease is missing, the run behaves like a first run.
+A server does not record when each revision was written. With --older-than, each run therefore notes
+the current time and revision in the cluster, and compacts to the newest noted revision that is old
+enough. The first run only takes a note. Nothing newer than the duration is ever discarded. The notes
+are up to about 50 leases without keys, whose IDs begin with 6b76.
 
 JSON and YAML fields:
   endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (at the start),
@@ -74,8 +71,8 @@ JSON and YAML fields:
   db_size_in_use_bytes; after is null if the server did not report it),
   defragmented (a list of endpoint, seconds, before, after),
   estimate (with --dry-run, otherwise null: freed_bytes, freed_percent, db_size_in_use_bytes)
-  With --all-tenants: tenants (each with name, error and the fields above)
-  With --all-groups: master and groups (each with name, error and the fields above)
+  For all tenants: tenants (each with name, error and the fields above)
+  For a sharded service: master and groups (each with name, error and the fields above)
 
 The exit code is 0 if there was nothing to do or the revision was already compacted, and 4 if the
 revision does not exist yet. See kvtool --help for the other exit codes."
@@ -98,12 +95,14 @@ pub struct CompactArgs {
     /// Servers before 0.3.0 keep their watches. The command does not wait for deletion.
     #[arg(long, group = "target", value_name = "REVISIONS", value_parser = clap::value_parser!(i64).range(1..=BUMP_MAX), conflicts_with_all = ["dry_run", "defrag"])]
     bump_revision: Option<i64>,
-    /// State file for --older-than
-    ///
-    /// By default, each combination of cluster, --endpoints, --cert and --tenant has its own file in
-    /// $XDG_STATE_HOME/kvtool or ~/.local/state/kvtool.
-    #[arg(long, value_name = "FILE", requires = "older_than")]
-    state: Option<PathBuf>,
+    /// Accepted for the scripts of earlier releases, which kept their samples in a file
+    #[arg(
+        long = "state",
+        value_name = "FILE",
+        requires = "older_than",
+        hide = true
+    )]
+    _state: Option<PathBuf>,
     /// Do not wait for the old versions to be deleted
     #[arg(long)]
     no_wait: bool,
@@ -121,13 +120,8 @@ pub struct CompactArgs {
     /// fails if the server would refuse the compaction.
     #[arg(long)]
     dry_run: bool,
-    /// Compact the master at --endpoints and each group of its sharded service
-    ///
-    /// A failure does not keep the command from the other groups.
-    #[arg(long, conflicts_with_all = ["all_tenants", "revision", "state"])]
-    all_groups: bool,
     #[command(flatten)]
-    all: AllTenantsArgs,
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -184,53 +178,74 @@ struct Defragmentation {
 /// The server's state before the compaction.
 struct ServerState {
     revision: i64,
-    cluster_id: String,
     size: Size,
     /// Whether the status lists any error. An active alarm is listed as one.
     has_errors: bool,
 }
 
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
-    if args.all_groups {
-        let service = Service::connect(&args.client).await?;
-        let compact_one = async |cluster: Cluster| {
-            let dialer = Dialer::new(&cluster.client)?;
-            let client = dialer.connect().await?;
-            if let Some(name) = &cluster.group {
-                service.require_group(&client, name).await?;
-            }
-            run_on(&args, dialer, client).await
-        };
-        let (reports, outcome) = all_groups::each(&service, compact_one).await?;
-        return outcome.and(reports.print(&args.output, draw));
-    }
-    if !args.all.is_set()? {
-        let (report, outcome) = run_one(&args).await?;
-        args.output.print(&report, draw)?;
-        return outcome;
-    }
-
-    // The marker lease of --older-than would keep every instance open.
-    let suits_all_tenants = args.keep_last.is_some() || args.bump_revision.is_some();
-    if !suits_all_tenants || args.defrag {
-        bail!(UsageError::new(
-            "--all-tenants needs --keep-last or --bump-revision, and conflicts with --defrag: to \
-             compact by age, use the server's --auto-compaction-retention"
-        ));
-    }
-
-    let manifest = all_tenants::list(&args.client).await?;
-    all_tenants::each(&manifest, &args.output, draw, async |_| {
-        run_one(&args).await
-    })
-    .await
-}
-
-/// Compacts the cluster at `--endpoints`.
-async fn run_one(args: &CompactArgs) -> Result<Reported<Report>> {
     let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
-    run_on(args, dialer, client).await
+    let scope = match args.scope.requested()? {
+        Some(scope) => scope,
+        None => Scope::of(&dialer, &client).await?,
+    };
+
+    match scope {
+        Scope::Keyspace | Scope::Group(_) => {
+            let (report, outcome) = run_on(&args, dialer, client).await?;
+            args.output.print(&report, draw)?;
+            outcome
+        }
+        Scope::Service if args.revision.is_some() => bail!(UsageError::new(
+            "each group of a sharded service has its own revisions: use --keep-last or \
+             --older-than, or add --own-keyspace to compact only the master"
+        )),
+        Scope::Tenants if args.revision.is_some() => bail!(UsageError::new(
+            "each tenant has its own revisions: use --keep-last or --older-than, or choose one \
+             with --tenant or --own-keyspace"
+        )),
+        Scope::Service => Box::pin(run_on_service(&args)).await,
+        Scope::Tenants => Box::pin(run_on_tenants(args, &dialer)).await,
+    }
+}
+
+async fn run_on_service(args: &CompactArgs) -> Result<()> {
+    let service = Service::connect(&args.client).await?;
+    let compact_one = async |cluster: Cluster| {
+        let dialer = Dialer::new(&cluster.client)?;
+        let client = dialer.connect().await?;
+        if let Some(name) = &cluster.group {
+            service.require_group(&client, name).await?;
+        }
+        run_on(args, dialer, client).await
+    };
+    let (reports, outcome) = all_groups::each(&service, compact_one).await?;
+    outcome.and(reports.print(&args.output, draw))
+}
+
+/// The tenants share their servers' files, so those are defragmented only once, at the end.
+async fn run_on_tenants(mut args: CompactArgs, operator: &Dialer) -> Result<()> {
+    let wants_defragmentation = std::mem::take(&mut args.defrag);
+    let manifest = all_tenants::list(&args.client).await?;
+    all_tenants::each(&manifest, &args.output, draw, async |_| {
+        let dialer = Dialer::new(&args.client)?;
+        let client = dialer.connect().await?;
+        run_on(&args, dialer, client).await
+    })
+    .await?;
+
+    if !wants_defragmentation {
+        return Ok(());
+    }
+    if args.dry_run {
+        return reach_all(operator).await;
+    }
+    let defragmentation = defragment_all(operator).await;
+    for done in &defragmentation.done {
+        progress::note(format_args!("defragmented {}", done.endpoint));
+    }
+    defragmentation.failure.map_or(Ok(()), Err)
 }
 
 /// Compacts the cluster that `client` is connected to.
@@ -239,11 +254,7 @@ async fn run_on(
     dialer: Dialer,
     mut client: Client,
 ) -> Result<Reported<Report>> {
-    warn_of_others(&dialer, &client, false).await?;
     let initial = server_state(&mut client).await?;
-    if !args.all_groups {
-        warn_of_groups(&client).await;
-    }
 
     // Only kine reports revision 0, so other servers are spared the request that detects it.
     if initial.revision == 0 && Kine::detect(&mut client).await?.is_some() {
@@ -255,7 +266,7 @@ async fn run_on(
 
     let target = match args.bump_revision {
         Some(revisions) => Some(raise_revision(&client, revisions).await?),
-        None => args.choose_target(&dialer, &mut client, &initial).await?,
+        None => args.choose_target(&mut client, initial.revision).await?,
     };
 
     let started = Instant::now();
@@ -414,84 +425,25 @@ async fn warn_of_nospace(dialer: &Dialer, client: &Client) {
 
 impl CompactArgs {
     /// Returns the revision to compact to, or `None` if there is nothing to discard. With
-    /// `--older-than`, this also updates the state file and the marker lease.
-    async fn choose_target(
-        &self,
-        dialer: &Dialer,
-        client: &mut Client,
-        initial: &ServerState,
-    ) -> Result<Option<i64>> {
+    /// `--older-than`, this also records a sample, except in a dry run.
+    async fn choose_target(&self, client: &mut Client, revision: i64) -> Result<Option<i64>> {
         let target = match (self.revision, self.keep_last, self.older_than) {
             (Some(revision), ..) => Some(revision),
-            (_, Some(keep), _) => Some(initial.revision - keep),
+            (_, Some(keep), _) => Some(revision - keep),
             (_, _, Some(age)) => {
-                self.sample_and_find_target(dialer, client, initial, age)
-                    .await?
+                // A user who may not compact learns that at the first run, and leaves no sample.
+                rehearse(client).await?;
+
+                let time = now_ms() / 1000;
+                let samples = Samples::load(client, Sample { revision, time }).await?;
+                if !self.dry_run {
+                    samples.save(client, age).await?;
+                }
+                samples.older_than(age)
             }
             _ => None,
         };
         Ok(target.filter(|revision| *revision > 0))
-    }
-
-    /// Returns the file in which `--older-than` keeps its samples.
-    fn state_file(&self, dialer: &Dialer, cluster_id: &str) -> Result<PathBuf> {
-        if let Some(file) = &self.state {
-            return Ok(file.clone());
-        }
-
-        // The instances of a Raft cluster share its ID, so the name includes the tenant.
-        let mut keyspace = cluster_id.to_owned();
-        if let Some(tenant) = &dialer.tenant {
-            keyspace += &format!("-{:x}", crc32c::crc32c(tenant.as_bytes()));
-        }
-        default_file(&keyspace, dialer.endpoints(), self.client.cert.as_deref())
-    }
-
-    /// Records a sample of the current revision, and returns the newest sampled revision that is
-    /// old enough.
-    ///
-    /// Suppose that the file says that revision 900 was current an hour ago, but the cluster has
-    /// since been restored to revision 500, and has just passed 900 again. Compacting to 900 would
-    /// discard history that is minutes old. So earlier samples count only if the server still has
-    /// the marker lease that was saved with them. A dry run saves nothing.
-    async fn sample_and_find_target(
-        &self,
-        dialer: &Dialer,
-        client: &mut Client,
-        initial: &ServerState,
-        age: Duration,
-    ) -> Result<Option<i64>> {
-        let file = self.state_file(dialer, &initial.cluster_id)?;
-        let now_seconds = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
-        let mut samples = Samples::load(&file, &initial.cluster_id)?;
-        let last_marker = samples.mark;
-        let has_last_marker = has_marker(client, last_marker).await?;
-        if !has_last_marker {
-            // The samples belong to another keyspace, or to history that a restore has discarded.
-            samples.forget_below(i64::MAX);
-        }
-
-        samples.record(now_seconds, initial.revision);
-        let target = samples.older_than(now_seconds, age);
-
-        if self.dry_run {
-            return Ok(target);
-        }
-
-        let new_marker = grant_marker(client, has_last_marker).await?;
-        samples.mark = new_marker.unwrap_or(last_marker);
-        samples.forget_below(target.unwrap_or_default());
-        samples.save(&file)?;
-
-        // The old marker is revoked only after saving, so that an interrupted run leaves samples
-        // with a valid marker.
-        if new_marker.is_some() {
-            let request = client.request(LeaseRevokeRequest { id: last_marker });
-            // Errors are harmless: the first run has no marker to revoke, and a leftover one
-            // expires.
-            let _ = client.lease.lease_revoke(request).await;
-        }
-        Ok(target)
     }
 }
 
@@ -517,30 +469,6 @@ async fn raise_revision(client: &Client, revisions: i64) -> Result<i64> {
     Ok(revision)
 }
 
-/// Returns whether the marker lease of an earlier run still exists.
-async fn has_marker(client: &Client, mark: i64) -> Result<bool> {
-    let lease = client.look_up_lease(mark, false).await;
-    let lease = lease.context("cannot check the marker lease of the previous run")?;
-    Ok(lease.ttl > 0)
-}
-
-/// Grants a new marker lease. Returns `None` if the keyspace is full: compaction must still
-/// proceed, so the previous marker is kept. Without a previous marker that is an error, because the
-/// next run would discard all samples.
-async fn grant_marker(client: &mut Client, has_last_marker: bool) -> Result<Option<i64>> {
-    let request = client.request(LeaseGrantRequest {
-        id: 0,
-        ttl: MARK_TTL_SECONDS,
-    });
-    match client.lease.lease_grant(request).await {
-        Ok(granted) => Ok(Some(granted.into_inner().id)),
-        Err(status) if has_last_marker && status.code() == Code::ResourceExhausted => Ok(None),
-        Err(status) => Err(status).context(
-            "cannot create a marker lease for the next run (--keep-last does not need one)",
-        ),
-    }
-}
-
 async fn server_state(client: &mut Client) -> Result<ServerState> {
     let request = client.request(StatusRequest {});
     let status = client.maintenance.status(request).await?.into_inner();
@@ -548,7 +476,6 @@ async fn server_state(client: &mut Client) -> Result<ServerState> {
     Ok(ServerState {
         revision: header.revision,
         has_errors: !status.errors.is_empty(),
-        cluster_id: format!("{:x}", header.cluster_id),
         size: Size {
             db_size_bytes: status.db_size.max(0) as u64,
             db_size_in_use_bytes: status.db_size_in_use.max(0) as u64,

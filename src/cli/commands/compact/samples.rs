@@ -1,238 +1,180 @@
-//! The state file of `compact --older-than`, which maps times to revisions.
+//! What `compact --older-than` remembers: which revision was current at which time.
 //!
-//! etcd cannot report which revision was current at a given time, so each run records one sample
-//! and compacts to the newest sample that is old enough.
+//! etcd cannot report that, so each run records a *sample* and compacts to the newest sample that is
+//! old enough. A sample is a lease without keys. Its ID is [`FIRST_ID`] plus the revision, and its
+//! TTL is the time in seconds since the Unix epoch. Unlike a key, a lease changes no revision, needs
+//! no permission for a prefix, and appears in no watch or dump. It stays with its keyspace through
+//! restores, migrations and standbys.
 //!
-//! The cluster ID does not identify a keyspace either, because clusters bootstrapped with the same
-//! flags share it. Each run therefore replaces a marker, a lease without keys. If the previous
-//! marker is missing, the samples belong to another keyspace, or to history that a restore has
-//! discarded.
+//! The time that a lease has left would be no measure of its age, because etcd renews all leases
+//! when its leader changes.
 
-use crate::client::endpoint::Endpoint;
-use crate::error::UsageError;
-use anyhow::{Context, Result};
-use serde::{Deserialize, Serialize};
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
-use std::path::{Path, PathBuf};
+use crate::client::Client;
+use crate::client::scan::within_rate;
+use crate::error::Error;
+use crate::mvcc::keyspace::bump::EPOCH_MS;
+use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseLeasesRequest, LeaseRevokeRequest};
+use anyhow::{Context, Result, ensure};
 use std::time::Duration;
+use tonic::Status;
 
-/// Enough for one sample per minute for over two days. Above this, every other sample is dropped.
-const SAMPLES_MAX: usize = 4096;
+/// The lease ID that stands for revision 0. It begins with the letters `kv`.
+const FIRST_ID: i64 = 0x6b76 << 48;
+/// The number of samples in one `--older-than`, however often the command runs.
+const SAMPLES_PER_AGE: u32 = 50;
+/// The earliest time of a sample. No ordinary lease has a TTL of so many seconds.
+const TIME_MIN: i64 = EPOCH_MS / 1000;
 
-/// The samples of one cluster.
-#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Samples {
-    cluster_id: String,
-    /// The ID of the previous run's marker lease, or 0 if there is none.
-    #[serde(default)]
-    pub mark: i64,
-    samples: Vec<Sample>,
+/// A revision, and a time at which it had been written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sample {
+    pub revision: i64,
+    /// Seconds since the Unix epoch.
+    pub time: i64,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-struct Sample {
-    /// Seconds since the Unix epoch.
-    time: u64,
-    revision: i64,
+/// The samples of one keyspace.
+pub struct Samples {
+    earlier: Vec<Sample>,
+    current: Sample,
 }
 
 impl Samples {
-    /// Reads the state file. A missing or empty file has no samples. Fails if the file belongs to
-    /// another cluster.
-    pub fn load(file: &Path, cluster_id: &str) -> Result<Self> {
-        let text = match fs::read(file) {
-            Err(error) if error.kind() != ErrorKind::NotFound => {
-                return Err(error).context(format!("cannot read {}", file.display()));
-            }
-            // A device such as /dev/null also reads as empty, but `save` must not replace it. So
-            // only a regular file counts as empty, and anything else fails to parse below.
-            Ok(text) if !text.is_empty() || !file.is_file() => text,
-            // The file is missing, or is an empty regular file.
-            _ => {
-                return Ok(Self {
-                    cluster_id: cluster_id.to_owned(),
-                    ..Self::default()
-                });
-            }
-        };
+    /// Reads the samples up to the `current` revision.
+    pub async fn load(client: &Client, current: Sample) -> Result<Self> {
+        let request = client.request(LeaseLeasesRequest {});
+        let listed = client.lease.clone().lease_leases(request).await;
+        let listed = listed.context("cannot list the leases that record the earlier runs")?;
 
-        let samples: Self = serde_json::from_slice(&text).with_context(|| {
-            format!(
-                "{} is not a state file of kvtool compact: use another file, or move it aside",
-                file.display()
-            )
-        })?;
-        if samples.cluster_id != cluster_id {
-            return Err(UsageError::new(format!(
-                "{} belongs to cluster {}, but this is cluster {cluster_id}: use another \
-                 --state file",
-                file.display(),
-                samples.cluster_id
-            ))
-            .into());
+        let mut earlier = Vec::new();
+        for id in listed.into_inner().leases.into_iter().map(|lease| lease.id) {
+            let revision = id.saturating_sub(FIRST_ID);
+            if !(1..=current.revision).contains(&revision) {
+                continue;
+            }
+
+            let lease = within_rate(|| client.look_up_lease(id, true)).await;
+            let lease = lease.context("cannot read the lease that records an earlier run")?;
+            // Another client's lease may have such an ID by chance.
+            let time = lease.granted_ttl;
+            if lease.keys.is_empty() && time >= TIME_MIN {
+                earlier.push(Sample { revision, time });
+            }
         }
-        Ok(samples)
+        Ok(Self { earlier, current })
     }
 
-    /// Records that `revision` is current at `now`, in seconds since the Unix epoch.
-    pub fn record(&mut self, now: u64, revision: i64) {
-        // Drop samples from the future, which appear after a restore or a clock correction.
-        self.samples
-            .retain(|sample| sample.revision <= revision && sample.time <= now);
-        self.samples.push(Sample {
-            time: now,
-            revision,
-        });
-
-        if self.samples.len() > SAMPLES_MAX {
-            let mut index = 0;
-            self.samples.retain(|_| {
-                index += 1;
-                index % 2 == 1
-            });
-        }
-    }
-
-    /// Returns a revision that was current at least `age` before `now`, so that compacting to it
+    /// Returns the newest revision that was current at least `age` ago, so that compacting to it
     /// discards nothing newer.
-    pub fn older_than(&self, now: u64, age: Duration) -> Option<i64> {
+    pub fn older_than(&self, age: Duration) -> Option<i64> {
         // Times are truncated to seconds, so the sample's whole second must be old enough.
-        let latest = Duration::from_secs(now).checked_sub(age)?.as_secs();
-        let mut old = self.samples.iter().filter(|sample| sample.time < latest);
-        old.next_back().map(|sample| sample.revision)
+        let age_min = age.saturating_add(Duration::from_secs(1));
+        let is_old = |sample: &&Sample| self.age_of(sample) >= age_min;
+        let old = self.earlier.iter().filter(is_old);
+        old.map(|sample| sample.revision).max()
     }
 
-    /// Drops the samples below the compacted `revision`.
-    pub fn forget_below(&mut self, revision: i64) {
-        self.samples.retain(|sample| sample.revision >= revision);
+    /// A sample from a clock that is ahead has the age 0.
+    fn age_of(&self, sample: &Sample) -> Duration {
+        Duration::from_secs((self.current.time - sample.time).max(0).unsigned_abs())
     }
 
-    /// Writes the file atomically.
-    pub fn save(&self, file: &Path) -> Result<()> {
-        let write_context = || format!("cannot write {}", file.display());
-        if let Some(directory) = file.parent() {
-            fs::create_dir_all(directory).with_context(write_context)?;
+    /// Returns whether the current sample is worth a lease.
+    fn needs_current(&self, age: Duration) -> bool {
+        !self.earlier.iter().any(|sample| {
+            let is_past = sample.time <= self.current.time;
+            let is_recent = is_past && self.age_of(sample) < age / SAMPLES_PER_AGE;
+            is_recent || sample.revision == self.current.revision
+        })
+    }
+
+    /// Records the current sample, and removes those that a compaction by `age` makes useless.
+    pub async fn save(&self, client: &Client, age: Duration) -> Result<()> {
+        let target = self.older_than(age).unwrap_or_default();
+        for sample in self.earlier.iter().filter(|old| old.revision < target) {
+            let id = FIRST_ID + sample.revision;
+            let revoke = || async move {
+                let request = client.request(LeaseRevokeRequest { id });
+                client.lease.clone().lease_revoke(request).await
+            };
+            match within_rate(revoke).await {
+                // Another run has been faster.
+                Err(status) if error_of(&status) == Error::LeaseNotFound => {}
+                revoked => drop(revoked.context("cannot remove the lease of an earlier run")?),
+            }
         }
 
-        let mut name = file.as_os_str().to_owned();
-        name.push(".new");
-        let temporary_path = PathBuf::from(name);
-        let text = serde_json::to_vec(self)?;
+        if self.needs_current(age) {
+            let granted = self.grant_current(client).await;
+            granted.context("cannot record this run in a lease (--keep-last does not need one)")?;
+        }
+        Ok(())
+    }
 
-        let write = || {
-            let mut temporary = File::create(&temporary_path)?;
-            temporary.write_all(&text)?;
-            // Without the sync, the file could be empty after a power loss.
-            temporary.sync_all()?;
-            fs::rename(&temporary_path, file)
+    async fn grant_current(&self, client: &Client) -> Result<()> {
+        let id = FIRST_ID.checked_add(self.current.revision);
+        let grant = LeaseGrantRequest {
+            id: id.context("the revision is too high")?,
+            ttl: self.current.time,
         };
-        write().with_context(write_context)
+        ensure!(grant.ttl >= TIME_MIN, "the clock is not set");
+
+        let send = || async move {
+            client
+                .lease
+                .clone()
+                .lease_grant(client.request(grant))
+                .await
+        };
+        let Err(status) = within_rate(send).await else {
+            return Ok(());
+        };
+        match error_of(&status) {
+            // Another run has been faster.
+            Error::LeaseExists => Ok(()),
+            // A full keyspace needs its compaction most, and the earlier samples allow one.
+            Error::NoSpace if !self.earlier.is_empty() => Ok(()),
+            _ => Err(status.into()),
+        }
     }
 }
 
-/// Returns the default state file. Its name includes a hash of the endpoints and `cert`, to
-/// separate clusters that share an ID and tenants that share a cluster.
-pub fn default_file(
-    cluster_id: &str,
-    endpoints: &[Endpoint],
-    cert: Option<&Path>,
-) -> Result<PathBuf> {
-    let directory = |name| {
-        std::env::var_os(name)
-            .filter(|value| !value.is_empty())
-            .map(PathBuf::from)
-    };
-    let state = directory("XDG_STATE_HOME")
-        .or_else(|| directory("HOME").map(|home| home.join(".local/state")))
-        .ok_or_else(|| {
-            UsageError::new(
-                "--older-than needs --state FILE: neither XDG_STATE_HOME nor HOME is set",
-            )
-        })?;
-
-    let mut source_hash = endpoints.iter().fold(0, |hash, endpoint| {
-        crc32c::crc32c_append(hash, endpoint.url().as_bytes())
-    });
-    if let Some(cert) = cert {
-        let path = std::path::absolute(cert)?;
-        source_hash = crc32c::crc32c_append(source_hash, path.as_os_str().as_encoded_bytes());
-    }
-
-    Ok(state
-        .join("kvtool")
-        .join(format!("compact-{cluster_id}-{source_hash:08x}.json")))
+fn error_of(status: &Status) -> Error {
+    Error::relayed(status.code(), status.message())
 }
 
 #[cfg(test)]
-#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
     const MINUTE: Duration = Duration::from_secs(60);
 
-    fn samples(list: &[(u64, i64)]) -> Samples {
-        let mut samples = Samples::default();
-        for &(time, revision) in list {
-            samples.record(time, revision);
+    fn samples_at(time: i64, revision: i64) -> Samples {
+        let earlier = [(1000, 5), (1100, 20), (1060, 9)];
+        Samples {
+            earlier: Vec::from(earlier.map(|(time, revision)| Sample { revision, time })),
+            current: Sample { revision, time },
         }
-        samples
     }
 
     #[test]
     fn picks_the_newest_that_is_old_enough() {
-        let samples = samples(&[(1000, 5), (1060, 9), (1100, 20)]);
-        assert_eq!(samples.older_than(1060, MINUTE), None);
-        assert_eq!(samples.older_than(1061, MINUTE), Some(5));
-        let longer = MINUTE + Duration::from_millis(1);
-        assert_eq!(samples.older_than(1061, longer), None);
-        assert_eq!(samples.older_than(1159, MINUTE), Some(9));
-        assert_eq!(samples.older_than(5000, MINUTE), Some(20));
-        assert_eq!(samples.older_than(10, MINUTE), None);
+        let target = |time, age| samples_at(time, 30).older_than(age);
+        assert_eq!(target(1060, MINUTE), None);
+        assert_eq!(target(1061, MINUTE), Some(5));
+        assert_eq!(target(1061, MINUTE + Duration::from_millis(1)), None);
+        assert_eq!(target(1159, MINUTE), Some(9));
+        assert_eq!(target(5000, MINUTE), Some(20));
+        assert_eq!(target(10, Duration::ZERO), None);
     }
 
     #[test]
-    fn restore_and_clock_correction_drop_invalid_samples() {
-        assert_eq!(
-            samples(&[(1000, 50), (1060, 7)]).older_than(1061, Duration::ZERO),
-            Some(7)
-        );
-        assert_eq!(samples(&[(9000, 5), (1000, 7)]).samples.len(), 1);
-    }
-
-    #[test]
-    fn the_file_stays_small_and_spans_the_same_time() {
-        let many = samples(
-            &(0..=SAMPLES_MAX as u64)
-                .map(|n| (n, n as i64))
-                .collect::<Vec<_>>(),
-        );
-        assert_eq!(many.samples.len(), SAMPLES_MAX / 2 + 1);
-        assert_eq!(many.samples.first().unwrap().time, 0);
-        assert_eq!(many.samples.last().unwrap().time, SAMPLES_MAX as u64);
-    }
-
-    #[test]
-    fn state_file_round_trips_for_its_own_cluster_only() {
-        let directory = tempfile::tempdir().unwrap();
-        let file = directory.path().join("deep/state.json");
-        let mut written = Samples::load(&file, "c1").unwrap();
-        written.record(1000, 5);
-        written.record(1001, 6);
-        written.forget_below(6);
-        written.save(&file).unwrap();
-        assert_eq!(Samples::load(&file, "c1").unwrap(), written);
-        assert!(Samples::load(&file, "c2").unwrap_err().is::<UsageError>());
-        fs::write(&file, "{").unwrap();
-        assert!(Samples::load(&file, "c1").is_err());
-    }
-
-    /// Rejecting an empty file would make every later run fail.
-    #[test]
-    fn accepts_an_empty_file_and_rejects_a_device() {
-        let empty = tempfile::NamedTempFile::new().unwrap();
-        let none = Samples::load(Path::new("/nowhere"), "c1").unwrap();
-        assert_eq!(Samples::load(empty.path(), "c1").unwrap(), none);
-        assert!(Samples::load(Path::new("/dev/null"), "c1").is_err());
+    fn frequent_runs_and_idle_keyspaces_add_no_samples() {
+        let hour = 60 * MINUTE;
+        assert!(!samples_at(1171, 30).needs_current(hour));
+        assert!(samples_at(1172, 30).needs_current(hour));
+        assert!(!samples_at(9000, 20).needs_current(hour));
+        // Samples from a clock that is ahead do not keep a run from recording its own.
+        assert!(samples_at(900, 30).needs_current(hour));
     }
 }

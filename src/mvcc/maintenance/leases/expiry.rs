@@ -37,6 +37,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// ones, and an intermittently failing store must not keep the leases of dead clients alive.
 const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
+/// A lease with ten years left, such as those of `compact --older-than`, keeps no instance open.
+const ENDLESS_MS: i64 = 10 * 365 * 24 * 60 * 60 * 1000;
 /// The shortest interval at which an otherwise idle leader records the lease clock.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -227,9 +229,14 @@ impl<'a> Expiry<'a> {
         let page = view.scan(&start, &end, PAGE, Direction::Forward).await?;
         let primary = view.get(&self.job.layout.meta(renewals::META)).await?;
         self.confirm();
-        self.clock.set_has_leases(!page.items.is_empty());
 
         let now_ms = self.clock.now_ms();
+        let has_leases = match page.items.first() {
+            Some((key, _)) => self.job.layout.due_entry(key)?.due_ms < now_ms + ENDLESS_MS,
+            None => false,
+        };
+        self.clock.set_has_leases(has_leases);
+
         let mut due = Vec::new();
         let mut next_ms = None;
         for (key, _) in &page.items {
