@@ -273,3 +273,70 @@ async fn raw_shows_the_instances_of_a_cluster() {
         "inspecting must not create an instance"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn groups_are_ranked_before_they_are_cut() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    for prefix in 'a'..='k' {
+        keyspace.put(&format!("/{prefix}/big"), vec![0; 5000]).await;
+    }
+    for number in 0..20 {
+        keyspace.put("/hot/state", vec![0; 1000]).await;
+        keyspace.put(&format!("/many/{}", number % 10), "").await;
+    }
+    keyspace.put("/hot/state", "").await;
+    keyspace.put("/zone/deleted", vec![0; 50_000]).await;
+    keyspace.delete("/zone/deleted").await;
+
+    for (flags, expected) in [
+        (&["--versions"][..], "/zone/"),
+        (&["--sort=versions"], "/hot/"),
+        (&["--sort=writes"], "/hot/"),
+        (&["--sort=keys"], "/many/"),
+        (&["--sort=prefix"], "/a/"),
+    ] {
+        let args = ["inspect-keyspace", "--groups=2", "-ojson"];
+        let report = keyspace.json(&[&args, flags].concat());
+        assert_eq!(report["groups"][0]["prefix"], expected, "{flags:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn doctor_finds_the_largest_prefix_after_many_small_ones() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let records = (0..10_010).map(|number| json!({"key": format!("/a{number}/k"), "value": ""}));
+    let dump = keyspace.data.path().join("dump");
+    std::fs::write(
+        &dump,
+        String::from_iter(records.map(|record| format!("{record}\n"))),
+    )
+    .unwrap();
+    keyspace.run(&["load", dump.to_str().unwrap()]);
+    for _ in 0..2 {
+        keyspace.put("/large/k", vec![0; 1000]).await;
+    }
+
+    // A busy machine may cause findings, and so any exit code.
+    let output = keyspace.command(&["doctor", "-ojson"]).output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let largest = &report["space"]["resources"][0];
+    assert_eq!(largest["name"], "/large/");
+    assert_eq!(largest["live_bytes"], 1008);
+    assert_eq!(largest["history_bytes"], 1008);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_report_on_a_selection_without_keys_fails() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put("/app/a", "1").await;
+    for (args, cause) in [
+        (
+            &["diff", "@2", "--prefix=/none"][..],
+            "neither side has a key",
+        ),
+        (&["inspect-keyspace", "--kubernetes"], "--etcd-prefix"),
+    ] {
+        let (code, _, error) = keyspace.fail(args);
+        assert!(code == 2 && error.contains(cause), "{args:?}: {error}");
+    }
+}

@@ -99,6 +99,8 @@ async fn reads_return_the_same_keys_as_on_etcd() {
         let (report, _) = copy.warned(&["inspect-keyspace", "--kubernetes", "-o=json"]);
         let report: Value = serde_json::from_str(&report).unwrap();
         assert_eq!(report["total"]["objects"], 47);
+        assert_eq!(report["total"]["writes"], Value::Null);
+        assert_eq!(report["total"]["history_bytes"], Value::Null);
         for args in [
             &["dump", "--history"][..],
             &["inspect-keyspace", "--versions"],

@@ -156,16 +156,6 @@ async fn a_selection_without_keys_gets_a_warning_with_its_cause() {
         &["diff", "@2", typo[0], typo[1]],
         "names are shop,",
     );
-    warns(
-        &keyspace,
-        &["diff", "@2", "--prefix=/none"],
-        "neither side has a key",
-    );
-    warns(
-        &keyspace,
-        &["inspect-keyspace", "--kubernetes"],
-        "--etcd-prefix",
-    );
     warns(&keyspace, &["load"], "no records");
     let path = dump(&keyspace, &[("a".to_owned(), String::new())]);
     let (code, _, error) = keyspace.fail(&["load", &path, "--rewrite-prefix=/b=/c"]);

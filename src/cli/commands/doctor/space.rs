@@ -17,7 +17,7 @@ use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
 use crate::source::snapshot::Snapshot;
 use crate::source::{Query, Source, Values};
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -25,7 +25,7 @@ use std::hash::BuildHasher;
 
 /// The number of keys whose sizes are remembered. Their table then takes 136 MiB.
 const KEYS_MAX: usize = 7_000_000;
-/// The number of resources that are counted separately.
+/// The number of resources that have a row from their first version on.
 const RESOURCES_MAX: usize = 10_000;
 /// The writer of a row is sampled whenever the row has grown by the bytes read so far, divided by
 /// this. After 640 MB, that is once for every 10 MB.
@@ -174,15 +174,55 @@ struct KeySizes {
     total: u32,
 }
 
+/// The largest rows so far, largest first. A row's total only grows, so none is missed.
+struct Ranking {
+    rows_max: usize,
+    rows: Vec<(Vec<u8>, Row)>,
+}
+
+impl Ranking {
+    fn new(rows_max: u8) -> Self {
+        Self {
+            rows_max: rows_max.into(),
+            rows: Vec::new(),
+        }
+    }
+
+    /// Returns the row of `name`, if it is among the largest once it has grown by `added` bytes. A
+    /// row that enters the list starts with the live and total bytes that it had before.
+    fn row(&mut self, name: &[u8], (live, total): (u64, u64), added: u64) -> Option<&mut Row> {
+        self.rows.sort_by_key(|(_, row)| Reverse(row.bytes()));
+        if let Some(index) = self.rows.iter().position(|(known, _)| known == name) {
+            return Some(&mut self.rows[index].1);
+        }
+
+        let smallest = self.rows.get(self.rows_max - 1);
+        if smallest.is_some_and(|(_, row)| row.bytes() >= total + added) {
+            return None;
+        }
+        self.rows.truncate(self.rows_max - 1);
+        let row = Row {
+            live_bytes: live,
+            history_bytes: total - live,
+            ..Row::default()
+        };
+        self.rows.push((name.to_vec(), row));
+        self.rows.last_mut().map(|(_, row)| row)
+    }
+}
+
 /// The sums over the versions that have been read so far.
 struct Tally<'a> {
     args: &'a DoctorArgs,
     bytes: u64,
+    live_bytes: u64,
     /// The sizes of each key, by its hash. The keys themselves would take too much memory.
     sizes: HashMap<u64, KeySizes>,
     resources: BTreeMap<Vec<u8>, Row>,
-    /// The largest keys so far, largest first. A key's total only grows, so none is missed.
-    keys: Vec<(Vec<u8>, Row)>,
+    /// The live and total bytes of each resource beyond [`RESOURCES_MAX`], by its hash.
+    further_sizes: HashMap<u64, (u64, u64)>,
+    further_resources: Ranking,
+    keys: Ranking,
 }
 
 impl Tally<'_> {
@@ -192,8 +232,15 @@ impl Tally<'_> {
         let stride = self.bytes / SAMPLE_DIVISOR;
 
         let before = self.update_sizes(kv);
-        self.add_to_resource(kv, u64::from(before.live), stride);
-        self.add_to_largest_keys(kv, before, stride);
+        let replaced = u64::from(before.live);
+        self.live_bytes = self.live_bytes + live_size(kv) - replaced;
+        if let Some(row) = self.row_of_resource(kv, replaced) {
+            row.add(kv, replaced, stride);
+        }
+        let sizes = (replaced, u64::from(before.total));
+        if let Some(row) = self.keys.row(&kv.key, sizes, size(kv)) {
+            row.add(kv, replaced, stride);
+        }
     }
 
     /// Records a version in the sizes of its key, and returns the sizes before it. A key that the
@@ -212,47 +259,32 @@ impl Tally<'_> {
         before
     }
 
-    /// Counts a version for its Kubernetes resource, or else for the first segment of its key.
-    fn add_to_resource(&mut self, kv: &KeyValue, replaced: u64, stride: u64) {
+    /// Returns the row of a version's Kubernetes resource, or else of the first segment of its key.
+    fn row_of_resource(&mut self, kv: &KeyValue, replaced: u64) -> Option<&mut Row> {
         let mut name = match kubernetes::key::resource(&kv.key, &self.args.etcd_prefix) {
             Some((resource, _)) => resource.into_bytes(),
             None => PREFIXES.group(&kv.key).into(),
         };
         name.truncate(NAME_CHARS_MAX);
-        let is_full = self.resources.len() >= RESOURCES_MAX && !self.resources.contains_key(&name);
-        if name.is_empty() || is_full {
+        if name.is_empty() {
             name = b"(other)".into();
         }
-        self.resources
-            .entry(name)
-            .or_default()
-            .add(kv, replaced, stride);
-    }
-
-    /// Counts a version for its key, if that is among the `--top` largest or now becomes one of
-    /// them. A key that enters the list starts with the sizes that it had `before` this version.
-    fn add_to_largest_keys(&mut self, kv: &KeyValue, before: KeySizes, stride: u64) {
-        let live = u64::from(before.live);
-        let total = u64::from(before.total);
-
-        let top = usize::from(self.args.top);
-        if let Some((_, row)) = self.keys.iter_mut().find(|(key, _)| *key == kv.key) {
-            row.add(kv, live, stride);
-        } else if self
-            .keys
-            .get(top - 1)
-            .is_none_or(|(_, smallest)| smallest.bytes() < total + size(kv))
-        {
-            let mut row = Row {
-                live_bytes: live,
-                history_bytes: total - live,
-                ..Row::default()
-            };
-            row.add(kv, live, stride);
-            self.keys.push((kv.key.to_vec(), row));
+        if self.resources.len() < RESOURCES_MAX || self.resources.contains_key(&name) {
+            return Some(self.resources.entry(name).or_default());
         }
-        self.keys.sort_by_key(|(_, row)| Reverse(row.bytes()));
-        self.keys.truncate(top);
+        // There are no more resources than keys, and with too many of those the result is void.
+        if self.sizes.len() >= KEYS_MAX {
+            return None;
+        }
+
+        let hash = self.further_sizes.hasher().hash_one(&name);
+        let sizes = self.further_sizes.entry(hash).or_default();
+        let before @ (live, total) = *sizes;
+        *sizes = (
+            (live + live_size(kv)).saturating_sub(replaced),
+            total + size(kv),
+        );
+        self.further_resources.row(&name, before, size(kv))
     }
 
     /// Reads the file in its own order, which needs no index of the keys. This blocks.
@@ -283,18 +315,17 @@ impl Tally<'_> {
             Ok(())
         })?;
 
-        let mut space = self.finish(revision, reader.database.usage());
+        let mut space = self.finish(revision, reader.database.usage())?;
         space.leases = Leases::read(&reader.database)?;
         space.packed_bytes = Some(packing.total_bytes() + space.leases.bytes);
         Ok(space)
     }
 
-    fn finish(self, revision: i64, page_bytes: Option<(u64, u64)>) -> Space {
-        if self.sizes.len() >= KEYS_MAX {
-            progress::warn(format!(
-                "beyond the first {KEYS_MAX} keys, old versions count as live"
-            ));
-        }
+    fn finish(self, revision: i64, page_bytes: Option<(u64, u64)>) -> Result<Space> {
+        ensure!(
+            self.sizes.len() < KEYS_MAX,
+            "there are {KEYS_MAX} keys or more: use `kvtool inspect-keyspace --versions`"
+        );
 
         let largest = |mut rows: Vec<(Vec<u8>, Row)>| {
             rows.sort_by_key(|(_, row)| Reverse(row.bytes()));
@@ -312,17 +343,17 @@ impl Tally<'_> {
             }))
         };
 
-        let live_bytes = self.resources.values().map(|row| row.live_bytes).sum();
-        Space {
+        let resources = self.resources.into_iter();
+        Ok(Space {
             revision,
-            live_bytes,
-            history_bytes: self.bytes - live_bytes,
-            resources: largest(Vec::from_iter(self.resources)),
-            keys: largest(self.keys),
+            live_bytes: self.live_bytes,
+            history_bytes: self.bytes - self.live_bytes,
+            resources: largest(resources.chain(self.further_resources.rows).collect()),
+            keys: largest(self.keys.rows),
             page_bytes,
             packed_bytes: None,
             leases: Leases::default(),
-        }
+        })
     }
 }
 
@@ -333,7 +364,10 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         bytes: 0,
         sizes: HashMap::new(),
         resources: BTreeMap::new(),
-        keys: Vec::new(),
+        live_bytes: 0,
+        further_sizes: HashMap::new(),
+        further_resources: Ranking::new(args.top),
+        keys: Ranking::new(args.top),
     };
     let query = Query::new(KeyRange::prefix(b""), args.rev, Values::Whole);
     // A request for the status needs no quorum.
@@ -362,5 +396,5 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         }
         bar.set_position(tally.bytes);
     }
-    Ok(tally.finish(records.head.revision, None))
+    tally.finish(records.head.revision, None)
 }

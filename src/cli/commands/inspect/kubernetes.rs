@@ -1,22 +1,19 @@
 //! `kvtool inspect-keyspace --kubernetes`: reports the size of each resource and namespace.
 
-use super::prefixes::{Largest, size};
+use super::prefixes::{COUNTED_MAX, Largest, size, too_many_groups};
 use super::{InspectArgs, Large, Reader, Sort};
-use crate::client::ServerKind;
 use crate::kubernetes::key;
 use crate::output::encoding::{Name, printable_key};
-use crate::output::{bytes, progress, table};
-use anyhow::Result;
+use crate::output::{bytes, or_dash, table};
+use anyhow::{Result, ensure};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The number of pairs of resource and namespace that are counted separately.
-const PAIRS_MAX: usize = 200_000;
-/// The resource of keys that are not objects, and of pairs beyond [`PAIRS_MAX`].
+/// The resource of keys that are not objects.
 const OTHER: &str = "(other)";
 
-#[derive(Debug, Clone, Copy, Default, Serialize)]
+#[derive(Debug, Clone, Copy, Default)]
 struct Sums {
     objects: u64,
     bytes: u64,
@@ -36,6 +33,27 @@ impl Sums {
         self.versions += other.versions;
         self.history_bytes += other.history_bytes;
     }
+
+    fn shown(self, is_kine: bool) -> Shown {
+        let if_known = |sum: u64| (!is_kine).then_some(sum);
+        Shown {
+            objects: self.objects,
+            bytes: self.bytes,
+            writes: if_known(self.writes),
+            versions: if_known(self.versions),
+            history_bytes: if_known(self.history_bytes),
+        }
+    }
+}
+
+/// The [`Sums`] in a report, without those that kine cannot tell.
+#[derive(Debug, Clone, Copy, Serialize)]
+struct Shown {
+    objects: u64,
+    bytes: u64,
+    writes: Option<u64>,
+    versions: Option<u64>,
+    history_bytes: Option<u64>,
 }
 
 /// A resource and a namespace. The namespace of cluster-scoped objects is empty.
@@ -48,7 +66,7 @@ struct Row {
     #[serde(skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
     #[serde(flatten)]
-    sums: Sums,
+    sums: Shown,
 }
 
 #[derive(Debug, Serialize)]
@@ -59,11 +77,13 @@ struct Rewritten {
 }
 
 #[derive(Debug, Serialize)]
-struct Report {
+pub(super) struct Report {
+    #[serde(skip)]
+    pub(super) has_objects: bool,
     endpoint: String,
     revision: i64,
-    history_from: i64,
-    total: Sums,
+    history_from: Option<i64>,
+    total: Shown,
     resources: Vec<Row>,
     namespaces: Vec<Row>,
     groups: Vec<Row>,
@@ -71,16 +91,22 @@ struct Report {
     most_rewritten: Vec<Rewritten>,
 }
 
-pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
-    let args = reader.args;
-    let source = reader.source;
+pub(super) async fn read(mut reader: Reader<'_>) -> Result<Report> {
+    let Reader {
+        args,
+        source,
+        is_kine,
+        ..
+    } = reader;
     let mut pairs: BTreeMap<Pair, Sums> = BTreeMap::new();
     let mut add = |key: &[u8], sums: Sums| {
         let pair = key::resource(key, &args.etcd_prefix)
             .map(|(resource, namespace)| (resource, namespace.unwrap_or_default().to_owned()))
-            .filter(|pair| pairs.len() < PAIRS_MAX || pairs.contains_key(pair))
             .unwrap_or_else(|| (OTHER.to_owned(), String::new()));
-        pairs.entry(pair).or_default().add(sums);
+        // One pair beyond the limit shows that the report must fail.
+        if pairs.len() <= COUNTED_MAX {
+            pairs.entry(pair).or_default().add(sums);
+        }
     };
 
     let mut largest = Largest::new(args.top.into());
@@ -94,7 +120,9 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         };
         add(&kv.key, sums);
         largest.add(kv);
-        rewritten.rank(&kv.key, sums.writes);
+        if !is_kine {
+            rewritten.rank(&kv.key, sums.writes);
+        }
     });
     let head = head.await?;
 
@@ -103,30 +131,18 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
         versions: 1,
         ..Sums::default()
     };
-    let history_from = if source.known_kind().await? == Some(ServerKind::Kine) {
-        // The history of kine cannot be read, so only the live versions are counted.
-        for sums in pairs.values_mut() {
-            sums.versions = sums.objects;
-        }
-        head.revision
-    } else {
+    let mut history_from = None;
+    if !is_kine {
         let history = reader.history(head.revision, |kv| add(&kv.key, version(size(kv))));
-        history.await?
-    };
+        history_from = Some(history.await?);
+    }
+    ensure!(pairs.len() <= COUNTED_MAX, too_many_groups());
     reader.write_page(head.revision)?;
 
     // So far, `history_bytes` has summed all retained versions. Those include the live ones, which
     // are not history.
     for sums in pairs.values_mut() {
         sums.history_bytes = sums.history_bytes.saturating_sub(sums.bytes);
-    }
-
-    if pairs.keys().all(|(resource, _)| resource == OTHER) {
-        progress::warn(format_args!(
-            "no key under {} is that of a Kubernetes object: check the source, --prefix and \
-             --etcd-prefix",
-            args.etcd_prefix
-        ));
     }
 
     let mut total = Sums::default();
@@ -140,18 +156,18 @@ pub(super) async fn run(mut reader: Reader<'_>) -> Result<()> {
             key: Name::new("key", key),
             writes,
         });
-    let report = Report {
+    Ok(Report {
+        has_objects: pairs.keys().any(|(resource, _)| resource != OTHER),
         endpoint: source.name(),
         revision: head.revision,
         history_from,
-        total,
-        resources: rows(&pairs, GroupBy::Resource, args),
-        namespaces: rows(&pairs, GroupBy::Namespace, args),
-        groups: rows(&pairs, GroupBy::Both, args),
+        total: total.shown(is_kine),
+        resources: rows(&pairs, GroupBy::Resource, args, is_kine),
+        namespaces: rows(&pairs, GroupBy::Namespace, args, is_kine),
+        groups: rows(&pairs, GroupBy::Both, args, is_kine),
         largest: Large::list(largest),
         most_rewritten: rewritten.collect(),
-    };
-    args.output.print(&report, draw)
+    })
 }
 
 #[derive(Clone, Copy)]
@@ -162,7 +178,12 @@ enum GroupBy {
 }
 
 /// Sums the pairs of each group, and returns the first rows in the requested order.
-fn rows(pairs: &BTreeMap<Pair, Sums>, group_by: GroupBy, args: &InspectArgs) -> Vec<Row> {
+fn rows(
+    pairs: &BTreeMap<Pair, Sums>,
+    group_by: GroupBy,
+    args: &InspectArgs,
+    is_kine: bool,
+) -> Vec<Row> {
     let mut groups: BTreeMap<_, Sums> = BTreeMap::new();
     for ((resource, namespace), sums) in pairs {
         let name = match group_by {
@@ -189,12 +210,12 @@ fn rows(pairs: &BTreeMap<Pair, Sums>, group_by: GroupBy, args: &InspectArgs) -> 
     let rows = first.map(|((resource, namespace), sums)| Row {
         resource: resource.cloned(),
         namespace: namespace.cloned(),
-        sums,
+        sums: sums.shown(is_kine),
     });
     rows.collect()
 }
 
-fn draw(report: &Report) -> String {
+pub(super) fn draw(report: &Report) -> String {
     const NUMBERS: [&str; 6] = ["OBJECTS", "BYTES", "SHARE", "WRITES", "VERSIONS", "HISTORY"];
     let shown = |name: &[u8]| match name {
         [] => "-".to_owned(),
@@ -216,9 +237,9 @@ fn draw(report: &Report) -> String {
                 row.sums.objects.to_string(),
                 bytes(row.sums.bytes),
                 format!("{share:.1}%"),
-                row.sums.writes.to_string(),
-                row.sums.versions.to_string(),
-                bytes(row.sums.history_bytes),
+                or_dash(row.sums.writes.map(|writes| writes.to_string())),
+                or_dash(row.sums.versions.map(|versions| versions.to_string())),
+                or_dash(row.sums.history_bytes.map(bytes)),
             ]));
         }
         tables.push(group_table);
@@ -232,19 +253,26 @@ fn draw(report: &Report) -> String {
     for object in &report.most_rewritten {
         rewritten.add_row([object.writes.to_string(), shown(object.key.bytes())]);
     }
-    tables.extend([largest, rewritten]);
+    tables.push(largest);
+    if total.writes.is_some() {
+        tables.push(rewritten);
+    }
 
     let mut text = String::new();
     for drawn in tables {
         text += &format!("{}\n\n", drawn.draw().trim_end());
     }
-    text + &format!(
-        "{} keys with {} at revision {}, and {} versions from revision {} with {} of history",
-        total.objects,
-        bytes(total.bytes),
-        report.revision,
-        total.versions,
-        report.history_from,
-        bytes(total.history_bytes)
-    )
+    let size = bytes(total.bytes);
+    text += &format!(
+        "{} keys with {size} at revision {}",
+        total.objects, report.revision
+    );
+    if let (Some(versions), Some(from), Some(history)) =
+        (total.versions, report.history_from, total.history_bytes)
+    {
+        let history = bytes(history);
+        text +=
+            &format!(", and {versions} versions from revision {from} with {history} of history");
+    }
+    text
 }

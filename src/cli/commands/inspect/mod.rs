@@ -4,20 +4,23 @@ mod kubernetes;
 pub(super) mod prefixes;
 mod raw;
 
+use super::all_tenants;
 use super::keyspace_page::KeyspacePage;
+use super::scope::ScopeArgs;
 use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, ServerKind};
+use crate::client::{Client, ServerKind, kine};
+use crate::error::UsageError;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::{Name, printable_key};
-use crate::output::{OutputArgs, bytes, progress, table};
+use crate::output::{OutputArgs, bytes, or_dash, progress, table};
 use crate::pb::mvccpb::KeyValue;
-use crate::source::{HashCheck, Head, Query, Source, SourceArgs, Values};
+use crate::source::{HashCheck, Head, Location, Query, Source, SourceArgs, Values};
+use crate::upstream::scope::Scope;
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
-use prefixes::{Group, Groups, Largest, Naming};
+use prefixes::{Group, Groups, Largest, Naming, Rank};
 use serde::Serialize;
-use std::cmp::Reverse;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -25,6 +28,10 @@ use std::time::Duration;
 ///
 /// Reads every key under --prefix once, at a single revision. A snapshot's hash is not verified:
 /// use `kvtool check` for that.
+///
+/// At the master of a sharded service, the command reads the keys that its clients use. Each group
+/// is read at one revision of its own, so the revision of the report is 0. With an operator's
+/// certificate, there is one report for each tenant.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -51,16 +58,17 @@ blobs, before compression and replication.
 JSON and YAML fields:
   endpoint (or the offline source), revision,
   seconds_watched (with --growth), history_from (with --versions: the oldest
-  retained revision), total, groups, other_groups (the number beyond --groups; groups without live
-  keys may be omitted), other, largest
-  groups: prefix (or prefix_base64), keys, key_bytes, value_bytes, writes, leased_keys,
+  retained revision), total, groups, other_groups (the number beyond --groups),
+  other, largest
+  groups: prefix (or prefix_base64), keys, key_bytes, value_bytes, writes (null on kine), leased_keys,
     versions, history_bytes, growth (puts, deletes, written_bytes, and the net change in keys and bytes)
   largest: key (or key_base64), bytes
   With --kubernetes:
     endpoint, revision, history_from, total, resources, namespaces, groups, largest, most_rewritten
     rows: resource, namespace (empty if cluster-scoped), objects, bytes, writes, versions,
-      history_bytes
+      history_bytes (the last three and history_from are null on kine)
     most_rewritten: key (or key_base64), writes
+  For all tenants: tenants (each with name, error and the fields above)
   With --raw:
     instances (instance, total_bytes, subspaces)
     subspaces: name, letter, bytes, keys (null if bytes is an estimate), estimated")]
@@ -113,12 +121,8 @@ pub struct InspectArgs {
     /// The page is self-contained. It shows the names and sizes of keys, but no values.
     #[arg(long, value_name = "FILE", conflicts_with = "raw")]
     html: Option<PathBuf>,
-    /// Read the whole sharded service whose master is at --endpoints
-    ///
-    /// The keys are those that its clients use. Each group is read at one revision of its own, so the
-    /// revision of the report is 0.
-    #[arg(long, conflicts_with_all = ["rev", "versions", "growth", "kubernetes", "raw"])]
-    all_groups: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -127,7 +131,7 @@ pub struct InspectArgs {
     source: SourceArgs,
 }
 
-#[derive(Debug, Clone, Copy, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Sort {
     /// Most bytes first, including those of the history if it is read
     Total,
@@ -137,7 +141,7 @@ enum Sort {
     Keys,
     /// Most writes first (observed with --growth, otherwise those of live keys)
     Writes,
-    /// Most retained versions first (see --versions)
+    /// Most retained versions first (implies --versions)
     Versions,
     /// Alphabetically by prefix
     Prefix,
@@ -197,21 +201,99 @@ fn positive_duration(text: &str) -> Result<Duration, String> {
     }
 }
 
-pub(crate) async fn run(args: InspectArgs) -> Result<()> {
+/// The report of one keyspace, in the form that the flags select.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Inspected {
+    Prefixes(Box<Report>),
+    Kubernetes(Box<kubernetes::Report>),
+}
+
+impl Inspected {
+    fn draw(&self) -> String {
+        match self {
+            Self::Prefixes(report) => draw(report),
+            Self::Kubernetes(report) => kubernetes::draw(report),
+        }
+    }
+
+    fn lacks_objects(&self) -> bool {
+        matches!(self, Self::Kubernetes(report) if !report.has_objects)
+    }
+}
+
+pub(crate) async fn run(mut args: InspectArgs) -> Result<()> {
     if args.raw.raw {
         return raw::run(&args.raw, &args.source, &args.output).await;
     }
+    args.versions |= args.sort == Sort::Versions;
 
     let location = args.source.location()?.at_revision(args.rev);
-    let source = if args.all_groups {
-        Source::open_groups(&location).await?
-    } else {
-        Source::open(&location, HashCheck::Skip).await?
+    let scope = match &location {
+        Location::Server(client) => args.scope.resolve(client).await?,
+        _ => args.scope.requested()?.unwrap_or(Scope::Keyspace),
     };
-    source.warn_of_others().await;
+    let needs_revisions =
+        args.rev.is_some() || args.versions || args.growth.is_some() || args.kubernetes;
+    let source = match scope {
+        Scope::Keyspace | Scope::Group(_) => Source::open(&location, HashCheck::Skip).await?,
+        Scope::Service if needs_revisions => bail!(UsageError::new(
+            "each group of a sharded service has its own revisions, which --rev, --versions, \
+             --growth and --kubernetes need: give one group in --endpoints, or add --own-keyspace \
+             for the master"
+        )),
+        Scope::Service => Source::open_groups(&location).await?,
+        Scope::Tenants => return Box::pin(run_on_tenants(&args, &location)).await,
+    };
+
+    let report = inspect(&args, &source).await?;
+    if report.lacks_objects() {
+        bail!(args.no_objects());
+    }
+    args.output.print(&report, Inspected::draw)
+}
+
+async fn run_on_tenants(args: &InspectArgs, location: &Location) -> Result<()> {
+    let Location::Server(client) = location else {
+        bail!(UsageError::new("--all-tenants needs a running server"));
+    };
+    if args.rev.is_some() || args.html.is_some() {
+        bail!(UsageError::new(
+            "the server has tenants, and --rev and --html apply to one keyspace: choose one with \
+             --tenant or --own-keyspace"
+        ));
+    }
+
+    // Some instances may be empty, as that of the operators often is.
+    let mut lacks_objects = true;
+    let manifest = all_tenants::list(client).await?;
+    all_tenants::each(&manifest, &args.output, Inspected::draw, async |_| {
+        let report = inspect(args, &Source::open(location, HashCheck::Skip).await?).await?;
+        lacks_objects &= report.lacks_objects();
+        Ok((report, Ok(())))
+    })
+    .await?;
+
+    if lacks_objects {
+        bail!(args.no_objects());
+    }
+    Ok(())
+}
+
+async fn inspect(args: &InspectArgs, source: &Source) -> Result<Inspected> {
+    // kine has neither a history that can be read, nor the number of a key's writes.
+    let is_kine = source.known_kind().await? == Some(ServerKind::Kine);
+    if is_kine && args.sort == Sort::Versions {
+        bail!(kine::no_history());
+    }
+    if is_kine && args.sort == Sort::Writes && args.growth.is_none() {
+        bail!(kine::refusal(
+            "the server is kine, which does not count writes: add --growth to observe them"
+        ));
+    }
 
     let page = match &args.html {
-        Some(path) => Some(KeyspacePage::new(path, args.separator)?),
+        Some(path) => Some(KeyspacePage::new(path, args.separator, !is_kine)?),
         None => None,
     };
     let snapshot = if args.kubernetes || args.versions {
@@ -220,12 +302,14 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         None
     };
     let mut reader = Reader {
-        args: &args,
-        source: snapshot.as_ref().unwrap_or(&source),
+        args,
+        source: snapshot.as_ref().unwrap_or(source),
+        is_kine,
         page,
     };
     if args.kubernetes {
-        return kubernetes::run(reader).await;
+        let report = kubernetes::read(reader).await?;
+        return Ok(Inspected::Kubernetes(Box::new(report)));
     }
 
     let naming = Naming {
@@ -233,14 +317,18 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         depth: args.depth.into(),
         separator: args.separator,
     };
-    let mut groups = Groups::new(naming, args.groups as usize);
+    let rank = Rank {
+        sort: args.sort,
+        has_history: args.versions,
+        has_growth: args.growth.is_some(),
+    };
+    let mut groups = Groups::new(naming, args.groups as usize, rank);
     let mut largest = Largest::new(args.top.into());
     let head = reader.keys(|kv| {
         groups.add_key(kv);
         largest.add(kv);
     });
     let head = head.await?;
-    source.warn_of_groups().await;
 
     let history_from = if args.versions {
         let history = reader.history(head.revision, |kv| groups.add_version(kv));
@@ -250,17 +338,18 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
     };
     reader.write_page(head.revision)?;
 
-    if let (Some(length), Source::Server(server)) = (args.growth, &source) {
+    if let (Some(length), Source::Server(server)) = (args.growth, source) {
         watch(&server.connect().await?, args.range(), length, &mut groups).await?;
     }
 
-    let total = args.with_requested_fields(groups.total());
-    let (list, other_groups, other) = groups.finish();
+    let shown = |sums| args.with_known_fields(sums, is_kine);
+    let total = shown(groups.total());
+    let (list, other_groups, other) = groups.finish()?;
     let rows = list.into_iter().map(|(prefix, sums)| Row {
         prefix: Name::new("prefix", prefix),
-        sums: args.with_requested_fields(sums),
+        sums: shown(sums),
     });
-    let mut report = Report {
+    let report = Report {
         endpoint: source.name(),
         revision: head.revision,
         seconds_watched: args.growth.map(|length| length.as_secs_f64()),
@@ -268,12 +357,10 @@ pub(crate) async fn run(args: InspectArgs) -> Result<()> {
         total,
         groups: rows.collect(),
         other_groups,
-        other: args.with_requested_fields(other),
+        other: shown(other),
         largest: Large::list(largest),
     };
-    sort(&mut report.groups, args.sort);
-
-    args.output.print(&report, draw)
+    Ok(Inspected::Prefixes(Box::new(report)))
 }
 
 impl InspectArgs {
@@ -281,9 +368,17 @@ impl InspectArgs {
         KeyRange::prefix(self.prefix.as_bytes())
     }
 
-    /// Sets the fields that the flags ask for even if they are zero, so that scripts can rely on
-    /// them.
-    fn with_requested_fields(&self, mut sums: Group) -> Group {
+    fn no_objects(&self) -> UsageError {
+        UsageError::new(format!(
+            "no key under {} is that of a Kubernetes object: check the source, --prefix and \
+             --etcd-prefix",
+            self.etcd_prefix
+        ))
+    }
+
+    /// Sets the fields that were read even if they are zero, so that scripts can rely on them.
+    fn with_known_fields(&self, mut sums: Group, is_kine: bool) -> Group {
+        sums.writes = (!is_kine).then(|| sums.writes.unwrap_or_default());
         if self.versions {
             sums.versions.get_or_insert_default();
             sums.history_bytes = Some(sums.total_bytes() - sums.bytes());
@@ -299,13 +394,16 @@ impl InspectArgs {
 struct Reader<'a> {
     args: &'a InspectArgs,
     source: &'a Source,
+    is_kine: bool,
     page: Option<KeyspacePage>,
 }
 
 impl Reader<'_> {
     /// Calls `visit` with every live key in order. Only the length of its value is meaningful.
     async fn keys(&mut self, mut visit: impl FnMut(&KeyValue)) -> Result<Head> {
-        let Self { args, source, page } = self;
+        let Self {
+            args, source, page, ..
+        } = self;
         let bar = progress::keys();
         let query = Query {
             wants_count: !bar.is_hidden(),
@@ -324,10 +422,6 @@ impl Reader<'_> {
             bar.inc(batch.len() as u64);
         }
         bar.finish_and_clear();
-
-        if source.known_kind().await? == Some(ServerKind::Kine) {
-            progress::warn("kine does not count writes, so WRITES counts at most two for each key");
-        }
         Ok(records.head)
     }
 
@@ -376,22 +470,6 @@ async fn watch(
     let result = progress::waiting(what, client, tokio::time::timeout(length, changes)).await;
     // The timeout is the normal outcome. Only an error ends the watch earlier.
     result.unwrap_or(Ok(()))
-}
-
-fn sort(rows: &mut [Row], by: Sort) {
-    let writes = |sums: &Group| match &sums.growth {
-        Some(growth) => growth.puts + growth.deletes,
-        None => sums.writes,
-    };
-    match by {
-        // The rows are already sorted by prefix.
-        Sort::Prefix => {}
-        Sort::Total => rows.sort_by_key(|row| Reverse(row.sums.total_bytes())),
-        Sort::Bytes => rows.sort_by_key(|row| Reverse(row.sums.bytes())),
-        Sort::Keys => rows.sort_by_key(|row| Reverse(row.sums.keys)),
-        Sort::Writes => rows.sort_by_key(|row| Reverse(writes(&row.sums))),
-        Sort::Versions => rows.sort_by_key(|row| Reverse(row.sums.versions)),
-    }
 }
 
 fn draw(report: &Report) -> String {
@@ -449,7 +527,7 @@ fn cells(name: String, sums: &Group, report: &Report) -> Vec<String> {
         bytes(sums.bytes()),
         format!("{share:.1}%"),
         bytes(sums.bytes() / sums.keys.max(1)),
-        sums.writes.to_string(),
+        or_dash(sums.writes.map(|writes| writes.to_string())),
         sums.leased_keys.to_string(),
     ];
 

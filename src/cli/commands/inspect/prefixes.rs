@@ -1,16 +1,24 @@
 //! Key statistics, grouped by prefix.
 //!
 //! A keyspace can have as many prefixes as keys, so not all groups fit in memory. Whenever there
-//! are twice as many as the report shows, the smaller ones are *evicted*: their sums move to a
-//! single group, `other`. The totals thus stay exact, and so do the sums of every group that
+//! are twice as many as the report shows, those of the lowest rank are *evicted*: their sums move to
+//! a single group, `other`. The totals thus stay exact, and so do the sums of every group that
 //! remains.
+//!
+//! That needs a group's final rank. Versions and watch events come in any order after the live keys,
+//! so a report with those evicts nothing before its end.
 
+use super::Sort;
+use crate::error::UsageError;
 use crate::pb::mvccpb::{Event, KeyValue, event::EventType};
 use serde::Serialize;
 use std::{
     cmp::{Ordering, Reverse},
     collections::{BTreeMap, BinaryHeap},
 };
+
+/// The number of groups that a report can count at once. They take about 300 MB.
+pub const COUNTED_MAX: usize = 1_000_000;
 
 /// The statistics of one prefix group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -21,8 +29,8 @@ pub struct Group {
     pub key_bytes: u64,
     /// The total size of the values.
     pub value_bytes: u64,
-    /// The number of writes to the live keys since their creation.
-    pub writes: u64,
+    /// The number of writes to the live keys since their creation, if the server counts them.
+    pub writes: Option<u64>,
     /// The number of keys attached to a lease.
     pub leased_keys: u64,
     /// Retained versions and deletions, with `--versions`.
@@ -69,7 +77,7 @@ impl Group {
         self.keys += 1;
         self.key_bytes += kv.key.len() as u64;
         self.value_bytes += kv.value.len() as u64;
-        self.writes += kv.version.max(0) as u64;
+        *self.writes.get_or_insert_default() += kv.version.max(0) as u64;
         self.leased_keys += u64::from(kv.lease != 0);
     }
 
@@ -96,10 +104,12 @@ impl Group {
         self.keys += other.keys;
         self.key_bytes += other.key_bytes;
         self.value_bytes += other.value_bytes;
-        self.writes += other.writes;
         self.leased_keys += other.leased_keys;
         self.retained_bytes += other.retained_bytes;
 
+        if let Some(writes) = other.writes {
+            *self.writes.get_or_insert_default() += writes;
+        }
         if let Some(versions) = other.versions {
             *self.versions.get_or_insert_default() += versions;
         }
@@ -149,12 +159,46 @@ impl Naming {
     }
 }
 
+/// How the groups of a report are ordered.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Rank {
+    pub sort: Sort,
+    /// Whether versions follow the live keys.
+    pub has_history: bool,
+    /// Whether watch events follow the live keys.
+    pub has_growth: bool,
+}
+
+impl Rank {
+    /// Returns the measure of a group, of which the highest comes first. Ties are ordered by name.
+    fn of(self, group: &Group) -> u64 {
+        match self.sort {
+            Sort::Prefix => 0,
+            Sort::Total => group.total_bytes(),
+            Sort::Bytes => group.bytes(),
+            Sort::Keys => group.keys,
+            Sort::Writes if self.has_growth => {
+                let growth = group.growth.as_ref();
+                growth.map_or(0, |growth| growth.puts + growth.deletes)
+            }
+            Sort::Writes => group.writes.unwrap_or_default(),
+            Sort::Versions => group.versions.unwrap_or_default(),
+        }
+    }
+}
+
+/// The groups that a report shows, in its order, and the number and the sum of the others.
+pub(super) type Ranked = (Vec<(Vec<u8>, Group)>, u64, Group);
+
 /// All groups, in bounded memory.
 #[derive(Debug)]
-pub struct Groups {
+pub(super) struct Groups {
     naming: Naming,
     groups: BTreeMap<Vec<u8>, Group>,
     groups_max: usize,
+    rank: Rank,
+    /// Whether there were more than [`COUNTED_MAX`] groups, so that the ranking is unknown.
+    has_overflowed: bool,
     /// The sum of the evicted groups.
     other: Group,
     /// The number of evicted groups.
@@ -162,12 +206,14 @@ pub struct Groups {
 }
 
 impl Groups {
-    /// Creates a collection that keeps roughly the `groups_max` largest groups.
-    pub fn new(naming: Naming, groups_max: usize) -> Self {
+    /// Creates a collection that keeps the first `groups_max` groups by `rank`.
+    pub fn new(naming: Naming, groups_max: usize, rank: Rank) -> Self {
         Self {
             naming,
             groups: BTreeMap::new(),
             groups_max,
+            rank,
+            has_overflowed: false,
             other: Group::default(),
             evicted: 0,
         }
@@ -175,12 +221,17 @@ impl Groups {
 
     /// Counts a live key. Live keys must be added first, in key order.
     pub fn add_key(&mut self, kv: &KeyValue) {
-        self.group_for_live_key(&kv.key).add_key(kv);
+        let is_rank_final = !self.rank.has_history && !self.rank.has_growth;
+        let is_full = self.groups.len() >= 2 * self.groups_max;
+        if is_rank_final && is_full && !self.groups.contains_key(self.naming.group(&kv.key)) {
+            self.evict_lowest(Some(&kv.key));
+        }
+        self.group_of(&kv.key).add_key(kv);
     }
 
     /// Counts a retained version or deletion.
     pub fn add_version(&mut self, kv: &KeyValue) {
-        let group = self.group_for_change(&kv.key);
+        let group = self.group_of(&kv.key);
         *group.versions.get_or_insert_default() += 1;
         group.retained_bytes += size(kv);
     }
@@ -188,7 +239,7 @@ impl Groups {
     /// Counts a watch event.
     pub fn add_change(&mut self, event: &Event) {
         if let Some(kv) = &event.kv {
-            self.group_for_change(&kv.key).add_change(event);
+            self.group_of(&kv.key).add_change(event);
         }
     }
 
@@ -201,54 +252,49 @@ impl Groups {
         total
     }
 
-    /// Returns the groups sorted by name, the number of evicted groups, and their sum.
-    pub fn finish(mut self) -> (Vec<(Vec<u8>, Group)>, u64, Group) {
-        self.evict_smallest(None);
-        (self.groups.into_iter().collect(), self.evicted, self.other)
+    /// Fails if there were too many groups to rank them.
+    pub fn finish(mut self) -> Result<Ranked, UsageError> {
+        if self.has_overflowed {
+            return Err(too_many_groups());
+        }
+
+        self.evict_lowest(None);
+        let mut shown = Vec::from_iter(self.groups);
+        shown.sort_by_key(|(_, group)| Reverse(self.rank.of(group)));
+        Ok((shown, self.evicted, self.other))
     }
 
-    /// Returns the group of a live key. Before a new group exceeds twice the limit, the smaller
-    /// groups are evicted.
-    fn group_for_live_key(&mut self, key: &[u8]) -> &mut Group {
+    fn group_of(&mut self, key: &[u8]) -> &mut Group {
         let name = self.naming.group(key);
-        if !self.groups.contains_key(name) && self.groups.len() >= 2 * self.groups_max {
-            self.evict_smallest(Some(key));
+        if self.groups.len() >= COUNTED_MAX && !self.groups.contains_key(name) {
+            self.has_overflowed = true;
+            return &mut self.other;
         }
         self.groups.entry(name.to_vec()).or_default()
     }
 
-    /// Returns the group for a version or event, which arrive after the live keys and in any order.
-    /// Once there are too many groups, an unknown one may have been evicted, so it always counts as
-    /// `other`.
-    fn group_for_change(&mut self, key: &[u8]) -> &mut Group {
-        let name = self.naming.group(key);
-        if self.evicted == 0 && self.groups.len() < 2 * self.groups_max {
-            return self.groups.entry(name.to_vec()).or_default();
-        }
-        self.groups.get_mut(name).unwrap_or(&mut self.other)
-    }
-
-    /// Merges all but the largest groups into `other`. A group that may still grow is kept too.
+    /// Merges all but the first groups into `other`. A group that may still grow is kept too.
     ///
     /// For example, the keys `p/1`, `p/a/1` and `p/z` arrive in this order, and the first and the
     /// last belong to the group `p/`. If that were evicted at `p/a/1`, it would return with only
     /// `p/z`. Because keys arrive in order, a group is complete unless its name is a prefix of
     /// `next_key`.
-    fn evict_smallest(&mut self, next_key: Option<&[u8]>) {
+    fn evict_lowest(&mut self, next_key: Option<&[u8]>) {
         if self.groups.len() <= self.groups_max {
             return;
         }
 
-        // Find the size of the smallest group to keep. Several groups may have exactly that size,
+        // Find the measure of the last group to keep. Several groups may have exactly that measure,
         // and only as many of them stay as the larger ones leave places for.
-        let mut sizes: Vec<u64> = self.groups.values().map(Group::total_bytes).collect();
+        let rank = self.rank;
+        let mut sizes = Vec::from_iter(self.groups.values().map(|group| rank.of(group)));
         sizes.sort_unstable_by_key(|size| Reverse(*size));
         let smallest_kept = sizes[self.groups_max - 1];
         let larger = sizes.iter().filter(|size| **size > smallest_kept).count();
         let mut ties_to_keep = self.groups_max - larger;
 
         self.groups.retain(|name, group| {
-            let is_kept = match group.total_bytes().cmp(&smallest_kept) {
+            let is_kept = match rank.of(group).cmp(&smallest_kept) {
                 Ordering::Equal if ties_to_keep > 0 => {
                     ties_to_keep -= 1;
                     true
@@ -266,6 +312,13 @@ impl Groups {
             is_growing
         });
     }
+}
+
+pub(super) fn too_many_groups() -> UsageError {
+    UsageError::new(format!(
+        "there are more than {COUNTED_MAX} groups, which is too many to rank: select fewer with \
+         --prefix or --depth"
+    ))
 }
 
 /// The largest keys seen.
@@ -322,6 +375,14 @@ mod tests {
         }
     }
 
+    fn by_size(has_history: bool) -> Rank {
+        Rank {
+            sort: Sort::Total,
+            has_history,
+            has_growth: false,
+        }
+    }
+
     fn naming(prefix: &str, depth: usize) -> Naming {
         Naming {
             prefix_len: prefix.len(),
@@ -354,7 +415,7 @@ mod tests {
 
     #[test]
     fn sums_add_up() {
-        let mut groups = Groups::new(naming("", 1), 10);
+        let mut groups = Groups::new(naming("", 1), 10, by_size(true));
         for (key, value_len, version, lease) in
             [("/a/1", 10, 1, 0), ("/a/2", 20, 5, 7), ("/b/1", 1, 1, 0)]
         {
@@ -362,8 +423,8 @@ mod tests {
         }
         groups.add_version(&kv("/b/1", 1, 1, 0));
         let total = groups.total();
-        assert_eq!((total.keys, total.bytes(), total.writes), (3, 43, 7));
-        let (list, folded, _) = groups.finish();
+        assert_eq!((total.keys, total.bytes(), total.writes), (3, 43, Some(7)));
+        let (list, folded, _) = groups.finish().unwrap();
         assert_eq!(folded, 0);
         let (name, a) = &list[0];
         assert_eq!(name, b"/a/");
@@ -376,15 +437,15 @@ mod tests {
 
     #[test]
     fn memory_is_bounded_and_the_largest_groups_stay() {
-        let mut groups = Groups::new(naming("", 1), 3);
+        let mut groups = Groups::new(naming("", 1), 3, by_size(false));
         for n in 0..100 {
             groups.add_key(&kv(&format!("/{n:03}/x"), n, 1, 0));
             assert!(groups.groups.len() <= 6);
         }
         let total = groups.total();
-        let (list, folded, other) = groups.finish();
+        let (list, folded, other) = groups.finish().unwrap();
         let names: Vec<&[u8]> = list.iter().map(|(name, _)| &name[..]).collect();
-        assert_eq!(names, [b"/097/", b"/098/", b"/099/"]);
+        assert_eq!(names, [b"/099/", b"/098/", b"/097/"]);
         assert_eq!((folded, other.keys, total.keys), (97, 97, 100));
     }
 
@@ -392,26 +453,22 @@ mod tests {
     fn groups_are_either_complete_or_evicted_once() {
         // The keys directly under `p/` sort both before and after its subgroups.
         let keys = ["p/1", "p/a/1", "p/b/1", "p/c/1", "p/z"];
-        let mut groups = Groups::new(naming("", 2), 1);
+        let mut groups = Groups::new(naming("", 2), 1, by_size(false));
         for (value_len, key) in keys.iter().enumerate() {
             groups.add_key(&kv(key, value_len, 1, 0));
         }
-        for _ in 0..2 {
-            keys.iter()
-                .for_each(|key| groups.add_version(&kv(key, 0, 1, 0)));
-        }
-        let (list, folded, other) = groups.finish();
+        let (list, folded, other) = groups.finish().unwrap();
         let shown: Vec<_> = list
             .iter()
-            .map(|(name, group)| (&name[..], group.keys, group.versions))
+            .map(|(name, group)| (&name[..], group.keys))
             .collect();
-        assert_eq!(shown, [(&b"p/"[..], 2, Some(4))]);
-        assert_eq!((folded, other.keys, other.versions), (3, 3, Some(6)));
+        assert_eq!(shown, [(&b"p/"[..], 2)]);
+        assert_eq!((folded, other.keys), (3, 3));
     }
 
     #[test]
     fn changes_count_creates_overwrites_and_deletes() {
-        let mut groups = Groups::new(naming("", 1), 3);
+        let mut groups = Groups::new(naming("", 1), 3, by_size(false));
         let event = |kind: EventType, now: KeyValue, prev_kv: Option<KeyValue>| Event {
             r#type: kind.into(),
             kv: Some(now),

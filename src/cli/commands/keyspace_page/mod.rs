@@ -3,10 +3,10 @@
 
 mod tree;
 
-use crate::output::bytes;
 use crate::output::encoding::printable;
 use crate::output::html::treemap::{self, Item};
 use crate::output::html::{Markup, Page, bar_table};
+use crate::output::{bytes, or_dash};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use std::cmp::Reverse;
@@ -36,6 +36,8 @@ pub struct KeyspacePage {
     sizes: BTreeMap<u64, Sums>,
     largest: Ranking,
     most_written: Ranking,
+    /// Whether the source counts the writes of a key. If not, all sums of writes are 0.
+    has_writes: bool,
 }
 
 /// The keys with the highest scores, highest first.
@@ -50,13 +52,14 @@ struct Ranked {
 
 impl KeyspacePage {
     /// Starts a page, and fails if `path` cannot be written. Path segments end with `separator`.
-    pub fn new(path: &Path, separator: u8) -> Result<Self> {
+    pub fn new(path: &Path, separator: u8, has_writes: bool) -> Result<Self> {
         Ok(Self {
             page: Page::new(path, "Keyspace")?,
             tree: Tree::new(separator),
             sizes: BTreeMap::new(),
             largest: Ranking::default(),
             most_written: Ranking::default(),
+            has_writes,
         })
     }
 
@@ -67,7 +70,11 @@ impl KeyspacePage {
         let sums = Sums {
             keys: 1,
             bytes: key.len() as u64 + value_bytes,
-            writes: kv.version.max(1) as u64,
+            writes: if self.has_writes {
+                kv.version.max(1) as u64
+            } else {
+                0
+            },
             retained: 0,
         };
         self.tree.add(key, sums);
@@ -110,12 +117,17 @@ impl KeyspacePage {
             // A panel shows only the children of its item, so a single key needs a parent.
             root.children.push(item(Vec::new(), &self.tree.root, total));
         }
+        let heats = if self.has_writes {
+            HEATS
+        } else {
+            ["writes are not counted"; 5]
+        };
         self.page.section(
             &heading,
             "The area of a prefix is the size of its live keys and values, and of their history if \
              --versions or --kubernetes was given. Its color is their churn. Click a prefix to \
              zoom in, and the path above to zoom out.",
-            [treemap::draw(&root, HEATS)],
+            [treemap::draw(&root, heats)],
         );
 
         let by_size = |weight: fn(&Sums) -> u64, column: &str, text: fn(u64) -> String| {
@@ -138,8 +150,10 @@ impl KeyspacePage {
 
         let text = "The keys with the most writes since their creation. Each write is stored until \
                     it is compacted.";
-        self.page
-            .section("Churn", text, [self.most_written.table()]);
+        if self.has_writes {
+            self.page
+                .section("Churn", text, [self.most_written.table()]);
+        }
         self.page.write()
     }
 }
@@ -156,7 +170,8 @@ impl Ranking {
 
     fn table(self) -> Markup {
         let rows = self.0.into_iter().map(|Ranked { score, key, sums }| {
-            let cells = vec![key, bytes(sums.bytes), sums.writes.to_string()];
+            let writes = (sums.writes > 0).then(|| sums.writes.to_string());
+            let cells = vec![key, bytes(sums.bytes), or_dash(writes)];
             (cells, score as f64)
         });
         bar_table(&["Key", "Size", "Writes"], rows)
@@ -222,15 +237,19 @@ fn leaf(name: String, sums: Sums, total: Sums) -> Item {
         count => format!("{count} {thing}s"),
     };
 
+    let writes = match sums.writes {
+        0 => String::new(),
+        writes => format!(", {}", count(writes, "write")),
+    };
+
     let writes_per_key = sums.writes / sums.keys.max(1);
     Item {
         name,
         summary: bytes(sums.total()),
         details: format!(
-            "{} ({share:.1}%), {}, {}{history}",
+            "{} ({share:.1}%), {}{writes}{history}",
             bytes(sums.total()),
-            count(sums.keys, "key"),
-            count(sums.writes, "write")
+            count(sums.keys, "key")
         ),
         weight: sums.total().max(1),
         heat: [2, 10, 100, 1000].partition_point(|threshold| *threshold <= writes_per_key),
