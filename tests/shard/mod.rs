@@ -13,6 +13,7 @@ mod model;
 mod nodes;
 mod pipeline;
 mod recovery;
+mod reports;
 mod rest;
 mod toolkit;
 

@@ -193,13 +193,7 @@ async fn commands_without_the_flag_say_what_they_leave_out() {
     let unsharded = Service::start(&[]).await;
     let files = tempfile::tempdir().unwrap();
     let file = path_in(&files, "one.db");
-    let commands: [&[&str]; 5] = [
-        &["status"],
-        &["compact", "--keep-last=1000"],
-        &["dump"],
-        &["inspect-keyspace"],
-        &["snapshot", "save", &file],
-    ];
+    let commands: [&[&str]; 2] = [&["dump"], &["snapshot", "save", &file]];
 
     for command in commands {
         let warnings = |server: &Server| {

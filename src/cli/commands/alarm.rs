@@ -1,13 +1,17 @@
 //! `kvtool alarm`: lists and clears alarms.
 
+use super::each::Repetition;
 use super::member::Common;
-use super::refusal;
+use super::scope::ScopeArgs;
+use super::{all_groups, all_tenants, refusal};
 use crate::client::foundationdb::State;
 use crate::client::{Client, Dialer};
-use crate::output::{Format, progress};
+use crate::output::{Format, OutputArgs, progress};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, Member, MemberListRequest};
-use crate::upstream::tenants::warn_of_own_only;
+use crate::upstream::scope::Scope;
+use crate::upstream::shards::Service;
+use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -18,9 +22,18 @@ Examples:
   kvtool alarm disarm
 
 JSON and YAML fields:
-  alarms (memberID, and alarm, which is 1 for NOSPACE and 2 for CORRUPT)";
+  alarms (memberID, and alarm, which is 1 for NOSPACE and 2 for CORRUPT; also tenant or group, unless
+  the alarm is the server's own)";
+
+/// A full FoundationDB makes puts fail with the error of the NOSPACE alarm, but raises no alarm. So
+/// etcd's remedies for that error would succeed and change nothing.
+const FULL_FOUNDATIONDB: &str = "FoundationDB is out of space, and neither `alarm disarm` nor \
+                                 `defrag` frees any: see `kvtool doctor <connection flags>`";
 
 /// List and clear alarms
+///
+/// The master of a sharded service stands for all groups, and an operator's certificate for all
+/// tenants.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub(crate) struct AlarmArgs {
@@ -32,7 +45,12 @@ pub(crate) struct AlarmArgs {
 enum Action {
     /// List the active alarms
     #[command(after_help = EXAMPLES)]
-    List(Common),
+    List {
+        #[command(flatten)]
+        scope: ScopeArgs,
+        #[command(flatten)]
+        common: Common,
+    },
     /// Clear all alarms, and list those that were cleared
     ///
     /// NOSPACE returns with the next write unless space has been freed, which `kvtool defrag` does.
@@ -42,54 +60,112 @@ enum Action {
         #[arg(long)]
         force: bool,
         #[command(flatten)]
+        scope: ScopeArgs,
+        #[command(flatten)]
         common: Common,
     },
 }
 
+/// An alarm, and whose it is unless it is the server's own: `tenant` or `group`, and a name.
+type Found = (AlarmMember, Option<(&'static str, String)>);
+
 pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
-    let (Action::List(common) | Action::Disarm { common, .. }) = &args.action;
+    let (Action::List { scope, common } | Action::Disarm { scope, common, .. }) = &args.action;
     let dialer = Dialer::new(&common.client)?;
     let client = dialer.connect().await?;
-    let alarms = list(&client).await?;
-    warn_of_own_only(&dialer, &client).await;
-    warn_of_full_foundationdb(&client).await;
+    let scope = match scope.requested()? {
+        Some(scope) => scope,
+        None => Scope::of(&dialer, &client).await?,
+    };
 
-    if let Action::Disarm { force, .. } = args.action {
-        let members = members(&client).await?;
-        if !force && alarms.iter().any(|alarm| may_be_fence(alarm, &members)) {
-            bail!(refusal(
-                "a CORRUPT alarm names no current member, so it may be the fence of a promoted \
-                 standby, and later writes to this cluster would be lost: if no standby has taken \
-                 over, add --force"
-            ));
+    let mut found: Vec<Found> = Vec::new();
+    let mut run_on = async |client: &Client, owner: Option<(&'static str, String)>| {
+        let alarms = args.action.apply(client).await?;
+        found.extend(alarms.into_iter().map(|alarm| (alarm, owner.clone())));
+        anyhow::Ok(((), anyhow::Ok(())))
+    };
+    let outcome = match scope {
+        Scope::Keyspace | Scope::Group(_) => run_on(&client, None).await?.1,
+        Scope::Service => {
+            let service = Service::connect(&common.client).await?;
+            let run_on_cluster = async |cluster: all_groups::Cluster| {
+                let client = Client::connect(&cluster.client).await?;
+                if let Some(name) = &cluster.group {
+                    service.require_group(&client, name).await?;
+                }
+                run_on(&client, cluster.group.map(|name| ("group", name))).await
+            };
+            all_groups::each(&service, run_on_cluster).await?.1
         }
-        disarm(&client, &alarms).await?;
-    }
+        Scope::Tenants => {
+            let tenants = all_tenants::list(&common.client).await?.tenants;
+            let mut repetition = Repetition::new(tenants.len());
+            for (name, tenant) in &tenants {
+                let command = async {
+                    let client = dialer.for_tenant(Some(name)).connect().await?;
+                    let owner = (!tenant.is_own).then(|| ("tenant", name.clone()));
+                    run_on(&client, owner).await
+                };
+                repetition.run(name, Box::pin(command)).await?;
+            }
+            repetition.finish()
+        }
+    };
+    let printed = print(&found, &common.output);
 
-    if alarms.is_empty() && common.output.format == Format::Table {
+    match (require_space_in_foundationdb(&client).await, &args.action) {
+        (Err(error), Action::List { .. }) => progress::warn(error),
+        (space, _) => space?,
+    }
+    outcome.and(printed)
+}
+
+impl Action {
+    /// Returns the alarms of one keyspace, after clearing them if that is the action.
+    async fn apply(&self, client: &Client) -> Result<Vec<AlarmMember>> {
+        let alarms = list(client).await?;
+        if let Self::Disarm { force, .. } = *self {
+            let members = members(client).await?;
+            if !force && alarms.iter().any(|alarm| may_be_fence(alarm, &members)) {
+                bail!(refusal(
+                    "a CORRUPT alarm names no current member, so it may be the fence of a promoted \
+                     standby, and later writes to this cluster would be lost: if no standby has \
+                     taken over, add --force"
+                ));
+            }
+            disarm(client, &alarms).await?;
+        }
+        Ok(alarms)
+    }
+}
+
+fn print(found: &[Found], output: &OutputArgs) -> Result<()> {
+    if found.is_empty() && output.format == Format::Table {
         return Ok(());
     }
 
     let mut text = String::new();
     let mut list = Vec::new();
-    for alarm in alarms {
+    for (alarm, owner) in found {
         let id = alarm.member_id;
-        let name = alarm.alarm().as_str_name();
-        text += &format!("memberID:{id} alarm:{name}\n");
-        list.push(json!({"memberID": id, "alarm": alarm.alarm}));
+        text += &format!("memberID:{id} alarm:{}", alarm.alarm().as_str_name());
+        let mut record = json!({"memberID": id, "alarm": alarm.alarm});
+        if let Some((kind, name)) = owner {
+            text += &format!(" {kind}:{}", some_of(&[name]));
+            record[*kind] = json!(name);
+        }
+        text.push('\n');
+        list.push(record);
     }
-    common.output.print(&json!({"alarms": list}), |_| text)
+    output.print(&json!({"alarms": list}), |_| text)
 }
 
-/// A full FoundationDB makes puts fail with the error of the NOSPACE alarm, but raises no alarm. So
-/// etcd's remedies for that error would succeed and change nothing.
-pub(super) async fn warn_of_full_foundationdb(client: &Client) {
+/// Fails if the server's FoundationDB is full.
+pub(super) async fn require_space_in_foundationdb(client: &Client) -> Result<()> {
     if State::ask(client.transport.clone()).await == Some(State::Full) {
-        progress::warn(
-            "FoundationDB is out of space, and neither `alarm disarm` nor `defrag` frees any: see \
-             `kvtool doctor <connection flags>`",
-        );
+        bail!(refusal(FULL_FOUNDATIONDB));
     }
+    Ok(())
 }
 
 /// Returns whether `kvtool promote` may have raised the alarm, to keep a replaced cluster from

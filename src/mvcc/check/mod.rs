@@ -83,6 +83,23 @@ impl Findings {
         }
     }
 
+    /// Adds the findings of another instance, whose name then begins each message.
+    pub(crate) fn add_those_of(&mut self, instance: &str, other: Self) {
+        for (what, count) in other.checked {
+            *self.checked.entry(what).or_default() += count;
+        }
+
+        let named = |message: String| format!("instance {instance}: {message}");
+        self.notes.extend(other.notes.into_iter().map(named));
+        self.problem_count += other.problem_count;
+        let problems = other.problems.into_iter().map(|problem| Problem {
+            message: named(problem.message),
+            ..problem
+        });
+        self.problems.extend(problems);
+        self.problems.truncate(PROBLEMS_MAX);
+    }
+
     /// Records an error that shows damage to `what`, and returns any other error.
     pub(crate) fn add_damage(&mut self, what: &str, error: Error) -> Result<()> {
         let kind = match error {

@@ -5,16 +5,9 @@ use super::*;
 use crate::support::keyspace::put_request;
 
 /// These name the instances that they leave out, and end with this exit code.
-const NAMING: [(&str, i32); 12] = [
-    ("alarm disarm", 0),
-    ("alarm list", 0),
+const NAMING: [(&str, i32); 5] = [
     ("backup run archive", 2),
-    ("check", 0),
-    ("compact --keep-last=0", 0),
-    ("diff own.db", 0),
     ("dump", 0),
-    ("inspect-keyspace", 0),
-    ("inspect-keyspace --kubernetes", 0),
     ("load --dry-run one.jsonl", 0),
     ("migrate", 2),
     ("snapshot save all.db", 2),
@@ -24,8 +17,8 @@ const NAMING: [(&str, i32); 12] = [
 const COMMANDS: [(&str, &str); 6] = [
     ("name the keys that they use", "del get put undelete watch"),
     (
-        "warn as `dump` does, and have an exit code that depends on the machine",
-        "doctor",
+        "cover all instances or fail, as the tests below show",
+        "alarm check compact diff doctor inspect-keyspace",
     ),
     (
         "cover all instances",
@@ -111,6 +104,72 @@ async fn commands_name_the_tenants_that_they_leave_out() {
     site.operate(&["instance", "create", "default"], 0);
     site.operate(&["dump", "--tenant=default"], 0);
     site.server = None;
-    let (_, errors) = site.operate(&["dump", "--data-dir=../data"], 0);
+    let (_, errors) = site.operate(&["dump", "--data-dir=../data"], 2);
     assert!(errors.contains(&name), "{errors}");
+}
+
+/// Runs a command that must succeed, and returns its JSON for a tenant.
+fn report_of(site: &TenantServer, command: &[&str], tenant: &str) -> Value {
+    let (output, _) = site.operate(&[command, &["-ojson"]].concat(), 0);
+    let reports: Value = serde_json::from_str(&output).unwrap();
+    let mut reports = reports["tenants"].as_array().unwrap().iter();
+    let found = reports.find(|report| report["name"] == site.name(tenant));
+    found.unwrap().clone()
+}
+
+#[tokio::test]
+async fn reports_and_compactions_cover_all_tenants() {
+    for (mut site, _cluster) in TenantServer::apart("reports on tenants", &[]) {
+        let mut client = site.client("one").await;
+        for value in ["1", "2"] {
+            client.kv.put(put_request("a", value)).await.unwrap();
+        }
+
+        assert_eq!(report_of(&site, &["check"], "one")["checked"]["keys"], 1);
+        let inspected = report_of(&site, &["inspect-keyspace", "--versions"], "one");
+        assert_eq!(inspected["total"]["versions"], 2);
+        for command in [&["diff", "@1"][..], &["compact", "--revision=2"]] {
+            assert!(site.operate(command, 2).1.contains("--tenant"));
+        }
+
+        let by_age = ["compact", "--older-than=1s", "--defrag"];
+        assert_eq!(report_of(&site, &by_age, "one")["outcome"], "nothing-to-do");
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        assert_eq!(report_of(&site, &by_age, "one")["compact_revision"], 3);
+
+        if site.is_on("raft") {
+            site.operate(&["instance", "create", "default"], 0);
+            site.operate(&["check", "--tenant=default"], 0);
+            site.operate(&["instance", "create", "unopened"], 0);
+            site.server = None;
+            let (output, _) = site.operate(&["check", "--data-dir=../data", "-ojson"], 0);
+            let checked: Value = serde_json::from_str(&output).unwrap();
+            assert_eq!(checked["checked"]["keys"], 1, "{checked}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn alarm_of_a_tenant_reaches_its_operator() {
+    for (site, _cluster) in TenantServer::apart("alarms of tenants", &[]) {
+        let name = site.name("one");
+        let mut client = site.client("one").await;
+        client.kv.put(put_request("a", "1")).await.unwrap();
+        site.operate(&["status", "--check"], 0);
+
+        site.operate(&["instance", "quota", &name, "--size=128KiB"], 0);
+        eventually("a full tenant", async || {
+            fill(&mut client, 100).await.1.is_some()
+        })
+        .await;
+        eventually("the alarm", async || {
+            let (listed, _) = site.operate(&["alarm", "list"], 0);
+            listed.contains(&format!("alarm:NOSPACE tenant:{name}"))
+        })
+        .await;
+        assert!(site.operate(&["status", "--check"], 3).0.contains(&name));
+        site.operate(&["status", "--check", "--own-keyspace"], 0);
+        site.operate(&["status"], 0);
+        assert!(site.operate(&["doctor"], 1).0.contains(&name));
+    }
 }

@@ -9,18 +9,26 @@ pub(super) mod cluster;
 mod etcd;
 mod replay;
 
-use super::all_tenants::{self, AllTenantsArgs, Reported};
+use super::all_groups::{self, Cluster};
+use super::all_tenants;
+use super::each::Reported;
+use super::scope::ScopeArgs;
+use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
-use crate::client::{ConnectError, ServerKind, foundationdb, kine};
+use crate::client::{Client, ConnectError, ServerKind, foundationdb, kine};
 use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
+use crate::mvcc::reader::KeyspaceReader;
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress};
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, Source, SourceArgs};
 use crate::store::{Store, StoreError};
-use crate::upstream::tenants::warn_of_others;
+use crate::upstream::scope::Scope;
+use crate::upstream::shards::Service;
+use crate::upstream::tenants::some_of;
 use anyhow::{Result, bail};
+use bytes::Bytes;
 use clap::Args;
 use serde::Serialize;
 
@@ -36,6 +44,9 @@ const OTHER_MEMBERS: &str = "whether other members have the same data: check the
 /// their history and index, lease attachments and blobs. In a running cluster it verifies the
 /// hashes of all members, the current keys against their history, lease attachments and alarms.
 /// Members that --endpoints omits are reached at their advertised URLs.
+///
+/// The master of a sharded service stands for all groups, an operator's certificate for all
+/// tenants, and a data directory for all its instances.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -50,7 +61,8 @@ JSON and YAML fields:
   source, revision (null if the source cannot be read), checked (counts), problem_count,
   problems (the first 1000), notes, not_verified
   problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message
-  With --all-tenants: tenants (each with name, error and the fields above)")]
+  For all tenants: tenants (each with name, error and the fields above)
+  For a sharded service: master and groups (each with name, error and the fields above)")]
 pub struct CheckArgs {
     /// Revision at which to compare members, and keys with history
     ///
@@ -63,7 +75,7 @@ pub struct CheckArgs {
     #[arg(long)]
     skip_hash_check: bool,
     #[command(flatten)]
-    all: AllTenantsArgs,
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -81,22 +93,46 @@ struct Report {
 
 pub(crate) async fn run(args: CheckArgs) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
-    if !args.all.is_set()? {
-        let (report, outcome) = run_one(&location, &args).await?;
-        let printed = args.output.print(&report, draw);
-        return outcome.and(printed);
-    }
-
-    let (Location::Server(client), None) = (&location, args.rev) else {
-        bail!(UsageError::new(
-            "--all-tenants needs a running server, and conflicts with --rev"
-        ));
+    let scope = match &location {
+        Location::Server(client) => args.scope.resolve(client).await?,
+        _ => args.scope.requested()?.unwrap_or(Scope::Keyspace),
     };
-    let manifest = all_tenants::list(client).await?;
-    all_tenants::each(&manifest, &args.output, draw, async |_| {
-        run_one(&location, &args).await
-    })
-    .await
+
+    match (scope, &location) {
+        (Scope::Keyspace | Scope::Group(_), _) => {
+            let (report, outcome) = run_one(&location, &args).await?;
+            let printed = args.output.print(&report, draw);
+            outcome.and(printed)
+        }
+        _ if args.rev.is_some() => bail!(UsageError::new(
+            "each tenant or group has its own revisions: omit --rev, or choose one with --tenant \
+             or --own-keyspace"
+        )),
+        (Scope::Service, Location::Server(master)) => Box::pin(run_on_service(master, &args)).await,
+        (Scope::Tenants, Location::Server(client)) => {
+            let manifest = all_tenants::list(client).await?;
+            all_tenants::each(&manifest, &args.output, draw, async |_| {
+                run_one(&location, &args).await
+            })
+            .await
+        }
+        _ => bail!(UsageError::new(
+            "--all-tenants and --all-groups need a running server"
+        )),
+    }
+}
+
+async fn run_on_service(master: &ClientArgs, args: &CheckArgs) -> Result<()> {
+    let service = Service::connect(master).await?;
+    let check_one = async |cluster: Cluster| {
+        if let Some(name) = &cluster.group {
+            let client = Client::connect(&cluster.client).await?;
+            service.require_group(&client, name).await?;
+        }
+        run_one(&Location::Server(Box::new(cluster.client)), args).await
+    };
+    let (reports, outcome) = all_groups::each(&service, check_one).await?;
+    outcome.and(reports.print(&args.output, draw))
 }
 
 async fn run_one(location: &Location, args: &CheckArgs) -> Result<Reported<Report>> {
@@ -174,9 +210,11 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
         }
         Source::Store { stored, .. } => {
             report.revision = Some(check_store(stored, &mut report.findings).await?);
-            report
-                .not_verified
-                .push("other instances in the same store");
+            if stored.others.is_empty() {
+                report
+                    .not_verified
+                    .push("other instances in the same store");
+            }
             if stored.paths.is_some() {
                 report.not_verified.push(OTHER_MEMBERS);
             }
@@ -188,7 +226,6 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
                      use the tools of its database"
                 ));
             }
-            warn_of_others(&server.dialer, &server.connect().await?, false).await?;
             let findings = &mut report.findings;
             cluster::compare_members(server, revision, findings).await?;
             let (revision, leased) = replay::check(&source, revision, findings).await?;
@@ -236,7 +273,17 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
         let done = bar.position() + bytes;
         progress::advance(&bar, done, stored.bytes.max(done));
     };
-    let checked = check::instance::check(&stored.reader, findings, &advance).await;
+    let checked = async {
+        let revision = check::instance::check(&stored.reader, findings, &advance).await?;
+        for (name, prefix) in &stored.others {
+            let mut found = Findings::default();
+            let checked = check_other(&stored.reader.store, prefix, &mut found, &advance).await;
+            findings.add_those_of(&some_of(&[name]), found);
+            checked?;
+        }
+        Ok::<_, Error>(revision)
+    };
+    let checked = checked.await;
     bar.finish_and_clear();
 
     // The check has read a copy of the directory, but the messages must name the original.
@@ -246,6 +293,23 @@ async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
         }
     }
     checked.map_err(|error| stored.explain(error.into()))
+}
+
+/// Checks a further instance of a store. One that no server has opened yet, or that waits for a
+/// restore, has no data to verify.
+async fn check_other(
+    store: &Store,
+    prefix: &Bytes,
+    findings: &mut Findings,
+    advance: &dyn Fn(u64),
+) -> Result<(), Error> {
+    if !KeyspaceReader::has_data(store, prefix).await? {
+        findings.notes.push("it has no data yet".to_owned());
+        return Ok(());
+    }
+    let reader = KeyspaceReader::open(store.clone(), prefix.clone()).await?;
+    check::instance::check(&reader, findings, advance).await?;
+    Ok(())
 }
 
 fn draw(report: &Report) -> String {

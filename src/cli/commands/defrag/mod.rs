@@ -4,12 +4,16 @@ mod plan;
 pub(super) mod steps;
 mod survey;
 
+use super::each::Reported;
 use super::member::Common;
-use super::{alarm, refusal};
+use super::scope::ScopeArgs;
+use super::{alarm, all_groups, refusal};
 use crate::client::Dialer;
 use crate::client::errors::error_message;
 use crate::client::survey::Reached;
 use crate::output::{bytes, or_dash, table};
+use crate::upstream::scope::Scope;
+use crate::upstream::shards::Service;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use plan::{Cluster, Member, Step};
@@ -24,6 +28,9 @@ use survey::survey;
 ///
 /// A NOSPACE alarm is cleared if every member then has 5% of its quota free. The command discards no
 /// history: it frees the space of what `kvtool compact` has discarded.
+///
+/// At the master of a sharded service, the command also defragments each group. Tenants share their
+/// servers' files, so they are defragmented together, but a tenant's NOSPACE needs --tenant.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -34,6 +41,7 @@ JSON and YAML fields:
   dry_run, nospace (none, cleared or active), leader_moved_to (a name or null), members
   members: id, name, outcome (defragmented, planned, little-to-gain, learner, unhealthy or
     not-done), before_bytes, after_bytes (an estimate with --dry-run), seconds
+  For a sharded service: master and groups (each with name, error and the fields above)
 
 The exit code is 4 if a member is unhealthy or NOSPACE stays. Servers on FoundationDB need no quorum
 and no defragmentation, so one healthy server is enough to clear the alarm.")]
@@ -56,6 +64,8 @@ pub(crate) struct DefragArgs {
     /// Accepted as in etcdctl, and always in effect
     #[arg(long = "cluster", hide = true)]
     _cluster: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     common: Common,
 }
@@ -92,10 +102,31 @@ impl Row {
 }
 
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
-    let dialer = Dialer::new(&args.common.client)?;
+    let Common { client, output } = &args.common;
+    if args.scope.resolve(client).await? != Scope::Service {
+        let (report, outcome) = run_on(&args, Dialer::new(client)?).await?;
+        return outcome.and(output.print(&report, draw));
+    }
+
+    let service = Service::connect(client).await?;
+    let defragment_one = async |cluster: all_groups::Cluster| {
+        let dialer = Dialer::new(&cluster.client)?;
+        if let Some(name) = &cluster.group {
+            service
+                .require_group(&dialer.connect().await?, name)
+                .await?;
+        }
+        run_on(&args, dialer).await
+    };
+    let (reports, outcome) = all_groups::each(&service, defragment_one).await?;
+    outcome.and(reports.print(output, draw))
+}
+
+/// Defragments one cluster.
+async fn run_on(args: &DefragArgs, dialer: Dialer) -> Result<Reported<Report>> {
     let (mut cluster, mut clients) = survey(&dialer).await?;
     if let Some(server) = clients.values().next() {
-        alarm::warn_of_full_foundationdb(&server.client).await;
+        alarm::require_space_in_foundationdb(&server.client).await?;
     }
 
     let next_step = |cluster: &Cluster, done: &[u64]| {
@@ -163,7 +194,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
         }
     }
 
-    outcome.and(args.common.output.print(&report, draw))
+    Ok((report, outcome))
 }
 
 /// Completes the report from the `latest` survey. A defragmented member gets its new size, and

@@ -13,7 +13,7 @@ use super::namespace::{NamespaceArgs, NamespaceFilter};
 use crate::cli::exit::exit_code;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
-use crate::client::{ServerKind, kine};
+use crate::client::{Dialer, ServerKind, kine};
 use crate::error::{EXIT_FAILURE, UsageError};
 use crate::files::input::STDIN;
 use crate::mvcc::check::quoted;
@@ -22,13 +22,14 @@ use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::Format;
 use crate::source::{HashCheck, Location, Query, Records, Source, SourceArgs, Values};
+use crate::upstream::scope::Scope;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::Args;
 use report::{Origin, Report};
 use std::cmp::Ordering;
 use std::collections::VecDeque;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 
@@ -50,9 +51,10 @@ Examples:
 A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
 on standard input, a data directory, a backup archive, the endpoints of a server, or fdb:INSTANCE.
 A dump is any file that `kvtool load` reads. Without SOURCE, the source flags apply. An archive
-also takes @TIME.
+also takes @TIME. The master of a sharded service stands for the keys of that service.
 
-The exit code is 0 if there is no difference, 1 if there is one, and higher after an error.
+The exit code is 0 if there is no difference, 1 if there is one, and higher after an error. It is
+an error if --prefix or --namespace selects no key on either side.
 
 JSON and YAML fields:
   a, b (source, revision), differences, added, removed, changed, unchanged
@@ -86,6 +88,9 @@ pub struct DiffArgs {
     /// Read a snapshot even if it does not match its hash
     #[arg(long)]
     skip_hash_check: bool,
+    /// Compare only a server's own keyspace, and not its sharded service or its tenants
+    #[arg(long)]
+    own_keyspace: bool,
     #[command(flatten)]
     objects: ObjectArgs,
     #[command(flatten)]
@@ -116,6 +121,28 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
 }
 
 impl DiffArgs {
+    /// Opens everything that a location stands for.
+    async fn open(&self, location: &Location) -> Result<Source> {
+        let mut scope = Scope::Keyspace;
+        if let Location::Server(client) = location
+            && !self.own_keyspace
+        {
+            let dialer = Dialer::new(client)?;
+            scope = Scope::of(&dialer, &dialer.connect().await?).await?;
+        }
+
+        match scope {
+            Scope::Keyspace | Scope::Group(_) => {
+                Source::open(location, HashCheck::unless(self.skip_hash_check)).await
+            }
+            Scope::Service => Source::open_groups(location).await,
+            Scope::Tenants => bail!(UsageError::new(format!(
+                "{location} has tenants, and each side is one keyspace: choose one with --tenant \
+                 or --own-keyspace"
+            ))),
+        }
+    }
+
     /// Returns the name of an operand's source, that source, and the revision to read in it.
     fn parse_operand<'a>(
         &self,
@@ -155,17 +182,13 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
 
     let decryption = args.decryption.open()?;
     let namespace = NamespaceFilter::new(&args.namespace);
-    let hash = HashCheck::unless(args.skip_hash_check);
     let is_same_source = name_a == name_b && !location_a.is_archive();
-    let source_a = Source::open(&location_a, hash).await?;
+    let source_a = args.open(&location_a).await?;
     let source_b = if is_same_source {
         None
     } else {
-        Some(Source::open(&location_b, hash).await?)
+        Some(args.open(&location_b).await?)
     };
-    for source in [&source_a].into_iter().chain(&source_b) {
-        source.warn_of_others().await;
-    }
     let source_b = source_b.as_ref().unwrap_or(&source_a);
 
     let bar = progress::keys();
@@ -210,7 +233,7 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         comparison.add(old, new)?;
     }
     bar.finish_and_clear();
-    comparison.finish()
+    comparison.finish(&args.prefix)
 }
 
 /// Compares the two versions of each key, and reports the result.
@@ -261,11 +284,14 @@ impl Comparison<'_> {
         }
     }
 
-    fn finish(self) -> Result<()> {
+    fn finish(self, prefix: &OsStr) -> Result<()> {
         self.report.finish()?;
         self.decryption.finish();
-        if !self.namespace.finish() && self.is_empty {
-            progress::warn("neither side has a key to compare: check the sources and --prefix");
+        self.namespace.finish()?;
+        if self.is_empty && !prefix.is_empty() {
+            bail!(UsageError::new(
+                "neither side has a key to compare: check the sources and --prefix"
+            ));
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //! this module the rest.
 
 use super::members::Certificate;
-use super::{Report, health, shards, usage};
+use super::{Report, health, shards, tenants, usage};
 use crate::advice::save_snapshot;
 use serde::{Serialize, Serializer};
 use std::fmt;
@@ -67,6 +67,7 @@ pub enum Kind {
     Certificate,
     ShardGroup,
     ShardChange,
+    Tenant,
 }
 
 impl fmt::Display for Kind {
@@ -89,6 +90,23 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// Limits the next commands to the keyspace that was examined, where an address stands for more.
+    pub fn limit_to_own_keyspace(&mut self) {
+        let scoped = [
+            "kvtool compact",
+            "kvtool inspect-keyspace",
+            "kvtool snapshot save",
+        ];
+        let commands = self.command.split(" && ").map(|command| {
+            if scoped.iter().any(|name| command.starts_with(name)) {
+                format!("{command} --own-keyspace")
+            } else {
+                command.to_owned()
+            }
+        });
+        self.command = Vec::from_iter(commands).join(" && ");
+    }
+
     /// Appends `flags` to each of the next commands.
     pub fn add_flags(&mut self, flags: &[String]) {
         if !flags.is_empty() {
@@ -140,6 +158,7 @@ pub fn judge(report: &Report) -> Vec<Finding> {
 
     findings.extend(report.certificates.iter().filter_map(expiry));
     findings.extend(shards::judge(&report.service));
+    findings.extend(tenants::judge(&report.tenant_problems));
     findings.sort_by_key(|finding| finding.kind);
     findings
 }

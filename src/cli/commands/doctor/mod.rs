@@ -3,7 +3,7 @@
 //! `members` observes a running cluster with `probe`, `measures` and `agreement`, and `space` reads
 //! what fills a database. `findings` judges those facts: the space with `usage`, and the members
 //! with `health`, which combines `causes`, `symptoms` and `risks`. `shards` checks the groups of a
-//! sharded service, and `text` draws the report.
+//! sharded service, `tenants` those of a server, and `text` draws the report.
 
 mod agreement;
 mod causes;
@@ -16,18 +16,20 @@ mod risks;
 mod shards;
 mod space;
 mod symptoms;
+mod tenants;
 mod text;
 mod usage;
 
 use super::top;
 use crate::advice::{Advice, OWN_FLAGS};
-use crate::client::ConnectError;
 use crate::client::errors::error_message;
 use crate::client::split::Split;
+use crate::client::{Client, ConnectError, Dialer};
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
 use crate::shard::ServiceHealth;
 use crate::source::{HashCheck, Source, SourceArgs};
+use crate::upstream::scope::Scope;
 use crate::upstream::snapshot::matches_hash;
 use anyhow::{Result, ensure};
 use clap::Args;
@@ -42,7 +44,8 @@ use std::time::Duration;
 /// other, alarms and expiring certificates. It names a disk, the network, expensive lists or
 /// FoundationDB as the cause only with evidence. Each finding has the next command. It changes
 /// nothing. The keys of a running etcd are read from a snapshot in TMPDIR. On the master of a
-/// sharded service, it also reports unhealthy groups and a change that is stuck.
+/// sharded service, it also reports unhealthy groups and a change that is stuck. For an operator, it
+/// reports each tenant that has an alarm or is nearly full.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -104,6 +107,8 @@ struct Report {
     splits: Vec<Split>,
     #[serde(skip)]
     service: ServiceHealth,
+    #[serde(skip)]
+    tenant_problems: Vec<String>,
     /// Whether the source is a snapshot that does not match the hash at its end.
     #[serde(skip)]
     fails_hash: bool,
@@ -127,7 +132,6 @@ impl Database {
 pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
     let source = Source::open(&location, HashCheck::Skip).await?;
-    source.warn_of_others().await;
     let mut report = Report {
         source: location.to_string(),
         ..Report::default()
@@ -135,6 +139,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
 
     let is_running = matches!(source, Source::Server(_));
     let mut client = None;
+    let mut scope = Scope::Keyspace;
     if let Source::Server(server) = &source {
         // This comes first, so that the reading of the keys does not affect the measurements.
         client = Box::pin(members::observe(server, &args, &mut report)).await?;
@@ -142,11 +147,11 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         report.not_checked.extend(doubts);
 
         if let Some(client) = &client {
-            match Box::pin(shards::observe(&server.dialer, client)).await {
-                Ok(health) => report.service = health,
+            match Box::pin(observe_scope(&server.dialer, client, &args, &mut report)).await {
+                Ok(found) => scope = found,
                 Err(error) => {
                     let reason = error_message(&error);
-                    let unchecked = format!("the groups of the sharded service: {reason}");
+                    let unchecked = format!("the tenants or groups: {reason}");
                     report.not_checked.push(unchecked);
                 }
             }
@@ -191,6 +196,9 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
         vec![OWN_FLAGS.to_owned()]
     };
     for finding in &mut report.findings {
+        if scope != Scope::Keyspace {
+            finding.limit_to_own_keyspace();
+        }
         finding.add_flags(&flags);
     }
 
@@ -216,6 +224,28 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     kinds.dedup();
     ensure!(kinds.is_empty(), "found: {}", kinds.join(", "));
     printed
+}
+
+/// Checks the groups or tenants that the address stands for, and returns its scope.
+async fn observe_scope(
+    dialer: &Dialer,
+    client: &Client,
+    args: &DoctorArgs,
+    report: &mut Report,
+) -> Result<Scope> {
+    let scope = Scope::of(dialer, client).await?;
+    match scope {
+        Scope::Service => report.service = shards::observe(dialer).await?,
+        Scope::Tenants => {
+            report.tenant_problems = tenants::observe(client).await?;
+            if !args.no_keys {
+                let unchecked = "the keys of the tenants: choose one with --tenant";
+                report.not_checked.push(unchecked.to_owned());
+            }
+        }
+        Scope::Keyspace | Scope::Group(_) => {}
+    }
+    Ok(scope)
 }
 
 /// Fails unless a member has reported its own status, or the state of FoundationDB.

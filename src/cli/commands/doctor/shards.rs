@@ -1,11 +1,10 @@
 //! Checks the groups of a sharded service, if the cluster is its master.
 
 use super::findings::{Finding, Kind, Remedy, finding};
+use crate::client::Dialer;
 use crate::client::shard::Remote;
-use crate::client::{Client, Dialer};
 use crate::error::Error;
 use crate::shard::{self, Router, ServiceHealth};
-use crate::upstream::shards::is_master;
 use anyhow::Result;
 
 const REPAIR_GROUP: Remedy<'_> = (
@@ -21,12 +20,8 @@ const FINISH_RESTORE: Remedy<'_> = (
     "kvtool shard cancel",
 );
 
-/// Returns the health of the service, which is empty unless `client` is connected to its master.
-pub async fn observe(dialer: &Dialer, client: &Client) -> Result<ServiceHealth> {
-    if !is_master(client).await {
-        return Ok(ServiceHealth::default());
-    }
-
+/// Returns the health of the service whose master `dialer` leads to.
+pub async fn observe(dialer: &Dialer) -> Result<ServiceHealth> {
     let router = Router::new(Remote::with_login_of(dialer)?);
     match router.newest_known().await {
         Ok(known) => Ok(router.health(&known).await),

@@ -7,7 +7,7 @@ use super::space::{Leases, Row, Space};
 use crate::advice::{Procedure, save_snapshot};
 use crate::output::bytes;
 
-const QUOTA_PERCENT_MAX: u64 = 80;
+pub const QUOTA_PERCENT_MAX: u64 = 80;
 /// Below this share of the quota, a NOSPACE alarm is left over, as it is after the quota was doubled.
 const ROOM_PERCENT_MAX: u64 = 60;
 /// Free space and history are worth a finding from this size, or from a quarter of the quota.

@@ -52,7 +52,8 @@ pub(super) async fn query_rows(dialer: &Dialer, args: &StatusArgs) -> Result<Vec
         }
     }
 
-    let query = || join_all(endpoints.iter().map(|url| query_row(dialer, url, &list)));
+    let query_one = |endpoint| query_row(dialer, endpoint, &list, args.requirement());
+    let query = || join_all(endpoints.iter().map(query_one));
     let mut rows = query().await;
     // If the leader changes during the query, the old and the new one may both respond as leaders.
     // So a contradiction is reported only if a second query shows one too.

@@ -1,5 +1,6 @@
 //! Queries one endpoint for its status.
 
+use super::Requirement;
 use super::row::{Compression, EndpointStatus, FoundationDb, RaftMember, Row, Standby};
 use crate::cli::commands::tenant_load::alarm_texts;
 use crate::client::endpoint::Endpoint;
@@ -14,17 +15,21 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 use tonic::{Code, Status};
 
-/// How long the list of tenants may take, which reads the store for each.
+/// How long the list of tenants may take, which reads the store for each. A check depends on that
+/// list, and so has only the request's own timeout.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(5);
+/// The end of the warning about a tenant that has no data yet.
+pub(super) const AWAITS_RESTORE: &str = "waits for a restore";
 
 pub(super) async fn query_row(
     dialer: &Dialer,
     endpoint: &Endpoint,
     list: &MemberListResponse,
+    requirement: Requirement,
 ) -> Row {
     let mut foundationdb = None;
     let fetched = match dialer.connect_to(endpoint).await {
-        Ok(client) => fetch_status(client, list, &mut foundationdb).await,
+        Ok(client) => fetch_status(client, list, requirement, &mut foundationdb).await,
         Err(error) => Err(error),
     };
     row_of(endpoint.url(), fetched, foundationdb)
@@ -60,6 +65,7 @@ fn denial_of(status: &Status) -> Option<String> {
 async fn fetch_status(
     mut client: Client,
     list: &MemberListResponse,
+    requirement: Requirement,
     foundationdb: &mut Option<FoundationDb>,
 ) -> Result<EndpointStatus> {
     let started = Instant::now();
@@ -129,7 +135,7 @@ async fn fetch_status(
         None
     };
     let tenant_warnings = if can_list {
-        tenant_warnings(&client).await
+        tenant_warnings(&client, requirement).await
     } else {
         None
     };
@@ -179,20 +185,24 @@ async fn alarms_of(client: &mut Client, member_id: u64) -> Result<Vec<String>, S
 }
 
 /// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
-async fn tenant_warnings(client: &Client) -> Option<Vec<String>> {
+async fn tenant_warnings(client: &Client, requirement: Requirement) -> Option<Vec<String>> {
     let selection = client.selection().await.ok()??;
     if !selection.is_operator {
         return None;
     }
 
-    let listed = timeout(TENANTS_TIMEOUT, list_with_reserved(client)).await;
+    let limit = match requirement {
+        Requirement::Reachable => TENANTS_TIMEOUT,
+        Requirement::Healthy => Duration::MAX,
+    };
+    let listed = timeout(limit, list_with_reserved(client)).await;
     let (listed, reserved) = match listed.context("cannot list the instances").flatten() {
         Ok(lists) => lists,
         Err(error) => return Some(vec![error_message(&error)]),
     };
 
     let alarms = listed.tenants.iter().flat_map(alarm_texts);
-    let waits = |name| format!("the tenant {} waits for a restore", some_of(&[name]));
+    let waits = |name| format!("the tenant {} {AWAITS_RESTORE}", some_of(&[name]));
     Some(alarms.chain(reserved.iter().map(waits)).collect())
 }
 

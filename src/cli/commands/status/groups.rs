@@ -1,4 +1,4 @@
-//! `--all-groups`: the status of the master and of each group of a sharded service.
+//! The status of the master and of each group of a sharded service.
 
 use super::cluster::query_rows;
 use super::row::Row;
@@ -32,10 +32,9 @@ struct Survey {
     is_denied: bool,
 }
 
-pub(super) async fn run(args: &StatusArgs) -> Result<()> {
+pub(super) async fn run(args: &StatusArgs, started: Instant) -> Result<()> {
     // This asks for a missing password, so that the attempts do not.
     let master = Remote::new(args.client.clone())?;
-    let started = Instant::now();
     let may_wait = |error: &anyhow::Error| {
         is_unavailable(error) && args.wait.is_some_and(|limit| started.elapsed() < limit)
     };

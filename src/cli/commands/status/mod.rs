@@ -15,14 +15,17 @@ mod groups;
 mod row;
 mod text;
 
+use super::scope::ScopeArgs;
 use crate::cli::exit::is_unavailable;
 use crate::client::endpoint::ClientArgs;
+use crate::client::errors::error_message;
 use crate::client::{ConnectError, Dialer};
 use crate::output::{OutputArgs, progress};
-use crate::upstream::shards::warn_of_groups;
+use crate::upstream::scope::Scope;
 use anyhow::Result;
 use clap::Args;
 use cluster::query_rows;
+use endpoint::AWAITS_RESTORE;
 use row::Row;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
@@ -35,7 +38,8 @@ const WAIT_PAUSE: Duration = Duration::from_millis(100);
 /// Show the status of each endpoint
 ///
 /// Queries all endpoints concurrently for their version, size, leader, revision and alarms. If an
-/// endpoint does not respond, its row shows the error and the exit code is 3.
+/// endpoint does not respond, its row shows the error and the exit code is 3. At the master of a
+/// sharded service, the command also queries each group.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -52,7 +56,7 @@ JSON and YAML fields:
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
   Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
-  Only for an operator of tenants: tenant_warnings (alarms and missing restores, which --check ignores)
+  Only for an operator of tenants: tenant_warnings (alarms and missing restores; errors with --check)
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped
   (null, or why it copies nothing: cluster, compacted, fenced, history, restored or users)
   Only for administrators of kvtool: compression, with enabled, and the value_bytes and stored_bytes
@@ -60,7 +64,7 @@ JSON and YAML fields:
   Only on FoundationDB, for administrators, also after an error: foundationdb, with available,
   libraries (path, version and error of each client library, the main one first),
   fault_tolerance, limited_by, commit_seconds and free_bytes (the last four are null if unknown)
-  With --all-groups: master and groups (each with name, error, problem and endpoints, the records)")]
+  For a sharded service: master and groups (each with name, error, problem and endpoints, the records)")]
 pub struct StatusArgs {
     /// Exit with code 3 if an endpoint is unhealthy
     ///
@@ -68,11 +72,15 @@ pub struct StatusArgs {
     /// fewer voters than --cluster-size for longer than a join takes. The check also fails if the
     /// endpoints look like one cluster but have separate histories, as members do that were
     /// restored without --initial-cluster.
+    ///
+    /// At a master, it fails if a group cannot serve all its partitions. For an operator, it fails
+    /// if a tenant has an alarm or waits for a restore. Add --own-keyspace to check only the server.
     #[arg(long)]
     check: bool,
     /// Wait until all endpoints are healthy, for at most this long [default: 1m]
     ///
-    /// With --check, they must also not be separate clusters that look like one.
+    /// With --check, they must also not be separate clusters that look like one, and no tenant may
+    /// wait for a restore.
     /// Prints only the last status. The exit code is 3 if the time runs out. An attempt that has
     /// begun by then may finish. If a server rejects the credentials, the command fails at once.
     #[arg(long, value_name = "DURATION", num_args = 0..=1, default_missing_value = "1m", value_parser = crate::units::duration::parse)]
@@ -83,11 +91,8 @@ pub struct StatusArgs {
     /// --endpoints uses TLS, URLs without TLS are not used.
     #[arg(long)]
     cluster: bool,
-    /// Query the master at --endpoints and each group of its sharded service
-    ///
-    /// A group that cannot serve all its partitions fails --check, even if its servers are healthy.
-    #[arg(long)]
-    all_groups: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -105,20 +110,35 @@ impl StatusArgs {
 }
 
 pub(crate) async fn run(args: StatusArgs, connection_flags: Vec<String>) -> Result<()> {
-    if args.all_groups {
-        return Box::pin(groups::run(&args)).await;
+    let started = Instant::now();
+    let requested = args.scope.requested()?;
+    if requested == Some(Scope::Service) {
+        return Box::pin(groups::run(&args, started)).await;
     }
 
     let dialer = Dialer::new(&args.client)?;
-    let started = Instant::now();
     let spinner = args.wait.map(|_| progress::status());
     let rows = loop {
         let may_wait = || args.wait.is_some_and(|limit| started.elapsed() < limit);
         let problem = match query_rows(&dialer, &args).await {
-            Ok(rows) => match verdict(&rows, Requirement::Healthy) {
-                Err(problem) if may_wait() && first_denial(&rows).is_none() => problem,
-                _ => break rows,
-            },
+            Ok(mut rows) => {
+                let scope = match requested.clone() {
+                    Some(scope) => scope,
+                    None => scope_of(&dialer, &mut rows).await,
+                };
+                match scope {
+                    Scope::Service => {
+                        drop(spinner);
+                        return Box::pin(groups::run(&args, started)).await;
+                    }
+                    Scope::Tenants => require_healthy_tenants(&mut rows, &args),
+                    Scope::Keyspace | Scope::Group(_) => {}
+                }
+                match verdict(&rows, Requirement::Healthy) {
+                    Err(problem) if may_wait() && first_denial(&rows).is_none() => problem,
+                    _ => break rows,
+                }
+            }
             Err(error) if is_unavailable(&error) && may_wait() => error,
             Err(error) => return Err(error),
         };
@@ -141,16 +161,43 @@ pub(crate) async fn run(args: StatusArgs, connection_flags: Vec<String>) -> Resu
         ));
     }
 
-    // An endpoint that does not respond must not delay the command a second time.
-    if rows.iter().all(|row| row.status.is_some())
-        && let Ok(client) = dialer.connect().await
-    {
-        warn_of_groups(&client).await;
-    }
-
     // In `kvtool status --check | head -1`, printing may fail with a closed pipe, which ends the
     // command with exit code 0. So the verdict takes precedence over an error from printing.
     verdict(&rows, args.requirement()).and(printed)
+}
+
+/// Asks a member that has a leader what the endpoints stand for. If there is none or the request
+/// fails, the rows have an error, so a check cannot pass for only a part.
+async fn scope_of(dialer: &Dialer, rows: &mut [Row]) -> Scope {
+    let statuses = rows.iter_mut().flat_map(|row| &mut row.status);
+    let with_leader = statuses.filter(|status| status.server.status.leader != 0);
+    let Some(status) = with_leader.min_by_key(|status| status.learner) else {
+        return Scope::Keyspace;
+    };
+
+    match Scope::of(dialer, &status.server.client).await {
+        Ok(scope) => scope,
+        Err(error) => {
+            if status.errors.is_empty() {
+                status.errors.push(error_message(&error));
+            }
+            Scope::Keyspace
+        }
+    }
+}
+
+/// Turns the problems of tenants into errors. --wait alone accepts a tenant that waits for a
+/// restore, because a script runs that restore next.
+fn require_healthy_tenants(rows: &mut [Row], args: &StatusArgs) {
+    if args.requirement() != Requirement::Healthy {
+        return;
+    }
+    for status in rows.iter_mut().flat_map(|row| &mut row.status) {
+        if let Some(warnings) = &mut status.tenant_warnings {
+            let is_error = |text: &mut String| args.check || !text.ends_with(AWAITS_RESTORE);
+            status.errors.extend(warnings.extract_if(.., is_error));
+        }
+    }
 }
 
 /// What every endpoint must be for the command to succeed.
