@@ -287,7 +287,7 @@ impl Comparison<'_> {
     fn finish(self, prefix: &OsStr) -> Result<()> {
         self.report.finish()?;
         self.decryption.finish();
-        self.namespace.finish()?;
+        self.namespace.check()?;
         if self.is_empty && !prefix.is_empty() {
             bail!(UsageError::new(
                 "neither side has a key to compare: check the sources and --prefix"
