@@ -188,32 +188,6 @@ async fn compact_spares_another_cluster_at_the_url_of_a_group() {
 }
 
 #[tokio::test]
-async fn commands_without_the_flag_say_what_they_leave_out() {
-    let service = Service::start(&["a"]).await;
-    let unsharded = Service::start(&[]).await;
-    let files = tempfile::tempdir().unwrap();
-    let file = path_in(&files, "one.db");
-    let commands: [&[&str]; 2] = [&["dump"], &["snapshot", "save", &file]];
-
-    for command in commands {
-        let warnings = |server: &Server| {
-            let output = kvtool(&[command, &["--endpoints", &server.endpoint()]].concat());
-            assert!(output.status.success(), "{}", stderr(&output));
-            stderr(&output)
-        };
-        let of_master = warnings(&service.master);
-        assert!(of_master.contains("leaves out its groups"), "{command:?}");
-        let of_group = warnings(&service.nodes["a"]);
-        assert!(of_group.contains("only the group a"), "{command:?}");
-        assert!(!warnings(&unsharded.master).contains("sharded"));
-    }
-
-    fs::write(&file, r#"{"key":"k","value":"v"}"#).unwrap();
-    assert!(stderr(&service.run(&["load", &file])).contains("will not see these keys"));
-    assert!(!stderr(&unsharded.run(&["load", &file])).contains("sharded"));
-}
-
-#[tokio::test]
 async fn dump_and_inspect_show_each_key_once_under_its_own_name() {
     // Without nodes, nothing deletes the copy that a move leaves behind.
     let service = Service::start(&[]).await;

@@ -4,21 +4,12 @@
 use super::*;
 use crate::support::keyspace::put_request;
 
-/// These name the instances that they leave out, and end with this exit code.
-const NAMING: [(&str, i32); 5] = [
-    ("backup run archive", 2),
-    ("dump", 0),
-    ("load --dry-run one.jsonl", 0),
-    ("migrate", 2),
-    ("snapshot save all.db", 2),
-];
-
-/// The other subcommands, by the start of their names.
+/// The subcommands, by the start of their names.
 const COMMANDS: [(&str, &str); 6] = [
     ("name the keys that they use", "del get put undelete watch"),
     (
-        "cover all instances or fail, as the tests below show",
-        "alarm check compact diff doctor inspect-keyspace",
+        "read or change each instance in turn, or fail",
+        "alarm backup-run check compact diff doctor dump inspect-keyspace load migrate snapshot-save",
     ),
     (
         "cover all instances",
@@ -73,39 +64,13 @@ fn every_subcommand_and_rpc_is_listed() {
             .trim_start_matches("kvtool")
             .trim_start_matches('-')
             .trim_end_matches(".1");
-        let is_naming = NAMING
-            .iter()
-            .any(|it| it.0.replace(' ', "-").starts_with(name));
-        assert!(is_naming || is_in(&COMMANDS, name), "{name}");
+        // A page such as `kvtool-backup` only lists its subcommands.
+        let is_parent = ["", "backup", "snapshot"].contains(&name);
+        assert!(is_parent || is_in(&COMMANDS, name), "{name}");
     }
     for path in methods(&root.join("proto")) {
         assert!(is_in(&RPCS, &path[1..]), "{path}");
     }
-}
-
-#[tokio::test]
-async fn commands_name_the_tenants_that_they_leave_out() {
-    let mut site = TenantServer::on(vec!["--store=raft".to_owned()]);
-    let name = site.name("one");
-    site.operate(&["snapshot", "save", "own.db"], 0);
-    site.client("one")
-        .await
-        .kv
-        .put(put_request("a", "1"))
-        .await
-        .unwrap();
-    let (dump, errors) = site.operate(&["dump", "--tenant", &name], 0);
-    assert!(!errors.contains("warning"), "{errors}");
-    std::fs::write(site.directory.path().join("operator/one.jsonl"), dump).unwrap();
-    for (command, code) in NAMING {
-        let (_, errors) = site.operate(&Vec::from_iter(command.split(' ')), code);
-        assert!(errors.contains(&name), "{command}: {errors}");
-    }
-    site.operate(&["instance", "create", "default"], 0);
-    site.operate(&["dump", "--tenant=default"], 0);
-    site.server = None;
-    let (_, errors) = site.operate(&["dump", "--data-dir=../data"], 2);
-    assert!(errors.contains(&name), "{errors}");
 }
 
 /// Runs a command that must succeed, and returns its JSON for a tenant.
@@ -145,6 +110,8 @@ async fn reports_and_compactions_cover_all_tenants() {
             let (output, _) = site.operate(&["check", "--data-dir=../data", "-ojson"], 0);
             let checked: Value = serde_json::from_str(&output).unwrap();
             assert_eq!(checked["checked"]["keys"], 1, "{checked}");
+            let (_, error) = site.operate(&["inspect-keyspace", "--data-dir=../data"], 2);
+            assert!(error.contains("--instance"), "{error}");
         }
     }
 }
