@@ -14,6 +14,8 @@ use anyhow::{Context, Result};
 use clap::Args;
 use clap::builder::BoolishValueParser;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
+use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsStr;
 use std::io::IsTerminal;
@@ -166,7 +168,7 @@ impl ClientArgs {
     }
 
     /// Returns the user name and password, or `None` without `--user`. Prompts for a missing
-    /// password on the terminal.
+    /// password on the terminal, but only once for each user.
     ///
     /// # Errors
     ///
@@ -187,20 +189,7 @@ impl ClientArgs {
             return Ok(Some((user.clone(), password)));
         }
 
-        if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
-            return Err(UsageError::new(format!(
-                "no password for user {user} and no terminal to prompt on: use --password, \
-                 --password-file, --user {user}:PASSWORD or KVTOOL_PASSWORD"
-            ))
-            .into());
-        }
-
-        let terminal = console::Term::stderr();
-        terminal.write_str(&format!("Password for {user}: "))?;
-        let password = terminal
-            .read_secure_line()
-            .context("cannot read the password")?;
-        Ok(Some((user.clone(), password)))
+        Ok(Some((user.clone(), prompt_once(user)?)))
     }
 
     /// Returns the endpoint at an address, with the TLS and keepalive settings of the flags.
@@ -298,6 +287,31 @@ impl ClientArgs {
             }
         }
     }
+}
+
+/// Asks for the password of `user`, unless this process already has. A command may connect many times.
+fn prompt_once(user: &str) -> Result<String> {
+    static TYPED: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    let mut typed = TYPED.lock();
+    if let Some(password) = typed.get(user) {
+        return Ok(password.clone());
+    }
+
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Err(UsageError::new(format!(
+            "no password for user {user} and no terminal to prompt on: use --password, \
+             --password-file, --user {user}:PASSWORD or KVTOOL_PASSWORD"
+        ))
+        .into());
+    }
+
+    let terminal = console::Term::stderr();
+    terminal.write_str(&format!("Password for {user}: "))?;
+    let password = terminal
+        .read_secure_line()
+        .context("cannot read the password")?;
+    typed.insert(user.to_owned(), password.clone());
+    Ok(password)
 }
 
 /// A URL that a server has named, and that must not be used.
