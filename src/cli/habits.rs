@@ -3,8 +3,8 @@
 //!
 //! - `-w` and `--write-out` are aliases of `--output`.
 //! - `--rev` and `--revision` are aliases of each other.
-//! - A subcommand with connection flags also takes `--node`, `--password-file`, `--etcdctl-env` and
-//!   `--tenant`.
+//! - A subcommand with connection flags also takes `--node`, `--password-file` and `--tenant`.
+//! - A connection flag falls back to its `KVTOOL_*` variable, and then to its `ETCDCTL_*` variable.
 //! - Connection and output flags may precede the subcommand.
 //! - `snapshot status` and `snapshot restore` tolerate connection flags.
 
@@ -16,7 +16,7 @@ use crate::files::input::password;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::spelling;
-use clap::builder::{BoolishValueParser, NonEmptyStringValueParser};
+use clap::builder::NonEmptyStringValueParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
 use std::env;
@@ -28,7 +28,6 @@ const PASSWORD: &str = "password";
 const PASSWORD_FILE: &str = "password-file";
 const TENANT: &str = "tenant";
 const ETCDCTL_ENV: &str = "etcdctl-env";
-const ETCDCTL_ENV_VARIABLE: &str = "KVTOOL_ETCDCTL_ENV";
 
 /// Adds the aliases and the extra connection flags to `command` and its subcommands.
 pub(super) fn extend(command: Command) -> Command {
@@ -90,10 +89,8 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
         flags.extend(name.map(|name| format!("--user={}", shell_word(name))));
     }
 
-    for id in ["insecure_skip_tls_verify", ETCDCTL_ENV] {
-        if value::<bool>(matches, id) == Some(&true) {
-            flags.push(format!("--{}", id.replace('_', "-")));
-        }
+    if value::<bool>(matches, "insecure_skip_tls_verify") == Some(&true) {
+        flags.push("--insecure-skip-tls-verify".to_owned());
     }
     flags
 }
@@ -112,17 +109,11 @@ fn with_connection_flags(command: Command) -> Command {
         .conflicts_with(PASSWORD)
         .help("File whose first line is the password for --user");
 
+    // This flag has no effect, but scripts for earlier releases have it.
     let etcdctl_env = Arg::new(ETCDCTL_ENV)
         .long(ETCDCTL_ENV)
-        .env(ETCDCTL_ENV_VARIABLE)
-        .hide_env_values(true)
         .action(ArgAction::SetTrue)
-        .value_parser(BoolishValueParser::new())
-        .help("Also read etcdctl's ETCDCTL_* connection variables")
-        .long_help(
-            "Also read etcdctl's ETCDCTL_* connection variables\n\nFlags and KVTOOL_* variables \
-             take precedence.",
-        );
+        .hide(true);
 
     let tenant = Arg::new(TENANT)
         .long(TENANT)
@@ -259,17 +250,8 @@ pub(super) fn needs_next_word(flag: &Arg) -> bool {
     flag.get_action().takes_values() && !flag.is_require_equals_set()
 }
 
-/// Makes the connection flags fall back to etcdctl's variables, if the user asked for that. The
-/// request is read from the raw arguments, because it changes how they are parsed.
-pub(super) fn with_etcdctl_variables(mut command: Command, args: &[OsString]) -> Command {
-    let flag = format!("--{ETCDCTL_ENV}");
-    let mut flags = args.iter().take_while(|arg| *arg != "--");
-    let variable = variable(ETCDCTL_ENV_VARIABLE).unwrap_or_default();
-    let is_wanted = flags.any(|arg| *arg == *flag) || spelling::boolean(&variable) == Some(true);
-    if !is_wanted {
-        return command;
-    }
-
+/// Makes the connection flags fall back to etcdctl's variables.
+pub(super) fn with_etcdctl_variables(mut command: Command) -> Command {
     for (kvtool_name, etcdctl_name) in unused_etcdctl_variables() {
         // clap keeps the name for the life of the process.
         let etcdctl_name: &'static str = etcdctl_name.leak();
@@ -334,46 +316,29 @@ pub(super) fn expand_node(
     Ok(true)
 }
 
-/// Warns if a command is about to use another server than the one in `ETCDCTL_ENDPOINTS`.
-///
-/// # Errors
-///
-/// Fails instead if one of the commands listed below would write to the default endpoint, which is
-/// probably the wrong server. Other commands that write only warn: release 0.5.0 let them run in
-/// this situation, and scripts may rely on that.
-pub(super) fn check_ignored_endpoints(matches: &ArgMatches) -> Result<(), UsageError> {
-    // With one of these flags, `doctor` examines something other than a server.
-    const OTHER_SOURCES: [&str; 4] = ["snapshot", "data_dir", "store", "backup"];
-    let is_given = |id| source(matches, id) == Some(ValueSource::CommandLine);
-    let Some(etcdctl_endpoints) = variable("ETCDCTL_ENDPOINTS") else {
-        return Ok(());
-    };
-    let Some(source) = source(matches, "endpoints") else {
-        return Ok(());
-    };
+/// Fails if a command is about to use the default endpoint, although a variable that kvtool does not
+/// read seems to choose another server.
+pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageError> {
+    const UNREAD: [&str; 3] = [
+        "KVTOOL_ENDPOINT",
+        "ETCDCTL_ENDPOINT",
+        "ETCDCTL_DISCOVERY_SRV",
+    ];
+    // With one of these flags, a command may need no endpoint.
+    const OTHER_SOURCES: [&str; 5] = ["snapshot", "data_dir", "store", "backup", "control_url"];
 
-    let used = variable("KVTOOL_ENDPOINTS").or_else(|| value(matches, "endpoints").cloned());
-    let used = used.unwrap_or_default();
-    let ignores_etcdctl = value::<bool>(matches, ETCDCTL_ENV) == Some(&false);
-    let is_same_server = etcdctl_endpoints.replace("http://", "") == used.replace("http://", "");
-    if source == ValueSource::CommandLine || !ignores_etcdctl || is_same_server {
+    let is_given = |id| source(matches, id).is_some_and(|from| from != ValueSource::DefaultValue);
+    let has_default = source(matches, "endpoints") == Some(ValueSource::DefaultValue);
+    if !has_default || OTHER_SOURCES.into_iter().any(is_given) {
         return Ok(());
     }
 
-    let message = format!(
-        "ETCDCTL_ENDPOINTS is ignored, and the endpoint is {used}: add --{ETCDCTL_ENV} to use \
-         etcdctl's variables, or give --endpoints"
-    );
-    match matches.subcommand_name().unwrap_or_default() {
-        "put" | "del" | "defrag" | "alarm" | "undelete" if source == ValueSource::DefaultValue => {
-            return Err(UsageError::new(message));
-        }
-        // These only read, and either show their endpoint or may need none.
-        "status" | "top" | "dump" | "diff" | "check" | "inspect-keyspace" => {}
-        "doctor" if OTHER_SOURCES.into_iter().any(is_given) => {}
-        _ => progress::warn(message),
+    match UNREAD.into_iter().find(|name| variable(name).is_some()) {
+        Some(name) => Err(UsageError::new(format!(
+            "kvtool does not read {name}: set KVTOOL_ENDPOINTS, or give --endpoints"
+        ))),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Returns where the innermost subcommand has got the value of a flag from.
@@ -388,24 +353,6 @@ fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
     matches.value_source(id)
 }
 
-/// Returns the hint to print after a failed connection, if etcdctl's variables are set and were not
-/// read.
-pub(super) fn connection_hint(matches: &ArgMatches) -> Option<String> {
-    if value::<bool>(matches, ETCDCTL_ENV) != Some(&false) {
-        return None;
-    }
-
-    let unused = unused_etcdctl_variables().into_iter();
-    let names: Vec<_> = unused.map(|(_, etcdctl)| etcdctl).collect();
-    if names.is_empty() {
-        return None;
-    }
-    Some(format!(
-        "to use {}, add --{ETCDCTL_ENV} or set {ETCDCTL_ENV_VARIABLE}=1",
-        names.join(", ")
-    ))
-}
-
 /// Returns the password from `--password-file` or `ETCDCTL_PASSWORD`, if either applies.
 ///
 /// # Errors
@@ -418,8 +365,7 @@ pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageErro
         });
     }
 
-    let applies = value::<bool>(matches, ETCDCTL_ENV) == Some(&true)
-        && value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
+    let applies = value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))
         && variable("KVTOOL_PASSWORD").is_none();
     if !applies {
         return Ok(None);

@@ -211,15 +211,10 @@ async fn next_commands_reach_the_examined_cluster() {
     let endpoint = cluster.endpoint(0);
     let mut doctor = kvtool(&["doctor", "--interval=1s", "--user=the admin:secret"]);
     doctor.env("KVTOOL_ENDPOINTS", &endpoint);
-    doctor.env("ETCDCTL_ENDPOINTS", "127.0.0.1:1");
     let (_, text, warnings) = failed(doctor);
     let next = text.rsplit_once("next: ").expect(&warnings).1.trim();
     let flags = format!(" --endpoints={endpoint} --user='the admin'");
     assert!(next.split(" && ").all(|it| it.ends_with(&flags)), "{next}");
-    assert!(
-        warnings.contains("ETCDCTL_ENDPOINTS is ignored"),
-        "{warnings}"
-    );
 
     let mut shell = advice::shell(next, data.path());
     let output = shell.env("KVTOOL_PASSWORD", "secret").output().unwrap();

@@ -55,7 +55,7 @@ async fn flags_take_etcdctl_spellings_and_positions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn etcdctl_variables_are_read_only_on_request() {
+async fn etcdctl_variables_are_read_after_flags_and_own_variables() {
     let keyspace = Keyspace::new(&Program::Kvtool).await;
     let up = keyspace.server.endpoint();
     let down = format!("http://127.0.0.1:{}", free_port());
@@ -66,27 +66,19 @@ async fn etcdctl_variables_are_read_only_on_request() {
     };
     let (etcdctl_up, etcdctl_down) = (("ETCDCTL_ENDPOINTS", &*up), ("ETCDCTL_ENDPOINTS", &*down));
     for command in [
+        status(&[], &[etcdctl_up]),
         status(&["--etcdctl-env"], &[etcdctl_up]),
-        status(&[], &[etcdctl_up, ("KVTOOL_ETCDCTL_ENV", "1")]),
-        status(&["--etcdctl-env", "--endpoints", &up], &[etcdctl_down]),
-        status(
-            &["--etcdctl-env"],
-            &[etcdctl_down, ("KVTOOL_ENDPOINTS", &up)],
-        ),
-        // This variable would be an error if it were read.
-        status(&["--endpoints", &up], &[("ETCDCTL_DIAL_TIMEOUT", "soon")]),
+        status(&["--endpoints", &up], &[etcdctl_down]),
+        status(&[], &[etcdctl_down, ("KVTOOL_ENDPOINTS", &up)]),
+        status(&["--endpoints", &up], &[("KVTOOL_ENDPOINT", &down)]),
     ] {
         assert!(succeeded(command).contains(&up));
     }
-    let (code, _, error) = failed(status(&["--endpoints", &down], &[etcdctl_up]));
-    assert_eq!(code, 3);
-    let hint = "to use ETCDCTL_ENDPOINTS, add --etcdctl-env";
-    assert!(error.contains(hint), "{error}");
-    for command in [
-        status(&["--endpoints", &down], &[]),
-        status(&["--etcdctl-env"], &[etcdctl_down]),
-    ] {
-        assert!(!failed(command).2.contains("--etcdctl-env"));
+
+    for name in ["KVTOOL_ENDPOINT", "ETCDCTL_DISCOVERY_SRV"] {
+        let (code, _, error) = failed(status(&[], &[(name, &up)]));
+        assert_eq!(code, 2);
+        assert!(error.contains(&format!("does not read {name}")), "{error}");
     }
 }
 
@@ -122,9 +114,9 @@ async fn password_comes_from_a_file_or_from_etcdctl_variables() {
         assert!(error.contains(cause), "{error}");
     }
     for (args, password) in [
-        (&["--etcdctl-env"][..], "secret"),
-        (&["--etcdctl-env", "--user=root:secret"], "wrong"),
-        (&["--etcdctl-env", "--password=secret"], "wrong"),
+        (&[][..], "secret"),
+        (&["--user=root:secret"], "wrong"),
+        (&["--password=secret"], "wrong"),
     ] {
         let mut command = dump(args);
         command.envs([("ETCDCTL_USER", "root"), ("ETCDCTL_PASSWORD", password)]);

@@ -58,6 +58,5 @@ echo "spec: {containers: [{command: [kube-apiserver, '--etcd-servers=https://127
 [[ $("$kvtool" status --node --endpoints 127.0.0.1:2379) != *:3379* ]]
 
 export ETCDCTL_ENDPOINTS=127.0.0.1:1 KVTOOL_CACERT=$ca KVTOOL_CERT=$certificate KVTOOL_KEY=$key
-refuses "ETCDCTL_ENDPOINTS is ignored" del a
-[[ $("$kvtool" compact --keep-last 0 2>&1) = *"ETCDCTL_ENDPOINTS is ignored"*compacted* ]]
+[[ $("$kvtool" del a --dial-timeout 1s 2>&1) = *127.0.0.1:1* ]]
 [ "$("$kvtool" del a --node 2>&1)" = 1 ]
