@@ -50,15 +50,6 @@ impl Origin {
         self.shown.as_deref()?.common_name()
     }
 
-    /// Returns a number for the CA of the client's certificate.
-    pub(crate) fn issuer(&self) -> Option<u64> {
-        *self.seat.0.issuer.get()?
-    }
-
-    pub(crate) fn set_issuer(&self, issuer: Option<u64>) {
-        self.seat.0.issuer.get_or_init(|| issuer);
-    }
-
     /// Records the instance that a request names in its `kvtool-tenant` header.
     ///
     /// The first request of a connection decides for all later ones, even if it names no instance.
@@ -165,7 +156,6 @@ struct ConnectionState {
     /// Unset until the first request. After that, it holds the name that the request gave, or
     /// `None` if it gave none.
     selected: OnceLock<Option<String>>,
-    issuer: OnceLock<Option<u64>>,
     read_slots: ReadSlots,
     /// The latest valid tokens, newest first.
     logins: Mutex<VecDeque<Login>>,

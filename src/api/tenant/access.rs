@@ -1,6 +1,6 @@
 //! What a client certificate gives access to.
 
-use crate::api::tls::CertificateNames;
+use crate::api::tls::{CaKey, CertificateNames};
 use std::str::FromStr;
 
 /// The rules for operators' certificates and for new instances.
@@ -8,6 +8,7 @@ use std::str::FromStr;
 pub(crate) struct Access {
     /// The names of the certificates that can select any instance and change the cluster.
     pub(crate) operators: Vec<String>,
+    pub(crate) rotations: Rotations,
     /// Whether a tenant's first request creates its instance.
     pub(crate) creates: bool,
     /// Whether a certificate names a user that Kamaji has added, instead of an instance.
@@ -21,9 +22,38 @@ impl Default for Access {
     fn default() -> Self {
         Self {
             operators: Vec::new(),
+            rotations: Rotations::default(),
             creates: true,
             is_kamaji: false,
         }
+    }
+}
+
+/// The keys of each CA that has had several.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Rotations(Vec<Vec<CaKey>>);
+
+impl Rotations {
+    pub(super) fn are_one_ca(&self, one: CaKey, other: CaKey) -> bool {
+        let has_both = |keys: &Vec<CaKey>| keys.contains(&one) && keys.contains(&other);
+        one == other || self.0.iter().any(has_both)
+    }
+}
+
+impl FromStr for Rotations {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let mut rotations = Vec::new();
+        for rotation in text.split_terminator(',') {
+            let keys = rotation.split('=').map(|key| key.trim().parse());
+            let keys = keys.collect::<Result<Vec<CaKey>, _>>()?;
+            if keys.len() < 2 {
+                return Err("expected the keys of each CA as OLD=NEW");
+            }
+            rotations.push(keys);
+        }
+        Ok(Self(rotations))
     }
 }
 

@@ -5,6 +5,9 @@
 //! other. If Kamaji manages the tenants, the name is instead that of a user in the operators'
 //! instance, and the user's only role names the instance. Such a user and role are a *grant*.
 //!
+//! Any trusted CA can issue any name. An instance therefore belongs to the CA of its first client, and
+//! the operators' names belong to the first of the trusted CAs.
+//!
 //! Two rules govern opening and closing:
 //!
 //! - Two opens of one instance would not see each other's writes. So each name has a lock, which is
@@ -15,11 +18,12 @@
 use super::{Access, Rule, Tenancy};
 use crate::api::forward::ForwardReceiver;
 use crate::api::origin::{HeldInstance, Origin};
+use crate::api::tls::CaKey;
 use crate::error::{Error, Result};
 use crate::memory::Share;
 use crate::mvcc::instance::open::{Found, repeat_if_deleted};
 use crate::mvcc::tenant::suspension::Suspension;
-use crate::mvcc::tenant::{catalog, replace, wanted};
+use crate::mvcc::tenant::{catalog, owner, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
 use crate::pb::etcdserverpb::AuthUserGetRequest;
 use crate::store::{Consistency, Store};
@@ -49,8 +53,6 @@ const CREATIONS_AT_ONCE: usize = 16;
 /// How often the grants in use are checked. A user of Kamaji that loses its role keeps its access
 /// until the next check.
 const REVOCATION_INTERVAL: Duration = Duration::from_millis(250);
-/// The number of certificate names whose CAs are compared.
-const ISSUERS_MAX: usize = 1 << 16;
 
 /// A tenancy that selects the instance by client certificate.
 #[derive(Clone)]
@@ -79,8 +81,6 @@ struct Shared {
     closed: watch::Sender<()>,
     /// When a failed open was last logged.
     warned: Mutex<Option<Instant>>,
-    /// The first CA of each name, or `None` once a second one has been logged.
-    issuers: Mutex<HashMap<String, Option<u64>>>,
     /// The users of Kamaji that have connected, each with its role.
     grants: Mutex<HashSet<(String, String)>>,
     /// Set on shutdown, after which no instance is opened.
@@ -101,6 +101,8 @@ struct Open {
     used: Instant,
     /// Whether the instance is suspended, so that only operators may use it.
     is_suspended: bool,
+    /// The CA that the instance belongs to, if this server knows of one.
+    owner: Option<CaKey>,
     slot: OwnedSemaphorePermit,
 }
 
@@ -120,6 +122,7 @@ struct Lookup<'a> {
     /// The stored instance, or `None` if it must be created.
     found: Option<Found>,
     is_suspended: bool,
+    owner: Option<CaKey>,
 }
 
 impl CertificateTenancy {
@@ -169,7 +172,6 @@ impl CertificateTenancy {
             name_locks: Mutex::default(),
             closed: watch::Sender::default(),
             warned: Mutex::default(),
-            issuers: Mutex::default(),
             grants: Mutex::default(),
             closing: watch::Sender::default(),
         }))
@@ -417,6 +419,7 @@ impl CertificateTenancy {
             creation_permit: _creation_permit,
             found,
             is_suspended,
+            owner,
         } = self.0.unless_closing(lookup).await?;
         if is_suspended && !is_operator {
             return Err(Error::InstanceSuspended);
@@ -437,6 +440,7 @@ impl CertificateTenancy {
             held: Arc::default(),
             used: Instant::now(),
             is_suspended,
+            owner,
             slot,
         };
         let held_instance = (entry.instance.clone(), entry.held.clone());
@@ -501,21 +505,24 @@ impl Shared {
                     creation_permit,
                     found: None,
                     is_suspended: false,
+                    owner: None,
                 });
             }
             layout => layout?,
         };
 
         let view = store.view(Consistency::Linearizable).await?;
-        let (found, suspension) = tokio::try_join!(
+        let (found, suspension, owner) = tokio::try_join!(
             Found::in_view(&view, &layout),
-            Suspension::load(&view, &layout)
+            Suspension::load(&view, &layout),
+            owner::load(&view, &layout)
         )?;
         Ok(Lookup {
             open_permit,
             creation_permit: None,
             found: Some(found),
             is_suspended: suspension.is_some(),
+            owner: owner.map(CaKey),
         })
     }
 
@@ -574,19 +581,37 @@ impl Shared {
         Ok(roles.remove(0))
     }
 
-    /// Logs once that a second CA has issued a name, which is either a rotation or a mistake.
-    fn record_issuer(&self, name: &str, issuer: Option<u64>) {
-        let mut issuers = self.issuers.lock();
-        if let Some(first) = issuers.get_mut(name) {
-            if first.take_if(|first| Some(*first) != issuer).is_some() {
-                tracing::warn!(
-                    name,
-                    "two CAs have issued this name, and their clients use the same keys"
-                );
-            }
-        } else if issuers.len() < ISSUERS_MAX {
-            issuers.insert(name.to_owned(), issuer);
+    /// Returns the CA that an open instance belongs to. If it has none yet, that becomes `issuer`.
+    async fn owner_of(&self, instance: &Instance, issuer: CaKey) -> Result<CaKey> {
+        let is_same = |entry: &&mut Open| entry.instance.open_id() == instance.open_id();
+        let name = instance.name();
+        let known = (self.open.lock().get_mut(name).filter(is_same)).and_then(|entry| entry.owner);
+        if let Some(owner) = known {
+            return Ok(owner);
         }
+
+        let owner = CaKey(owner::claim(&self.store, instance.layout(), issuer.0).await?);
+        if let Some(entry) = self.open.lock().get_mut(name).filter(is_same) {
+            entry.owner = Some(owner);
+        }
+        Ok(owner)
+    }
+
+    /// Fails unless `issuer` is the CA `owner`, which `name` belongs to.
+    fn check_issuer(&self, name: &str, owner: CaKey, issuer: CaKey) -> Result<()> {
+        if self.access.rotations.are_one_ca(owner, issuer) {
+            return Ok(());
+        }
+
+        if self.may_warn() {
+            tracing::warn!(
+                name,
+                "refusing a client whose name belongs to another CA: a tenant belongs to the CA of \
+                 its first client, and an operator to the first CA in --trusted-ca-file; only if \
+                 the client's CA replaces that one, add --instances-ca-rotations {owner}={issuer}"
+            );
+        }
+        Err(Error::PermissionDenied)
     }
 
     /// Returns the named instance, and counts that as a use, if it is open and has not failed.
@@ -641,14 +666,21 @@ impl Shared {
             .find_map(|(_, name)| self.try_remove(&mut open, name))
     }
 
-    /// Logs why an instance cannot be opened, since clients do not always receive the reason. At
-    /// most one failure is logged in each `WARNING_INTERVAL`.
+    /// Logs why an instance cannot be opened, since clients do not always receive the reason.
     fn warn(&self, name: &str, error: &Error) {
-        let mut warned = self.warned.lock();
-        if *error != Error::Stopped && warned.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL) {
-            *warned = Some(Instant::now());
+        if *error != Error::Stopped && self.may_warn() {
             tracing::warn!(name, %error, "failed to open instance");
         }
+    }
+
+    /// Returns true at most once in each `WARNING_INTERVAL`.
+    fn may_warn(&self) -> bool {
+        let mut warned = self.warned.lock();
+        let is_due = warned.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL);
+        if is_due {
+            *warned = Some(Instant::now());
+        }
+        is_due
     }
 }
 
@@ -668,7 +700,11 @@ impl Tenancy for CertificateTenancy {
     fn enter<'a>(&'a self, origin: &'a Origin) -> BoxFuture<'a, Result<Instance>> {
         async move {
             let (name, is_operator) = self.0.identify(origin).ok_or(Error::NoInstance)?;
-            self.0.record_issuer(name, origin.issuer());
+            let issuer = origin.shown.as_ref().ok_or(Error::NoInstance)?.issuer;
+            if is_operator {
+                self.0
+                    .check_issuer(name, issuer.first_trusted, issuer.key)?;
+            }
 
             let own = &self.0.operators;
             if is_operator && let Some(copy) = self.0.open_leaderless(origin.selected()).await {
@@ -704,6 +740,11 @@ impl Tenancy for CertificateTenancy {
             } else {
                 self.open(name, is_operator).await?
             };
+
+            if !is_operator {
+                let owner = self.0.owner_of(&instance, issuer.key).await?;
+                self.0.check_issuer(name, owner, issuer.key)?;
+            }
 
             // The grant is recorded only after the open. A revocation in between would otherwise
             // find no instance to close, and the connection would keep its access.

@@ -1,8 +1,7 @@
 //! The names in a certificate, key pairs and self-signed certificates.
 
 use super::x509::Certificate;
-use super::{TlsError, chain};
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use super::{Issuer, TlsError, chain};
 use std::io::Write;
 use std::net::IpAddr;
 use std::os::unix::fs::OpenOptionsExt;
@@ -24,6 +23,8 @@ pub struct CertificateNames {
     pub dns_names: Vec<String>,
     /// The URIs of its subject.
     pub uris: Vec<String>,
+    /// The CA that vouches for these names. Only [`Tls::accept`](super::Tls::accept) sets it.
+    pub(crate) issuer: Issuer,
 }
 
 impl CertificateNames {
@@ -40,6 +41,7 @@ impl CertificateNames {
             addresses: names.addresses.iter().map(IpAddr::to_canonical).collect(),
             dns_names: owned(&names.dns_names),
             uris: owned(&names.uris),
+            issuer: Issuer::default(),
         }
     }
 
@@ -69,13 +71,6 @@ impl CertificateNames {
                 None => name.eq_ignore_ascii_case(relative) || name.eq_ignore_ascii_case(host),
             })
     }
-}
-
-/// Returns a number that differs between the CAs of two certificates, even if they have one name.
-pub(crate) fn issuer_of(certificate: &CertificateDer<'_>) -> Option<u64> {
-    let parsed = Certificate::parse(certificate).ok()?;
-    let issuer = (parsed.issuer.encoded, parsed.extensions.authority_key_id);
-    Some(BuildHasherDefault::<DefaultHasher>::default().hash_one(issuer))
 }
 
 fn is_host_name(host: &str) -> bool {
@@ -203,7 +198,7 @@ mod tests {
             dns_names: ["One", "*.example.com", "192.0.2.2"]
                 .map(String::from)
                 .into(),
-            uris: Vec::new(),
+            ..CertificateNames::default()
         };
         for host in ["one", "one.", "a.EXAMPLE.com", "192.0.2.1"] {
             assert!(names.covers(host), "{host}");

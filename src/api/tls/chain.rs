@@ -8,6 +8,7 @@
 //! of an issuer, so `Search` tries each of them, depth first, and one valid chain is enough.
 
 use super::errors::{date, refusal};
+use super::issuer::CaKey;
 use super::policies;
 use super::x509::{Certificate, Role};
 use std::time::Duration;
@@ -69,6 +70,7 @@ pub(super) struct Roots(Vec<Root>);
 #[derive(Debug)]
 struct Root {
     subject: Vec<u8>,
+    key: CaKey,
     der: CertificateDer<'static>,
 }
 
@@ -78,8 +80,9 @@ impl Roots {
         let mut roots = Vec::new();
         let mut problem = None;
         for (number, der) in (1..).zip(certificates) {
-            match Certificate::parse(&der).map(|parsed| parsed.subject.encoded.to_vec()) {
-                Ok(subject) => roots.push(Root { subject, der }),
+            let parsed = Certificate::parse(&der);
+            match parsed.map(|parsed| (parsed.subject.encoded.to_vec(), CaKey::of(&parsed))) {
+                Ok((subject, key)) => roots.push(Root { subject, key, der }),
                 Err(cause) => {
                     problem.get_or_insert(format!("certificate {number} is invalid: {cause}"));
                 }
@@ -93,15 +96,20 @@ impl Roots {
         self.0.iter().map(|root| &root.subject[..])
     }
 
+    /// Returns the keys, in the order of the file.
+    pub(super) fn keys(&self) -> impl Iterator<Item = CaKey> {
+        self.0.iter().map(|root| root.key)
+    }
+
     /// Succeeds if the first certificate of `presented` is trusted itself, or has a valid chain to a
-    /// trusted one through any of the others.
+    /// trusted one through any of the others. Returns the key of the trusted one that is nearest.
     pub(super) fn verify(
         &self,
         presented: &[Certificate<'_>],
         role: Role,
         now: UnixTime,
         algorithms: &WebPkiSupportedAlgorithms,
-    ) -> Result<(), Error> {
+    ) -> Result<CaKey, Error> {
         let [leaf, intermediates @ ..] = presented else {
             return Err(Error::NoCertificatesPresented);
         };
@@ -117,7 +125,7 @@ impl Roots {
         check_form(leaf)?;
         // A certificate that is trusted itself needs no issuer.
         if self.0.iter().any(|root| *root.der == *leaf.encoded) {
-            return check_chain(&[leaf], role);
+            return check_chain(&[leaf], role).map(|()| CaKey::of(leaf));
         }
 
         let is_named_as_issuer = |root: &&Root| {
@@ -164,7 +172,7 @@ struct Search<'a> {
 impl<'a> Search<'a> {
     /// Tries every issuer of the last certificate of `chain`, and succeeds if one leads to a valid
     /// chain. Otherwise it returns the most specific error.
-    fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<(), Error> {
+    fn extend(&mut self, chain: &mut Vec<&'a Certificate<'a>>) -> Result<CaKey, Error> {
         let child = chain[chain.len() - 1];
         let roots = self.roots.iter().map(|root| (root, true));
         let issuers = roots.chain(self.intermediates.iter().map(|issuer| (issuer, false)));
@@ -179,16 +187,16 @@ impl<'a> Search<'a> {
                 continue;
             }
 
-            let mut branch = self.check_issuer(chain, issuer, is_root);
-            if branch.is_ok() {
+            let branch = self.check_issuer(chain, issuer, is_root).and_then(|()| {
                 chain.push(issuer);
-                branch = if is_root {
-                    check_chain(chain, self.role)
+                let found = if is_root {
+                    check_chain(chain, self.role).map(|()| CaKey::of(issuer))
                 } else {
                     self.extend(chain)
                 };
                 chain.pop();
-            }
+                found
+            });
             if rank(&branch) > rank(&result) {
                 result = branch;
             }
@@ -249,12 +257,12 @@ impl<'a> Search<'a> {
 /// Ranks the results of the branches of a search, of which the highest is returned. A wrong
 /// signature ranks below other errors: several CAs may have one name, so it often means only that
 /// another one is the issuer. That the real issuer has expired would be the more useful error.
-fn rank(result: &Result<(), Error>) -> u8 {
+fn rank(result: &Result<CaKey, Error>) -> u8 {
     match result {
         Err(Error::InvalidCertificate(CertificateError::UnknownIssuer)) => 0,
         Err(Error::InvalidCertificate(CertificateError::BadSignature)) => 1,
         Err(_) => 2,
-        Ok(()) => 3,
+        Ok(_) => 3,
     }
 }
 

@@ -9,6 +9,7 @@ mod chain;
 mod client;
 mod errors;
 pub(crate) mod fuzzing;
+mod issuer;
 mod peer_san;
 mod policies;
 mod reloaded;
@@ -18,8 +19,8 @@ mod trust;
 mod x509;
 
 pub use certificate::CertificateNames;
-pub(crate) use certificate::issuer_of;
 pub use client::{Encryption, Identity, Trust, system_authorities};
+pub(crate) use issuer::{CaKey, Issuer};
 pub(crate) use reloaded::Reloaded;
 pub(crate) use trust::Allowlist;
 
@@ -188,6 +189,8 @@ pub struct Tls {
 struct Current {
     files: Vec<Option<FileVersion>>,
     config: Arc<ServerConfig>,
+    /// What verifies the clients, if they need a certificate.
+    verifier: Option<Arc<Verifier>>,
 }
 
 /// Identifies a version of a file. It includes the inode and the length, since the ctime alone is
@@ -244,7 +247,7 @@ impl Tls {
             revocation::prefetch(path.clone()).await;
         }
 
-        let config = self.reload_if_changed();
+        let (config, verifier) = self.reload_if_changed();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);
         let stream = match hello.into_stream(config).await {
@@ -258,14 +261,15 @@ impl Tls {
         };
 
         let (_, session) = stream.get_ref();
-        let chain = session.peer_certificates();
-        let Some(certificate) = chain.and_then(|chain| chain.first()) else {
+        let (Some(verifier), Some(chain @ [leaf, ..])) = (verifier, session.peer_certificates())
+        else {
             return Ok((stream, None));
         };
 
-        let shown = CertificateNames::read(certificate);
+        let shown = CertificateNames::read(leaf).zip(verifier.issuer_of(chain));
+        let shown = shown.map(|(names, issuer)| CertificateNames { issuer, ..names });
         let reason = match (&shown, address) {
-            (None, _) => "cannot parse the client certificate".to_owned(),
+            (None, _) => "cannot verify the client certificate".to_owned(),
             (Some(shown), Some(address))
                 if self.options.is_for_caller
                     && !peer_san::matches_address(shown, address).await =>
@@ -291,8 +295,8 @@ impl Tls {
         self.options.names_users
     }
 
-    /// Returns the configuration, after reloading it if the files have changed.
-    fn reload_if_changed(&self) -> Arc<ServerConfig> {
+    /// Returns the configuration and its verifier, after reloading them if the files have changed.
+    fn reload_if_changed(&self) -> (Arc<ServerConfig>, Option<Arc<Verifier>>) {
         let mut current = self.current.lock();
         let files = file_versions(&self.options);
         if files != current.files {
@@ -308,7 +312,7 @@ impl Tls {
                 }
             }
         }
-        current.config.clone()
+        (current.config.clone(), current.verifier.clone())
     }
 }
 
@@ -389,21 +393,18 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
     let provider = Arc::new(options.ciphers.provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&options.ciphers.versions())?;
-    let builder = match &options.authorities {
-        None => builder.with_no_client_auth(),
-        Some(path) => {
-            let (roots, problem) = Roots::new(certificates(path, TlsError::Authority)?);
-            if let Some(problem) = problem {
-                return Err(invalid_authority(format!("{}: {problem}", path.display())));
-            }
-            let verifier = Verifier::new(
-                roots,
-                options.allowlist(),
-                options.revoked.clone(),
-                provider,
-            );
-            builder.with_client_cert_verifier(verifier)
+    let mut verifier = None;
+    if let Some(path) = &options.authorities {
+        let (roots, problem) = Roots::new(certificates(path, TlsError::Authority)?);
+        if let Some(problem) = problem {
+            return Err(invalid_authority(format!("{}: {problem}", path.display())));
         }
+        let revoked = options.revoked.clone();
+        verifier = Some(Verifier::new(roots, options.allowlist(), revoked, provider));
+    }
+    let builder = match verifier.clone() {
+        Some(verifier) => builder.with_client_cert_verifier(verifier),
+        None => builder.with_no_client_auth(),
     };
 
     let chain = certificates(&options.certificate, TlsError::Certificate)?;
@@ -429,6 +430,7 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
     Ok(Current {
         files,
         config: Arc::new(config),
+        verifier,
     })
 }
 

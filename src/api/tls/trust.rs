@@ -3,6 +3,7 @@
 use super::certificate::CertificateNames;
 use super::chain::{self, Roots};
 use super::errors::refusal;
+use super::issuer::Issuer;
 use super::revocation;
 use super::x509::{Certificate, Role};
 use std::path::PathBuf;
@@ -149,6 +150,23 @@ impl Verifier {
             return Err(CertificateError::NotValidForName.into());
         }
         Ok(shown)
+    }
+
+    /// Returns the issuer of a client that has been accepted with `chain`. rustls cannot pass that on
+    /// from the handshake, so the chain is verified again if there are several CAs.
+    pub(super) fn issuer_of(&self, chain: &[CertificateDer<'_>]) -> Option<Issuer> {
+        let first_trusted = self.roots.keys().next()?;
+        let key = if self.roots.keys().all(|key| key == first_trusted) {
+            first_trusted
+        } else {
+            let presented = chain.iter().map(|der| chain::parse(der));
+            let presented = presented.collect::<Result<Vec<_>, _>>().ok()?;
+            let algorithms = &self.provider.signature_verification_algorithms;
+            let now = UnixTime::now();
+            let verified = self.roots.verify(&presented, Role::Client, now, algorithms);
+            verified.ok()?
+        };
+        Some(Issuer { key, first_trusted })
     }
 
     fn check_revocation(&self, presented: &[Certificate<'_>]) -> Result<(), Error> {

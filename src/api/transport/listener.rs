@@ -10,7 +10,7 @@ use super::hooked::{Hooked, Hooks};
 use super::progress::Meter;
 use super::resolve::resolve;
 use crate::api::origin::Origin;
-use crate::api::tls::{CertificateNames, Rejected, Side, Tls, issuer_of};
+use crate::api::tls::{CertificateNames, Rejected, Side, Tls};
 use futures_util::Stream;
 use socket2::{SockRef, TcpKeepalive};
 use std::future::poll_fn;
@@ -457,10 +457,6 @@ async fn accept_tls(
         None
     };
     origin.shown = shown.map(Arc::new);
-
-    let (_, session) = stream.get_ref();
-    let chain = session.peer_certificates();
-    origin.set_issuer(chain.and_then(|chain| issuer_of(chain.first()?)));
     Some(Box::new(stream))
 }
 

@@ -12,10 +12,10 @@ use crate::mvcc::keyspace::bump::{
 };
 use crate::mvcc::keyspace::{Layout, clock};
 use crate::mvcc::snapshot::{Bump, Restored, restore_with_progress};
-use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::limits::Overrides;
 use crate::mvcc::tenant::replace::Original;
 use crate::mvcc::tenant::suspension::Suspension;
+use crate::mvcc::tenant::{catalog, owner};
 use crate::store::{Consistency, Store, StoreError};
 use std::sync::Arc;
 
@@ -157,7 +157,8 @@ impl Restore {
         log_clock_warning(restored.revision);
 
         // Clients may have written to the instance while the copy was being loaded.
-        let old = catalog::details(store, name, catalog::layout(store, name).await?).await?;
+        let old_layout = catalog::layout(store, name).await?;
+        let old = catalog::details(store, name, old_layout.clone()).await?;
         if replaced_revision.is_none() && old.is_written {
             return Err(Error::InstanceExists);
         }
@@ -175,6 +176,7 @@ impl Restore {
             _ => old_settings,
         };
         settings.save(store, copy).await?;
+        owner::pass_on(store, &old_layout, &catalog::layout(store, copy).await?).await?;
         Ok(restored)
     }
 }

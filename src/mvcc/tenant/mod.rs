@@ -2,6 +2,7 @@
 
 pub mod catalog;
 pub(crate) mod limits;
+pub(crate) mod owner;
 pub(crate) mod quota;
 pub(crate) mod rate_limit;
 pub(crate) mod replace;

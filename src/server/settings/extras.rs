@@ -155,6 +155,7 @@ fn access(layers: &Layers, settings: &Settings) -> Result<Access, UsageError> {
     let creates: bool = parse(layers.get("instances-create"), str::parse)?;
     Ok(Access {
         operators,
+        rotations: parse(layers.get("instances-ca-rotations"), str::parse)?,
         creates: creates && !is_kamaji && creates_instances(layers, settings)?,
         is_kamaji,
     })

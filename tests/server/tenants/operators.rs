@@ -388,26 +388,64 @@ async fn stalled_snapshots_of_tenants_do_not_hold_up_the_operator() {
     assert_eq!(site.server.unwrap().logged("snapshot"), 0);
 }
 
+/// Both CAs have the same subject, as those of kubeadm do.
 #[tokio::test]
-async fn second_ca_of_a_name_is_logged_once() {
-    let (site, second) = (
-        TenantServer::on(vec!["--store=memory".to_owned()]),
-        CertificateAuthority::new(),
-    );
-    let trusted = site.authority.issue_files(site.directory.path()).authority;
-    std::fs::write(trusted, site.authority.pem() + &second.pem()).unwrap();
-    let (name, server) = (site.name("one"), site.server.as_ref().unwrap());
-    for (issuer, lines) in [
-        (&site.authority, 0),
-        (&site.authority, 0),
-        (&second, 1),
-        (&second, 1),
-        (&site.authority, 1),
-    ] {
-        let mut client = Client::over(site.channel_as(&name, issuer).await);
-        client.kv.put(put_request("a", value())).await.unwrap();
-        assert!(lines == 0 || server.wait_for_log("two CAs"));
-        assert_eq!(server.logged("two CAs"), lines);
+async fn tenant_belongs_to_the_ca_of_its_first_client() {
+    for (mut site, _cluster) in TenantServer::apart("two CAs on FoundationDB", &[]) {
+        let second = CertificateAuthority::new();
+        let trust_both = |site: &TenantServer| {
+            let file = site.directory.path().join("authority.pem");
+            std::fs::write(file, site.authority.pem() + &second.pem()).unwrap();
+        };
+        let restart = |site: &mut TenantServer| {
+            site.server.take().unwrap().terminate();
+            site.start();
+            assert!(site.server.as_ref().unwrap().wait_for_log("ready to serve"));
+            trust_both(site);
+        };
+        let put = async |site: &TenantServer, name: &str, issuer: &CertificateAuthority| {
+            let mut client = Client::over(site.channel_as(name, issuer).await);
+            let response = client.kv.put(put_request("a", "b")).await;
+            response.map(drop).map_err(|status| status.code())
+        };
+        let (one, two) = (site.name("one"), site.name("two"));
+        let denied = Err(Code::PermissionDenied);
+
+        put(&site, &one, &site.authority).await.unwrap();
+        trust_both(&site);
+        assert_eq!(put(&site, &one, &second).await, denied);
+        put(&site, &two, &second).await.unwrap();
+        assert_eq!(put(&site, &two, &site.authority).await, denied);
+        assert_eq!(put(&site, "operator", &second).await, denied);
+
+        // Neither a restore nor a restart gives the tenant to whoever comes first.
+        site.operate(&["snapshot", "save", "one.db", "--tenant", &one], 0);
+        site.operate(
+            &[
+                "instance",
+                "restore",
+                &one,
+                "--snapshot=one.db",
+                "--replace",
+            ],
+            0,
+        );
+        restart(&mut site);
+        assert_eq!(put(&site, &one, &second).await, denied);
+        put(&site, &one, &site.authority).await.unwrap();
+
+        let server = site.server.as_ref().unwrap();
+        assert!(server.wait_for_log("--instances-ca-rotations "));
+        let log = server.log();
+        let (_, advice) = log.split_once("--instances-ca-rotations ").unwrap();
+        let rotation = advice.split_whitespace().next().unwrap();
+        site.store
+            .push(format!("--instances-ca-rotations={rotation}"));
+        restart(&mut site);
+        for name in [one.as_str(), two.as_str(), "operator"] {
+            put(&site, name, &second).await.unwrap();
+            put(&site, name, &site.authority).await.unwrap();
+        }
     }
 }
 

@@ -27,9 +27,17 @@ pub(super) struct TenantFlags {
     ///
     /// A comma-separated list, compared with the field that --instance-from names. Operators can
     /// change the membership, manage instances, and use any instance with --tenant, regardless of
-    /// its users and roles. Requires --instance-from.
+    /// its users and roles. Their certificates must come from the first CA in --trusted-ca-file.
+    /// Requires --instance-from.
     #[arg(long, value_name = "NAMES", help_heading = "Multi-tenancy")]
     instances_operators: Option<String>,
+    /// CAs that count as one, as OLD=NEW,...
+    ///
+    /// A tenant belongs to the CA of its first client, and refuses the clients of other CAs. Use this
+    /// setting when a CA gets a new key, and keep it afterwards. Each CA is given as the SHA-256 hash of
+    /// its public key, which the server logs when it refuses a client. OLD=NEW=NEWER adds a third.
+    #[arg(long, value_name = "HASHES", help_heading = "Multi-tenancy")]
+    instances_ca_rotations: Option<String>,
     /// Create a tenant's instance on its first request [default: true]
     ///
     /// With false, only `kvtool instance` creates instances, so a deleted tenant stays deleted.
@@ -37,22 +45,22 @@ pub(super) struct TenantFlags {
     instances_create: Option<String>,
     /// Maximum number of open instances [default: 1024]
     ///
-    /// Applies only with --instance-from.
+    /// Requires --instance-from.
     #[arg(long, value_name = "COUNT", help_heading = "Multi-tenancy")]
     instances_max: Option<String>,
     /// Size limit per instance, such as 2GiB [default: none]
     ///
-    /// Applies only with --instance-from. Use `kvtool instance` to override it for one instance.
+    /// Requires --instance-from. Use `kvtool instance` to override it for one instance.
     #[arg(long, value_name = "BYTES", help_heading = "Multi-tenancy")]
     instances_size: Option<String>,
     /// Requests per second per instance [default: none]
     ///
-    /// Applies only with --instance-from. Use `kvtool instance` to override it for one instance.
+    /// Requires --instance-from. Use `kvtool instance` to override it for one instance.
     #[arg(long, value_name = "COUNT", help_heading = "Multi-tenancy")]
     instances_requests: Option<String>,
     /// Bytes written per second per instance [default: none]
     ///
-    /// Accepts units, such as 4MiB. Applies only with --instance-from. Use `kvtool instance` to
+    /// Accepts units, such as 4MiB. Requires --instance-from. Use `kvtool instance` to
     /// override it for one instance.
     #[arg(long, value_name = "BYTES", help_heading = "Multi-tenancy")]
     instances_write_bytes: Option<String>,
