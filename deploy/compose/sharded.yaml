@@ -14,7 +14,8 @@ x-server: &server
     KVTOOL_AUTO_COMPACTION_RETENTION: 1h
   networks: [storage]
   healthcheck:
-    test: [CMD, kvtool, status, --check]
+    # The groups wait for the master, so its check must not cover them.
+    test: [CMD, kvtool, status, --check, --own-keyspace]
     interval: 5s
   restart: unless-stopped
 

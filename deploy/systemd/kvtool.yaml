@@ -10,6 +10,7 @@ listen-client-urls: http://127.0.0.1:2379
 #auto-compaction-retention: 1h
 
 # For a cluster, set these before the first start. The first start records the members.
+# If clients need credentials, the peers need https and peer-trusted-ca-file.
 #name: a
 #listen-peer-urls: http://10.0.0.5:2380
 #initial-cluster: a=http://10.0.0.5:2380,b=http://10.0.0.6:2380,c=http://10.0.0.7:2380

@@ -29,14 +29,18 @@ impl HostUrl {
 
     /// Returns whether the URL is plaintext and reachable only from this machine.
     pub fn is_private(&self) -> bool {
-        let is_on_this_machine = match &self.place {
+        self.is_on_this_machine() && !self.tls
+    }
+
+    /// Returns whether the URL is reachable only from this machine.
+    pub(crate) fn is_on_this_machine(&self) -> bool {
+        match &self.place {
             ListenAddress::Tcp { host, .. } => {
                 let address = host.parse::<IpAddr>();
                 host == "localhost" || address.is_ok_and(|address| address.is_loopback())
             }
             ListenAddress::Unix(_) => true,
-        };
-        is_on_this_machine && !self.tls
+        }
     }
 }
 

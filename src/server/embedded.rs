@@ -2,9 +2,7 @@
 
 use super::serve_until;
 use super::serving::Host;
-use super::settings::extras::Extras;
-use super::settings::shard::NodeSettings;
-use super::settings::{Layers, RawSettings, Settings};
+use super::settings::{Layers, RawSettings, validate_strictly};
 use crate::api::transport::listener::Listener;
 use crate::client::Client;
 use crate::client::sharded::default_args;
@@ -74,9 +72,7 @@ impl EmbeddedServer {
 
     fn launch(flags: Vec<OsString>) -> Result<Self, EmbeddedError> {
         let layers = layers(flags)?;
-        let mut settings = Settings::validate(&layers)?;
-        let node = NodeSettings::validate(&layers, &mut settings)?;
-        let extras = Extras::validate(&layers, &settings)?;
+        let (settings, node, extras) = validate_strictly(&layers)?;
 
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);

@@ -66,18 +66,10 @@ pub(super) async fn open(
         initial_members,
         management: None,
     };
-    let (raft, port) = start(
+    start(
         path, identity, config, dialer, listeners, blocks, may_repair,
     )
-    .await?;
-
-    if config.initial.len() > 1 && raft.members().borrow().members.keys().eq([&raft.id()]) {
-        tracing::warn!(
-            "ignoring --initial-cluster, because the data directory already has a single-member \
-             cluster: add the other members with `kvtool member add`"
-        );
-    }
-    Ok((raft, port))
+    .await
 }
 
 /// What a member with an empty data directory starts with.
@@ -167,6 +159,26 @@ pub(super) async fn start(
 
     let port = PeerPort::open(listeners, &raft, &network, traffic);
     Ok((raft, port))
+}
+
+/// Fails if `--initial-cluster` lists several members, but this one has never had a peer. Each of the
+/// listed servers may then be a cluster of its own. A member whose peers were removed, by a command or
+/// by force, may keep its old list.
+///
+/// The member must have applied its log, because the peers may have been added just before a crash.
+pub(super) fn check_not_alone(config: &ClusterConfig, raft: &Raft) -> Result<(), UsageError> {
+    let cluster = raft.members().borrow().clone();
+    let was_always_alone = cluster.members.keys().eq([&raft.id()]) && cluster.removed.is_empty();
+    if config.initial.len() > 1 && was_always_alone {
+        return Err(UsageError::new(format!(
+            "--initial-cluster lists {} members, but the data directory was first started or \
+             restored as a single-member cluster. To keep its data, start without \
+             --initial-cluster, and add the others with `kvtool member add` and empty data \
+             directories. To start a new cluster, move the data directory aside on every member",
+            config.initial.len()
+        )));
+    }
+    Ok(())
 }
 
 /// Returns the dialer for peer connections.
@@ -301,13 +313,6 @@ pub(super) async fn restored(
         ))
         .into());
     }
-
-    tracing::warn!(
-        ignored = others.join(","),
-        "serving the restored data as a single-member cluster and ignoring the other members \
-         in --initial-cluster: do not restore them the same way, but add them to this cluster \
-         with empty data directories"
-    );
     Ok(alone)
 }
 

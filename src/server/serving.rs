@@ -11,6 +11,7 @@ use super::fdb_wait::{Interruption, Witness};
 use super::file_limit::raise_connection_limit;
 use super::listeners::urls;
 use super::manager::Manager;
+use super::member::check_not_alone;
 use super::memory_balance::log_plan;
 use super::settings::memory::MemoryPlan;
 use super::settings::{Settings, Tenants};
@@ -103,7 +104,11 @@ impl Serving<'_> {
                 return Ok(());
             };
 
-            let following = match standby::start(self.standby.as_deref(), &instance).await {
+            let follow = async {
+                self.check_stored_state(&instance, node.as_ref())?;
+                standby::start(self.standby.as_deref(), &instance).await
+            };
+            let following = match follow.await {
                 Ok(following) => following,
                 Err(error) => {
                     instance.close().await;
@@ -367,6 +372,29 @@ impl Serving<'_> {
             }
         }
         Ok(Some(instance))
+    }
+
+    /// Fails if the stored members or users would defeat a setting.
+    fn check_stored_state(&self, instance: &Instance, node: Option<&shard::Node>) -> Result<()> {
+        // The list of a managed cluster has spare servers, which its manager adds.
+        if let (Some(cluster), Some(raft)) = (&self.settings.group, self.store.member())
+            && self.manager.is_none()
+        {
+            match check_not_alone(cluster, raft) {
+                Err(problem) if self.is_named_etcd => {
+                    tracing::warn!(%problem, "ignoring --initial-cluster, as etcd does");
+                }
+                checked => checked?,
+            }
+        }
+
+        // A server with a root password has turned authentication on, but may not have applied that yet.
+        if let Some(node) = node
+            && self.root_password.is_none()
+        {
+            node.check_etcd_api(instance)?;
+        }
+        Ok(())
     }
 
     fn set_leader_priority(&self, priority: Option<i64>) {

@@ -17,6 +17,7 @@ use crate::api::transport::listener::{Listener, connections};
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::{error_message, is_transient};
 use crate::client::shard::Remote;
+use crate::error::UsageError;
 use crate::mvcc::Instance;
 use crate::runtime::timers;
 use crate::shard::{self, DataPlane, Operator, Router};
@@ -132,12 +133,7 @@ async fn check_health_forever(router: Router<Remote>, metrics: Arc<ShardCalls>) 
 /// send them in the clear.
 fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str) {
     for url in urls.iter().chain(&settings.control_url) {
-        // The question is who can reach the address, so the scheme is left out of it.
-        let url_without_tls = HostUrl {
-            tls: false,
-            ..url.clone()
-        };
-        if url_without_tls.is_private() {
+        if url.is_on_this_machine() {
             continue;
         }
 
@@ -234,6 +230,19 @@ impl Node {
         })
     }
 
+    /// Fails if the etcd API would let clients bypass the auth file. Client certificates do not
+    /// prevent that, because the clients of the sharded service have one too, whatever their role.
+    pub(super) fn check_etcd_api(&self, instance: &Instance) -> Result<(), UsageError> {
+        if self.settings.clients.is_some() && !instance.state().auth.enabled {
+            return Err(UsageError::new(
+                "--shard-auth-file requires etcd's authentication, because the etcd API on the same \
+                 ports can read and write the same keys: add --root-password-file, and give the \
+                 nodes and gateways a user",
+            ));
+        }
+        Ok(())
+    }
+
     /// Starts serving from `instance`, and registers the group under this server's `own_urls`.
     pub(super) fn start(
         self,
@@ -241,14 +250,6 @@ impl Node {
         own_urls: &[String],
         limits: &Limits,
     ) -> Service {
-        if self.settings.clients.is_some() && !instance.state().auth.enabled {
-            tracing::warn!(
-                "--shard-auth-file does not protect the etcd API on the same ports, which can read \
-                 and write the same keys: enable authentication with `etcdctl auth enable \
-                 <connection flags>`"
-            );
-        }
-
         let router = Router::with_home(self.master, Some((self.group, instance.clone())));
         let operator = Operator::new(router.clone());
         let keyspace = Some(instance.clone());

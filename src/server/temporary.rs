@@ -1,9 +1,7 @@
 //! The server of `kvtool serve -- COMMAND`, which needs neither a port nor a directory of its own.
 
 use super::serving::Host;
-use super::settings::extras::Extras;
-use super::settings::shard::NodeSettings;
-use super::settings::{Layers, Settings, Source};
+use super::settings::{Layers, Source, validate_strictly};
 use super::temporary_directory::TemporaryDirectory;
 use super::{abort_on_panic, serve_until};
 use crate::api::transport::listener::Listener;
@@ -35,9 +33,7 @@ pub(crate) async fn serve(
     abort_on_panic();
     let directory = create_directory(layers)?;
     let layers = with_temporary_defaults(layers, directory.as_ref())?;
-    let mut settings = Settings::validate(&layers)?;
-    let node = NodeSettings::validate(&layers, &mut settings)?;
-    let extras = Extras::validate(&layers, &settings)?;
+    let (settings, node, extras) = validate_strictly(&layers)?;
 
     let announce = |listeners: &[Listener]| {
         endpoint.send_replace(listeners.first().map(Listener::url));
@@ -81,7 +77,7 @@ fn with_temporary_defaults(
         text.clone_into(&mut data_dir);
     }
 
-    // The server would otherwise ignore its certificate, and warn of that in a log that is hidden.
+    // The server would refuse a certificate beside a plain URL.
     let has_certificate =
         !layers.get("cert-file").text.is_empty() || layers.get("auto-tls").text == "true";
     let default_url = if has_certificate {

@@ -470,20 +470,40 @@ async fn member_without_quorum_is_live_but_not_ready() {
     wait_for_response("/metrics", "etcd_server_has_leader 0").await;
 }
 
-#[test]
-fn initial_cluster_after_the_first_start_causes_a_warning() {
+#[tokio::test]
+async fn list_of_several_members_is_refused_only_if_the_member_was_always_alone() {
     let directory = tempfile::tempdir().unwrap();
     let [a, b] = [(); 2].map(|()| format!("http://127.0.0.1:{}", free_port()));
-    for (members, warnings) in [(format!("a={a}"), 0), (format!("a={a},b={b}"), 1)] {
-        let flags = [
-            "--name=a",
-            "--listen-peer-urls",
-            &a,
-            "--initial-cluster",
-            &members,
-        ];
-        let mut server = Server::start(&Program::Kvtool, &directory.path().join("a"), &flags);
-        assert_eq!(server.logged("ignoring --initial-cluster"), warnings);
-        server.terminate();
-    }
+    let start = |members: &str| {
+        let mut command = support::kvtool();
+        command.args(["serve", "--name=a", "--listen-peer-urls", &a]);
+        command.args(["--initial-cluster", members]);
+        command.arg("--data-dir").arg(directory.path().join("a"));
+        let port = free_port();
+        command.arg(format!("--listen-client-urls=http://127.0.0.1:{port}"));
+        let server = Server::run(command, ([127, 0, 0, 1], port).into());
+        let is_ready = server.wait_for_log("ready to serve client requests");
+        (server, is_ready)
+    };
+    let (alone, both) = (format!("a={a}"), format!("a={a},b={b}"));
+    start(&alone).0.terminate();
+
+    let (mut refused, is_ready) = start(&both);
+    assert!(!is_ready);
+    assert_eq!(refused.wait_exit().code(), Some(2));
+    assert_eq!(refused.logged("--initial-cluster lists 2 members"), 1);
+
+    let (mut server, _) = start(&alone);
+    let client = support::client::Client::connect(&server.endpoint()).await;
+    let mut cluster = client.unwrap().cluster;
+    let request = kvtool::pb::etcdserverpb::MemberAddRequest {
+        peer_ur_ls: vec![b.clone()],
+        is_learner: true,
+    };
+    let added = cluster.member_add(request).await.unwrap().into_inner();
+    let id = added.member.unwrap().id;
+    let request = kvtool::pb::etcdserverpb::MemberRemoveRequest { id };
+    cluster.member_remove(request).await.unwrap();
+    server.kill();
+    assert!(start(&both).1);
 }

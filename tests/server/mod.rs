@@ -5,6 +5,7 @@ pub mod certificate_chains;
 pub mod certificate_forms;
 pub mod dropin;
 pub mod embedded;
+pub mod ignored_settings;
 pub mod instance_ports;
 pub mod metrics;
 pub mod private;

@@ -440,18 +440,6 @@ fn bad_settings_are_refused_with_one_line_that_names_them() {
 }
 
 #[test]
-fn unused_certificate_is_logged_and_ignored() {
-    let memory = ["--store=memory", "--listen-client-urls", ANY_PORT];
-    let files = ["--cert-file=/nowhere", "--key-file=/nowhere"];
-    let mut server = Server::spawn(kvtool(&[&memory[..], &files].concat()));
-    for setting in ["cert-file", "key-file"] {
-        let entry = server.wait_for("ignoring TLS setting");
-        assert_eq!(entry["setting"], setting);
-    }
-    server.wait_for("ready to serve client requests");
-}
-
-#[test]
 fn unix_socket_is_served_and_reachable() {
     let directory = TempDir::new().unwrap();
     let path = directory.path().join("a.sock");
@@ -514,22 +502,6 @@ fn half_closed_request_gets_its_response() {
         stream.read_to_string(&mut response).unwrap();
         assert!(response.contains(expected), "{request}: {response}");
     }
-}
-
-#[test]
-fn variables_of_etcd_are_reported_without_their_values() {
-    let mut command = kvtool(&["--print-config"]);
-    command.env_clear().envs([
-        ("ETCD_DATA_DIR", "secret"),
-        ("ETCD_ROOT_PASSWORD", "secret"),
-        ("ETCD_SERVICE_HOST", "10.0.0.1"),
-        ("ETCD_PORT", "tcp://10.0.0.1:2379"),
-    ]);
-    assert_eq!(
-        String::from_utf8(command.output().unwrap().stderr).unwrap(),
-        "kvtool: warning: ETCD_DATA_DIR is ignored: use KVTOOL_DATA_DIR or --data-dir\n\
-         kvtool: warning: ETCD_ROOT_PASSWORD is ignored: use --root-password-file\n"
-    );
 }
 
 #[tokio::test]

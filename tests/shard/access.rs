@@ -156,7 +156,7 @@ async fn node_has_reflection_and_respects_the_authentication_of_its_keyspace() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn gateways_and_nodes_name_each_keyspace_that_serves_anonymous_clients() {
+async fn gateway_names_each_keyspace_that_serves_anonymous_clients() {
     let directory = tempfile::tempdir().unwrap();
     let start = |name: &str, flags: &[&str]| {
         Server::start(&Program::Kvtool, &directory.path().join(name), flags)
@@ -172,18 +172,10 @@ async fn gateways_and_nodes_name_each_keyspace_that_serves_anonymous_clients() {
     let gateway = plane.serve_with("http", &["--auth-file", auth, "--user=root:secret"]);
     assert!(gateway.wait_for_log("NO AUTHENTICATION on the master"));
 
-    let flags = ["--shard-group=open", "--shard-auth-file", auth];
-    let node = start(
-        "open",
-        &[&flags[..], &["--shard-master", &plane.0]].concat(),
-    );
-    for server in [&gateway, &node] {
-        for (name, url) in [("the master", &plane.0), ("group open", &node.endpoint())] {
-            let warning = format!("NO AUTHENTICATION on {name} at {url}");
-            assert!(server.wait_for_log(&warning), "{}", server.log());
-        }
-        assert_eq!(server.logged("NO AUTHENTICATION on group closed"), 0);
-    }
+    let node = start("open", &["--shard-group=open", "--shard-master", &plane.0]);
+    let warning = format!("NO AUTHENTICATION on group open at {}", node.endpoint());
+    assert!(gateway.wait_for_log(&warning), "{}", gateway.log());
+    assert_eq!(gateway.logged("NO AUTHENTICATION on group closed"), 0);
 
     let args = ["serve", "--user=root:wrong", "--listen-url", &plane.0];
     let (done, output) = Plane(closed.endpoint()).run(&args);
@@ -191,6 +183,34 @@ async fn gateways_and_nodes_name_each_keyspace_that_serves_anonymous_clients() {
         !done && output.contains("authentication failed"),
         "{output}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn node_with_an_auth_file_starts_only_if_its_etcd_api_needs_a_user() {
+    let directory = tempfile::tempdir().unwrap();
+    let master = Server::start(&Program::Kvtool, &directory.path().join("master"), &[]);
+    let auth = directory.path().join("clients.yaml");
+    fs::write(&auth, "clients: [{token: reader, role: read}]").unwrap();
+    let master_url = master.endpoint();
+    let flags = [
+        "--shard-group=a",
+        "--shard-master",
+        &master_url,
+        "--shard-auth-file",
+        auth.to_str().unwrap(),
+    ];
+    let data = directory.path().join("a");
+
+    let port = crate::support::server::free_port();
+    let mut refused = Server::spawn(&Program::Kvtool, &data, port, &flags);
+    assert!(!refused.wait_for_log("ready to serve client requests"));
+    assert_eq!(refused.wait_exit().code(), Some(2));
+    assert_eq!(refused.logged("add --root-password-file"), 1);
+
+    let mut server = Server::start(&Program::Kvtool, &data, &["--bcrypt-cost=4"]);
+    enable_authentication(&server).await;
+    server.terminate();
+    Server::start(&Program::Kvtool, &data, &flags);
 }
 
 #[test]
@@ -236,8 +256,13 @@ async fn rejected_uploads_over_http2_are_read_to_their_end() {
     let auth = auth.to_str().unwrap();
     let master = Server::start(&Program::Kvtool, &directory.path().join("master"), &[]);
     let plane = Plane(master.endpoint());
+    let password = directory.path().join("password");
+    fs::write(&password, "secret").unwrap();
     let flags = [
         "--shard-group=a",
+        "--bcrypt-cost=4",
+        "--root-password-file",
+        password.to_str().unwrap(),
         "--shard-auth-file",
         auth,
         "--shard-master",

@@ -52,7 +52,7 @@ tls:
   # generated: Helm creates two CAs, for clients and for peers, and keeps them across upgrades.
   # cert-manager: cert-manager creates both and renews the certificates.
   # existing: the Secrets NAME-server, NAME-client and NAME-peer have tls.crt, tls.key and ca.crt.
-  # none: traffic is neither encrypted nor authenticated.
+  # none: traffic is neither encrypted nor authenticated. Only the network policy protects the peer port.
   # The default is generated, or none with `bitnami`.
   mode: ""
   # Whether clients need a certificate. Without one, they need a password (`auth`).

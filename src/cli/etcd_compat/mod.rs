@@ -26,7 +26,7 @@ use crate::server::settings::extras::Extras;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
-    spelling,
+    safety, spelling,
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::Raft;
@@ -615,6 +615,10 @@ impl EtcdConfig {
 
         let mut settings = Settings::validate(layers)?;
         let mut extras = Extras::validate(layers, &settings)?;
+        // etcd starts with these, and so must its replacement.
+        for problem in safety::problems(layers, &settings) {
+            tracing::warn!(%problem, "check the configuration");
+        }
         if extras.membership.is_some() {
             let problem = "does not work under the name etcd: use `kvtool serve`";
             return Err(layers.get("cluster-size").refuse(problem).into());

@@ -20,6 +20,7 @@ fn group(initial: &[(&str, &str)], own: &str) -> ClusterConfig {
         audit: Default::default(),
         tls: None,
         calls_from: None,
+        allows_any_peer: false,
         calls_as: None,
     }
 }

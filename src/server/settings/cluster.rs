@@ -53,6 +53,8 @@ pub struct ClusterConfig {
     pub calls_from: Option<IpAddr>,
     /// TLS options, if peers use TLS.
     pub tls: Option<tls::Options>,
+    /// Whether the operator relies on the network to keep others away from the peer ports.
+    pub allows_any_peer: bool,
     /// The certificate and key for outgoing peer connections, if they differ from those in `tls`.
     pub calls_as: Option<(PathBuf, PathBuf)>,
 }
@@ -308,6 +310,7 @@ impl ClusterConfig {
             audit: CorruptionCheck::validate(layers)?,
             calls_from: source_address(layers, &advertised)?,
             tls,
+            allows_any_peer: parse(layers.get("peer-allow-unauthenticated"), str::parse)?,
             advertised,
             calls_as: client_identity(layers)?,
         })

@@ -56,9 +56,9 @@ pub(crate) struct ConfigFile<S> {
     pub(crate) warnings: Vec<String>,
 }
 
-/// Reads a config file and returns its settings by key.
-pub(super) fn read(path: &Path) -> Result<ConfigFile<BTreeMap<&'static str, String>>, UsageError> {
-    read_with(path, |warnings| {
+/// Reads a config file and returns its settings by key. It tolerates none of the likely mistakes.
+pub(super) fn read(path: &Path) -> Result<BTreeMap<&'static str, String>, UsageError> {
+    let file = read_with(path, |warnings| {
         let document = Document::read(path).map_err(describe)?;
         let mut settings = BTreeMap::new();
         for (key, value) in flatten(document.root, warnings)? {
@@ -77,7 +77,12 @@ pub(super) fn read(path: &Path) -> Result<ConfigFile<BTreeMap<&'static str, Stri
             }
         }
         Ok(settings)
-    })
+    })?;
+
+    match file.warnings.into_iter().next() {
+        Some(mistake) => Err(UsageError::new(mistake)),
+        None => Ok(file.settings),
+    }
 }
 
 /// Reads an etcd config file and returns its non-null values, keyed by etcd flag name.
@@ -182,7 +187,7 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
                 source => merged.push(source),
             }
         } else if let Some((_, earlier)) = resolved.iter_mut().find(|(known, _)| *known == key) {
-            warnings.push(format!("{key} is repeated: using its last value"));
+            warnings.push(format!("{key} is repeated: remove all but one"));
             *earlier = value;
         } else {
             resolved.push((key, value));
@@ -211,11 +216,12 @@ fn canonical_key(key: &str) -> Result<&'static str, String> {
 
 /// Returns whether a setting takes a comma-separated list.
 fn is_list(key: &str) -> bool {
-    const OTHERS: [&str; 5] = [
+    const OTHERS: [&str; 6] = [
         "cipher-suites",
         "cors",
         "host-whitelist",
         "initial-cluster",
+        "instances-ca-rotations",
         "log-outputs",
     ];
     key.ends_with("-urls") || key.contains("-allowed-") || OTHERS.contains(&key)
@@ -284,8 +290,7 @@ mod tests {
     fn parse(text: &str) -> Result<BTreeMap<&'static str, String>, String> {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), text).unwrap();
-        let file = read(file.path()).map_err(|error| error.to_string())?;
-        Ok(file.settings)
+        read(file.path()).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -57,6 +57,11 @@ impl Setting {
         }
     }
 
+    /// Returns whether the setting has a value, other than that of a switch that is off.
+    pub(super) fn is_set(&self) -> bool {
+        !self.text.is_empty() && self.text != "false"
+    }
+
     /// Returns whether the value equals the default, as most values from `--print-config` do.
     pub(super) fn is_default(&self) -> bool {
         let Self { key, text, .. } = self;
@@ -74,7 +79,6 @@ impl Setting {
 #[derive(Debug)]
 pub struct Layers {
     settings: Vec<Setting>,
-    warnings: Vec<String>,
 }
 
 impl Layers {
@@ -106,7 +110,7 @@ impl Layers {
             None => None,
         };
 
-        let mut layers = Self::of(|key| {
+        Ok(Self::of(|key| {
             if let Some(text) = flags[key].as_str() {
                 return Some((text.to_owned(), Source::Flag));
             }
@@ -115,13 +119,9 @@ impl Layers {
             }
 
             let (path, file) = config_file.as_ref()?;
-            let text = file.settings.get(key)?.clone();
+            let text = file.get(key)?.clone();
             Some((text, Source::File(path.to_path_buf())))
-        });
-        if let Some((_, file)) = config_file {
-            layers.warnings = file.warnings;
-        }
-        Ok(layers)
+        }))
     }
 
     /// Builds the settings from `given`, falling back to the defaults.
@@ -134,13 +134,7 @@ impl Layers {
         };
         Self {
             settings: DEFAULTS.iter().map(setting).collect(),
-            warnings: Vec::new(),
         }
-    }
-
-    /// Returns the likely mistakes in the config file.
-    pub(crate) fn warnings(&self) -> &[String] {
-        &self.warnings
     }
 
     /// Returns all settings, in the order of `DEFAULTS`.

@@ -12,6 +12,7 @@ mod log;
 pub(crate) mod membership;
 pub(crate) mod memory;
 mod raw;
+pub(crate) mod safety;
 pub(crate) mod shard;
 pub(crate) mod spelling;
 mod standby;
@@ -39,7 +40,9 @@ use crate::mvcc::{Options, TenantLimits, auth};
 use crate::store::local::BlockCache;
 use crate::units::{duration, limit, size};
 use backend::backend;
+use extras::Extras;
 use layers::Setting;
+use shard::NodeSettings;
 use std::collections::HashSet;
 use std::fmt::Display;
 use std::str::FromStr;
@@ -217,6 +220,20 @@ impl Settings {
             keepalive_timeout: self.keepalive_timeout,
         }
     }
+}
+
+/// Validates all settings of a server that runs under kvtool's own name. Unlike under the name
+/// `etcd`, each of the problems that [`safety`] finds is an error.
+pub(crate) fn validate_strictly(
+    layers: &Layers,
+) -> Result<(Settings, Option<NodeSettings>, Extras), UsageError> {
+    let mut settings = Settings::validate(layers)?;
+    let node = NodeSettings::validate(layers, &mut settings)?;
+    let extras = Extras::validate(layers, &settings)?;
+    if let Some(problem) = safety::problems(layers, &settings).next() {
+        return Err(problem);
+    }
+    Ok((settings, node, extras))
 }
 
 /// Returns the options of the keyspace that the server `name` serves.

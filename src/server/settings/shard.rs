@@ -54,8 +54,8 @@ pub(super) struct ShardArgs {
     shard_password_file: Option<String>,
     /// YAML file with the tokens and certificates of clients
     ///
-    /// See --auth-file in `kvtool help shard serve`. The file does not protect the etcd API on
-    /// the same ports: enable etcd's authentication for that.
+    /// See --auth-file in `kvtool help shard serve`. The etcd API on the same ports reaches the same
+    /// keys, so the server starts only if etcd's authentication is on, as with --root-password-file.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
     shard_auth_file: Option<String>,
     /// Host names that REST requests may use, comma-separated, or *

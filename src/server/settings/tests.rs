@@ -139,7 +139,7 @@ fn tls_takes_certificate_key_and_an_https_url() {
     assert_eq!(tls.authorities, None);
 }
 
-/// As in etcd.
+/// Only a server under the name `etcd` starts with such settings.
 #[test]
 fn certificates_are_ignored_where_no_url_is_https() {
     for args in [

@@ -16,8 +16,7 @@ const NO_METRICS_CERTIFICATE: &str =
 
 /// Returns the TLS options for one side. `encrypted` is the setting that has an https URL, if any.
 ///
-/// Without one, TLS settings are ignored with a warning, as in etcd, so that they can stay in place
-/// behind a proxy that terminates TLS.
+/// Without one, the TLS settings have no effect. The module `safety` reports that.
 pub(super) fn tls_files(
     layers: &Layers,
     side: Side,
@@ -41,7 +40,6 @@ pub(super) fn tls_files(
     let auto_tls = if_enabled("auto-tls")?;
 
     let Some(encrypted) = encrypted else {
-        warn_of_ignored_settings(layers, side, cert_auth, auto_tls);
         return Ok(None);
     };
 
@@ -76,26 +74,14 @@ pub(super) fn tls_files(
     }
 }
 
-/// Warns about each TLS setting of a side that has no https URL. `cert_auth` and `auto_tls` are
-/// those two switches, if they are turned on.
-fn warn_of_ignored_settings(
-    layers: &Layers,
-    side: Side,
-    cert_auth: Option<&Setting>,
-    auto_tls: Option<&Setting>,
-) {
-    let issued = match side {
-        Side::Client => &CLIENT_ISSUED[..],
-        Side::Peer => &PEER_ISSUED[..],
+/// Returns a setting that asks for TLS on one side.
+pub(super) fn find_request(layers: &Layers, side: Side) -> Option<&Setting> {
+    let (issued, switches) = match side {
+        Side::Client => (&CLIENT_ISSUED[..], ["client-cert-auth", "auto-tls"]),
+        Side::Peer => (&PEER_ISSUED[..], ["peer-client-cert-auth", "peer-auto-tls"]),
     };
-    let issued = issued.iter().map(|key| layers.get(key));
-    let issued = issued.filter(|setting| !setting.text.is_empty());
-    for setting in issued.chain(cert_auth).chain(auto_tls) {
-        tracing::warn!(
-            setting = setting.key,
-            "ignoring TLS setting: no {side} URL uses https, so traffic is not encrypted"
-        );
-    }
+    let mut settings = issued.iter().chain(&switches).map(|key| layers.get(key));
+    settings.find(|setting| setting.is_set())
 }
 
 /// Returns the options that restrict accepted certificates, TLS versions and ciphers.

@@ -73,7 +73,8 @@ fn text_that_looks_like_a_number_stays_text() {
 #[test]
 fn merge_keys_share_settings_between_tls_sections() {
     let settings = settings(
-        "client-transport-security: &tls {cert-file: client, key-file: key}\n\
+        "listen-client-urls: https://127.0.0.1:1\n\
+         client-transport-security: &tls {cert-file: client, key-file: key}\n\
          peer-transport-security: {cert-file: peer, <<: *tls}\n",
     );
     assert_eq!(settings["peer-cert-file"]["value"], "peer");
@@ -81,13 +82,11 @@ fn merge_keys_share_settings_between_tls_sections() {
 }
 
 #[test]
-fn repeated_key_uses_the_last_value_with_a_warning() {
+fn repeated_key_is_an_error() {
     let directory = TempDir::new().unwrap();
-    let output = print(&directory, "name: a\nname: b\n").output().unwrap();
-    let settings: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(settings["name"]["value"], "b");
-    let warning = String::from_utf8(output.stderr).unwrap();
-    assert!(warning.contains("c.yaml: name is repeated"), "{warning}");
+    let (code, _, error) = failed(print(&directory, "name: a\nname: b\n"));
+    assert_eq!(code, 2);
+    assert!(error.contains("c.yaml: name is repeated"), "{error}");
 }
 
 #[test]

@@ -13,6 +13,9 @@
 {{- if and (not $secrets.client) (not $secrets.root) (or $secrets.server (ne (.Values.service.type | default "ClusterIP") "ClusterIP")) }}
 {{- fail "every client could read and write all keys: set auth.secret, or use client certificates" }}
 {{- end }}
+{{- if and $isRaft $secrets.root (not $secrets.peer) (not .Values.networkPolicy.enabled) (not (contains "--peer-allow-unauthenticated" (toJson .Values.extraArgs))) }}
+{{- fail "every pod could bypass the password through the peer port: use TLS or networkPolicy.enabled=true. If something else protects port 2380, add --peer-allow-unauthenticated to extraArgs." }}
+{{- end }}
 {{- if contains "FORCE_NEW_CLUSTER" (toJson .Values.extraEnv) }}
 {{- fail "extraEnv would force a new cluster in every pod: run `kvtool force-new-cluster --online` in one" }}
 {{- end }}

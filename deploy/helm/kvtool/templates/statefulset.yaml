@@ -159,6 +159,10 @@ spec:
             {{- else }}
             - {name: KVTOOL_FDB_CREATE_INSTANCES, value: "false"}
             {{- end }}
+            {{- if and $isRaft $secrets.root (not $secrets.peer) .Values.networkPolicy.enabled }}
+            # The network policy lets only the members reach the peer port.
+            - {name: KVTOOL_PEER_ALLOW_UNAUTHENTICATED, value: "true"}
+            {{- end }}
             {{- /* These variables are for `kubectl exec`. */}}
             {{- if $secrets.server }}
             - {name: KVTOOL_ENDPOINTS, value: "https://localhost:2379"}

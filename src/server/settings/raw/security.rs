@@ -137,4 +137,11 @@ pub(super) struct PeerTlsFlags {
     /// match that address.
     #[arg(long, boolean(), help_heading = "Peer TLS")]
     peer_skip_client_san_verification: Option<String>,
+    /// Rely on the network to protect the peer port [default: false]
+    ///
+    /// Anyone who is accepted on the peer port can read and write all keys. If clients need
+    /// credentials, a peer URL beyond loopback therefore needs https and --peer-trusted-ca-file. Use
+    /// this flag instead if a firewall or a proxy lets only the members connect.
+    #[arg(long, boolean(), help_heading = "Peer TLS")]
+    peer_allow_unauthenticated: Option<String>,
 }

@@ -29,7 +29,7 @@ export KVTOOL_BCRYPT_COST=4
 block "A secure service"
 block "A secure service"
 for port in 3379 3401 3402; do
-    ready https://127.0.0.1:$port
+    KVTOOL_USER=root:$(cat root.password) ready https://127.0.0.1:$port
 done
 block "A secure service"
 block "A secure service"

@@ -29,6 +29,7 @@ ctl() {
     etcdctl --cacert $pki/ca.crt --cert $pki/peer.crt --key $pki/peer.key --endpoints "$@"
 }
 start etcd kvtool serve --data-dir /var/lib/etcd --listen-peer-urls http://10.0.0.5:2380 --trusted-ca-file $pki/ca.crt \
+    --peer-allow-unauthenticated \
     --cert-file $pki/peer.crt --key-file $pki/peer.key \
     --listen-client-urls https://10.0.0.5:2379,https://10.0.0.6:2379,https://10.0.0.7:2379
 etcd=$!
