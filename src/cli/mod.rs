@@ -44,7 +44,7 @@ use commands::{
 use futures_util::future::OptionFuture;
 use std::ffi::{OsStr, OsString};
 use std::future::Future;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -133,6 +133,14 @@ fn command() -> Command {
     help::prepare(habits::extend(Cli::command()))
 }
 
+/// Returns the variables that `command` and its subcommands read in place of flags.
+fn variables_of(command: &Command) -> Vec<String> {
+    let own = command.get_arguments().filter_map(Arg::get_env);
+    let own = own.map(|name| name.to_string_lossy().into_owned());
+    own.chain(command.get_subcommands().flat_map(variables_of))
+        .collect()
+}
+
 /// Returns the parser and the reordered arguments for a command line of `command`.
 fn prepare(
     command: Command,
@@ -140,7 +148,7 @@ fn prepare(
 ) -> Result<(Command, Vec<OsString>), UsageError> {
     let args = habits::reorder(&command, flag_values::attach(&command, args)?);
     let args = habits::without_unused_connection_flags(&command, args);
-    let command = habits::with_etcdctl_variables(command, &args);
+    let command = habits::with_etcdctl_variables(command);
     Ok((habits::mut_all_args(command, &without_empty_variable), args))
 }
 
@@ -158,7 +166,7 @@ fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError>
         matches = habits::with_password(command, password).get_matches_from(&args);
     }
 
-    habits::check_ignored_endpoints(&matches)?;
+    habits::check_default_endpoint(&matches)?;
     Ok(matches)
 }
 
@@ -203,18 +211,11 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
 
     crate::client::tenant::select(habits::tenant(&matches));
     let outcome = run(&matches);
-    let is_unavailable = outcome.as_ref().is_err_and(exit::is_unavailable);
 
     // These commands connect to the standby, and the advice in their errors is about that server.
     let is_about_server = matches!(matches.subcommand_name(), Some("promote" | "resync"));
     let flags = is_about_server.then(|| habits::connection_flags(&matches));
-    let code = ExitCode::from(exit::print_error(outcome, flags.as_deref()));
-
-    if is_unavailable && let Some(hint) = habits::connection_hint(&matches) {
-        // The write fails if the terminal is gone, and there is nowhere to report that.
-        let _ = writeln!(io::stderr(), "kvtool: {hint}");
-    }
-    code
+    ExitCode::from(exit::print_error(outcome, flags.as_deref()))
 }
 
 /// Treats an empty environment variable as unset, as etcd does.
@@ -271,6 +272,8 @@ fn runtime() -> Result<Runtime> {
 /// Runs the subcommand on a new runtime.
 fn run(matches: &ArgMatches) -> Result<()> {
     let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+    // The runtime already changes what a child process would inherit.
+    let inherited = serve::Inherited::of_this_process();
     let runtime = runtime()?;
 
     // A request to a cluster without a quorum just hangs, so a background task names the cause
@@ -285,7 +288,7 @@ fn run(matches: &ArgMatches) -> Result<()> {
 
     let mut outcome = runtime.block_on(async {
         match subcommand {
-            CliCommand::Serve(args) => serve::run(*args).await,
+            CliCommand::Serve(args) => serve::run(*args, inherited).await,
             CliCommand::Doctor(args) => {
                 let flags = habits::connection_flags(matches);
                 interruptible(commands::doctor::run(*args, flags)).await

@@ -167,3 +167,21 @@ fn missing_command_has_the_exit_code_of_a_shell() {
     assert_eq!(output.status.code(), Some(127));
     assert!(text(&output.stderr).contains("cannot run ./no-such-program"));
 }
+
+#[test]
+fn command_inherits_what_the_shell_has_given_and_nothing_of_the_server() {
+    let sandbox = Sandbox::new();
+    let report = "ulimit -Sn; grep THP_enabled /proc/self/status; ls /proc/self/fd";
+    let run = |wrapper: &str| {
+        let script = format!("ulimit -Sn 500; {wrapper} sh -c '{report}' 7</dev/null");
+        let mut shell = support::clean("sh");
+        shell.args(["-c", &script, KVTOOL]);
+        let output = shell.env("TMPDIR", sandbox.0.path()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        text(&output.stdout)
+    };
+
+    let expected = run("");
+    assert!(expected.lines().any(|line| line == "7"), "{expected}");
+    assert_eq!(run(r#""$0" serve --"#), expected);
+}

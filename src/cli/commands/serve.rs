@@ -1,11 +1,13 @@
 //! `kvtool serve`: runs a server.
 
 mod command;
+mod inherited;
+mod variables;
+
+pub(crate) use inherited::Inherited;
 
 use crate::output::{Format, OutputArgs, table};
-use crate::server::settings::extras::Extras;
-use crate::server::settings::shard::NodeSettings;
-use crate::server::settings::{Layers, Log, RawSettings, Settings, Source};
+use crate::server::settings::{self, Layers, Log, RawSettings, Source};
 use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::{Arg, Args};
@@ -36,6 +38,9 @@ Examples:
 /// Every setting can be given as a flag (--data-dir), an environment variable (KVTOOL_DATA_DIR) or
 /// a config file key (data-dir). Flags override the environment, which overrides the config file.
 /// Sizes take units such as 2GiB, 2Gi or 2GB, and durations take units such as 500ms or 1h30m.
+///
+/// The server does not start if it would ignore a setting about security or data, such as a
+/// certificate without an https URL, or a misspelled variable.
 #[derive(Debug, Args)]
 #[command(mut_args = hide_unless_common)]
 #[command(after_help = format!("\
@@ -104,26 +109,21 @@ fn connection_string(url: &str) -> Result<String, &'static str> {
 }
 
 /// Runs `kvtool serve`.
-pub async fn run(mut args: ServeArgs) -> Result<()> {
+pub(crate) async fn run(mut args: ServeArgs, inherited: Inherited) -> Result<()> {
     if let Some(connection_string) = args.endpoint {
         args.settings.use_fdb(connection_string)?;
     }
 
     let layers = Layers::of_process(&args.settings, args.config_file.as_deref())?;
     let log = Log::validate(&layers)?;
-    let mut warnings = layers.warnings().to_vec();
-    warnings.extend(std::env::vars_os().filter_map(|(name, value)| {
-        ignored_variable(&layers, name.to_str()?, &value.to_string_lossy())
-    }));
+    variables::check_own(&layers)?;
+    // With a command, etcd's variables may be meant for that command.
+    if args.command.is_empty() {
+        variables::check_etcds(&layers, args.config_file.is_some())?;
+    }
 
     if args.print_config {
-        for warning in warnings {
-            // The write fails if the terminal is gone, and there is nowhere to report that.
-            let _ = writeln!(io::stderr(), "kvtool: warning: {warning}");
-        }
-        let mut settings = Settings::validate(&layers)?;
-        NodeSettings::validate(&layers, &mut settings)?;
-        Extras::validate(&layers, &settings)?;
+        settings::validate_strictly(&layers)?;
         return print_config(&layers, args.output.unwrap_or(Format::Yaml));
     }
 
@@ -131,43 +131,15 @@ pub async fn run(mut args: ServeArgs) -> Result<()> {
     if args.command.is_empty() || layers.get("log-outputs").source != Source::Default {
         logging::start(&log)?;
     }
-    for warning in warnings {
-        tracing::warn!(problem = warning, "check the configuration");
-    }
 
     if let Some((program, arguments)) = args.command.split_first() {
-        let exit_code = command::run(&layers, program, arguments).await?;
+        let exit_code = command::run(&layers, program, arguments, inherited).await?;
         // The server has stopped and its directory is gone, so nothing is left to clean up.
         std::process::exit(exit_code);
     }
 
-    let mut settings = Settings::validate(&layers)?;
-    let node = NodeSettings::validate(&layers, &mut settings)?;
-    let extras = Extras::validate(&layers, &settings)?;
+    let (settings, node, extras) = settings::validate_strictly(&layers)?;
     serve(&settings, None, node, extras).await
-}
-
-/// Returns a warning if the variable is meant for etcd. It omits the value, which may be a password.
-fn ignored_variable(layers: &Layers, name: &str, value: &str) -> Option<String> {
-    let setting_name = name.strip_prefix("ETCD_")?;
-    // Kubernetes sets such variables for each Service whose name begins with etcd.
-    let is_of_service = ["_SERVICE_", "_PORT_"]
-        .iter()
-        .any(|part| name.contains(part))
-        || value.starts_with("tcp://");
-    if value.is_empty() || is_of_service {
-        return None;
-    }
-
-    let key = setting_name.replace('_', "-").to_lowercase();
-    let advice = if key == "root-password" {
-        "use --root-password-file".to_owned()
-    } else if key == "config-file" || layers.all().iter().any(|setting| setting.key == key) {
-        format!("use KVTOOL_{setting_name} or --{key}")
-    } else {
-        "kvtool reads etcd's variables only when it runs under the name etcd".to_owned()
-    };
-    Some(format!("{} is ignored: {advice}", name.escape_debug()))
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

@@ -3,6 +3,7 @@
 //! The server runs in this process, so it cannot outlive it. A signal does not stop the server,
 //! but goes to the command, which may need the server to clean up.
 
+use super::Inherited;
 use crate::error::{EXIT_FAILURE, Interrupted};
 use crate::output::encoding::shell_word;
 use crate::output::progress;
@@ -34,14 +35,20 @@ const SLOW_START: Duration = Duration::from_secs(30);
 type Endpoint = watch::Receiver<Option<String>>;
 
 /// Starts a server, runs `program`, stops the server, and returns the program's exit code.
-pub(super) async fn run(layers: &Layers, program: &OsStr, arguments: &[OsString]) -> Result<i32> {
+pub(super) async fn run(
+    layers: &Layers,
+    program: &OsStr,
+    arguments: &[OsString],
+    inherited: Inherited,
+) -> Result<i32> {
     // The handlers come first, so that no signal can leave a data directory behind.
     let mut signals = EndSignals::listen()?;
     let (announce, mut endpoint) = watch::channel(None);
     let (stop, stopped) = oneshot::channel();
 
     let run_then_stop = async {
-        let outcome = run_when_ready(program, arguments, &mut endpoint, &mut signals).await;
+        let outcome =
+            run_when_ready(program, arguments, inherited, &mut endpoint, &mut signals).await;
         drop(stop);
         outcome
     };
@@ -56,6 +63,7 @@ pub(super) async fn run(layers: &Layers, program: &OsStr, arguments: &[OsString]
 async fn run_when_ready(
     program: &OsStr,
     arguments: &[OsString],
+    inherited: Inherited,
     endpoint: &mut Endpoint,
     signals: &mut EndSignals,
 ) -> Result<i32> {
@@ -65,7 +73,9 @@ async fn run_when_ready(
         url = wait_until_ready(endpoint) => url.context("the server stopped before it was ready")?,
     };
 
-    let started = Command::new(program)
+    let mut command = Command::new(program);
+    inherited.pass_on(&mut command);
+    let started = command
         .args(arguments)
         .env("KVTOOL_ENDPOINTS", &url)
         .env("ETCDCTL_ENDPOINTS", &url)
