@@ -7,6 +7,7 @@
 //! - `served`: what kube-apiserver changes when it reads an object.
 //! - `form`: the version and the encoding in which an object is stored.
 //! - `key`: the resource and namespace in a key.
+//! - `namespace`: the keys of a namespace under any prefix.
 //! - `kinds`: the names of a kind, and the directory of its keys.
 //! - `encryption`: values that are encrypted at rest.
 //! - `ciphertext`: the header of such a value.
@@ -19,6 +20,7 @@ pub(crate) mod encryption;
 pub(crate) mod form;
 pub(crate) mod key;
 pub(crate) mod kinds;
+pub(crate) mod namespace;
 mod protobuf;
 mod schema;
 pub(crate) mod secrets;

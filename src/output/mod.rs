@@ -3,6 +3,7 @@
 mod columns;
 pub mod encoding;
 pub(crate) mod html;
+pub(crate) mod json_lines;
 pub(crate) mod manifest;
 pub(crate) mod objects;
 pub mod progress;

@@ -1,6 +1,6 @@
 //! Streaming output of key-value records.
 
-use super::encoding::{Encoded, Encoding, printable, printable_key};
+use super::encoding::{Encoded, Encoding, NAME_CHARS_MAX, printable, printable_key};
 use super::objects::ObjectArgs;
 use super::{manifest, yaml};
 use crate::kubernetes::Decoded;
@@ -27,10 +27,16 @@ const NUMBER_COLUMNS: [(&str, usize); 4] = [
 ];
 /// The order in which a narrow terminal drops columns.
 const LEAST_IMPORTANT: [&str; 3] = ["LEASE", "VERSION", "BYTES"];
+/// The columns that a read without values cannot fill. etcd then omits the leases too.
+const READ_WITH_VALUES: [&str; 2] = ["LEASE", "BYTES"];
+const TENANT_COLUMN: &str = "TENANT";
 const GAP: &str = "  ";
 /// How much of the description of an object a comment or a cell shows.
 const TEXT_CHARS_MAX: usize = 1000;
 const DELETED: &str = "(deleted)";
+/// The first and the last line of a dump in YAML, which has no closing bracket to show its end.
+pub(crate) const YAML_START: &str = "# kvtool dump";
+pub(crate) const YAML_END: &str = "# end of kvtool dump";
 
 /// An output format for records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -51,13 +57,17 @@ pub struct Printer<W> {
     out: W,
     format: RecordFormat,
     encoding: Encoding,
-    /// Whether records include their values.
+    /// Whether records include their values and leases.
     values: bool,
     revision: i64,
     /// Whether the start of the document has been written.
     opened: bool,
     /// The number of records written so far.
     written: u64,
+    /// The instance that the next records are from, if the dump covers all tenants.
+    tenant: Option<String>,
+    /// The width of the column of tenants, if there is one.
+    tenant_width: Option<usize>,
     key_width: usize,
     /// The width of the terminal that shows a table, or `None` for a file or a pipe.
     terminal_width: Option<usize>,
@@ -84,6 +94,8 @@ impl<W: Write> Printer<W> {
             revision,
             opened: false,
             written: 0,
+            tenant: None,
+            tenant_width: None,
             key_width: 0,
             terminal_width: None,
             dropped_columns: Vec::new(),
@@ -94,7 +106,7 @@ impl<W: Write> Printer<W> {
         }
     }
 
-    /// Omits values from all records.
+    /// Omits values and leases from all records.
     pub fn without_values(mut self) -> Self {
         self.values = false;
         self
@@ -122,6 +134,22 @@ impl<W: Write> Printer<W> {
     pub(crate) fn without_secrets(mut self) -> Self {
         self.hides_secrets = true;
         self
+    }
+
+    /// Gives a table a column for these tenants, if there are any.
+    pub(crate) fn with_tenants<'a>(mut self, names: impl Iterator<Item = &'a str>) -> Self {
+        let widest = names.map(|name| tenant_cell(name).chars().count()).max();
+        self.tenant_width = widest.map(|width| width.max(TENANT_COLUMN.len()));
+        self
+    }
+
+    /// Announces the records of a keyspace. A document of several tenants has no revision.
+    pub(crate) fn begin_keyspace(&mut self, tenant: Option<String>, revision: i64) {
+        if tenant.is_none() {
+            self.revision = revision;
+        }
+        self.tenant = tenant;
+        self.lease_ttls.clear();
     }
 
     /// Writes a batch of records.
@@ -167,9 +195,9 @@ impl<W: Write> Printer<W> {
         match self.format {
             RecordFormat::Json if self.written == 0 => self.out.write_all(b"]}\n")?,
             RecordFormat::Json => self.out.write_all(b"\n]}\n")?,
-            RecordFormat::Yaml if self.written == 0 && self.objects.is_none() => {
-                self.out.write_all(b" []\n")?
-            }
+            RecordFormat::Yaml if self.objects.is_some() => {}
+            RecordFormat::Yaml if self.written == 0 => writeln!(self.out, " []\n{YAML_END}")?,
+            RecordFormat::Yaml => writeln!(self.out, "{YAML_END}")?,
             RecordFormat::Table if !self.dropped_columns.is_empty() => {
                 let names = self.dropped_columns.join(", ");
                 writeln!(self.out, "(no room for {names})")?;
@@ -192,7 +220,7 @@ impl<W: Write> Printer<W> {
             RecordFormat::Jsonl => {}
             RecordFormat::Yaml if self.objects.is_some() => {}
             RecordFormat::Json => write!(self.out, "{{\"revision\":{revision},\"records\":[")?,
-            RecordFormat::Yaml => write!(self.out, "revision: {revision}\nrecords:")?,
+            RecordFormat::Yaml => write!(self.out, "{YAML_START}\nrevision: {revision}\nrecords:")?,
             RecordFormat::Table => self.write_table_header(first_batch)?,
         }
         Ok(())
@@ -226,10 +254,12 @@ impl<W: Write> Printer<W> {
 
         Ok(Record {
             kv,
+            tenant: self.tenant.clone(),
             key,
             value,
             decoded,
             is_deletion,
+            lease: lease(kv).filter(|_| self.values),
             lease_ttl: self.lease_ttls.get(&kv.lease).copied(),
         })
     }
@@ -242,7 +272,10 @@ impl<W: Write> Printer<W> {
         } else {
             summary(kv, decoded.as_ref())
         };
-        let key = printable_key(&kv.key);
+        let mut key = printable_key(&kv.key);
+        if let Some(tenant) = &self.tenant {
+            key += &format!(" of {}", tenant_cell(tenant));
+        }
         let comment =
             manifest::comment(&format!("{key} at revision {}: {summary}", kv.mod_revision));
 
@@ -266,7 +299,8 @@ impl<W: Write> Printer<W> {
         }
 
         let value = if self.values { "VALUE" } else { "" };
-        self.write_line(NUMBER_COLUMNS.map(|(name, _)| name), "KEY", value)
+        let start = self.first_cells(TENANT_COLUMN, NUMBER_COLUMNS.map(|(name, _)| name));
+        self.write_line(&start, "KEY", value)
     }
 
     /// Drops columns of numbers until the keys and the start of the values fit into `width`.
@@ -277,17 +311,25 @@ impl<W: Write> Printer<W> {
         }
 
         for name in LEAST_IMPORTANT {
-            if self.number_cells([""; 4]).len() + text_width > width {
+            if self.has_column(name) && self.first_cells("", [""; 4]).len() + text_width > width {
                 self.dropped_columns.push(name);
             }
         }
     }
 
+    fn has_column(&self, name: &str) -> bool {
+        let is_read = self.values || !READ_WITH_VALUES.contains(&name);
+        is_read && !self.dropped_columns.contains(&name)
+    }
+
     /// Returns the start of a line, up to the key.
-    fn number_cells(&self, numbers: [&str; 4]) -> String {
+    fn first_cells(&self, tenant: &str, numbers: [&str; 4]) -> String {
         let mut cells = String::new();
+        if let Some(width) = self.tenant_width {
+            cells += &format!("{tenant:width$}{GAP}");
+        }
         for ((name, width), number) in NUMBER_COLUMNS.into_iter().zip(numbers) {
-            if !self.dropped_columns.contains(&name) {
+            if self.has_column(name) {
                 cells += &format!("{number:>width$}{GAP}");
             }
         }
@@ -313,12 +355,14 @@ impl<W: Write> Printer<W> {
             &lease,
             &bytes,
         ];
-        self.write_line(numbers.map(String::as_str), &printable_key(&kv.key), &value)
+        let tenant = tenant_cell(self.tenant.as_deref().unwrap_or_default());
+        let start = self.first_cells(&tenant, numbers.map(String::as_str));
+        self.write_line(&start, &printable_key(&kv.key), &value)
     }
 
-    fn write_line(&mut self, numbers: [&str; 4], key: &str, value: &str) -> Result<()> {
+    fn write_line(&mut self, start: &str, key: &str, value: &str) -> Result<()> {
         let key_width = self.key_width;
-        let mut line = format!("{}{key:key_width$}{GAP}", self.number_cells(numbers));
+        let mut line = format!("{start}{key:key_width$}{GAP}");
 
         // The value ends at the edge of a terminal, unless the key leaves it almost no room.
         let room = self.terminal_width.map_or(usize::MAX, |width| {
@@ -339,16 +383,21 @@ impl<W: Write> Printer<W> {
 
 struct Record<'a> {
     kv: &'a KeyValue,
+    tenant: Option<String>,
     key: Encoded<'a>,
     value: Option<Encoded<'a>>,
     decoded: Option<Decoded>,
     is_deletion: bool,
+    lease: Option<String>,
     lease_ttl: Option<i64>,
 }
 
 impl Serialize for Record<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut map = serializer.serialize_map(None)?;
+        if let Some(tenant) = &self.tenant {
+            map.serialize_entry("tenant", tenant)?;
+        }
         map.serialize_entry(&format_args!("key{}", self.key.suffix), &self.key.text)?;
         if self.is_deletion {
             map.serialize_entry("deleted", &true)?;
@@ -377,8 +426,8 @@ impl Serialize for Record<'_> {
         map.serialize_entry("create_revision", &self.kv.create_revision)?;
         map.serialize_entry("mod_revision", &self.kv.mod_revision)?;
         map.serialize_entry("version", &self.kv.version)?;
-        if let Some(lease) = lease(self.kv) {
-            map.serialize_entry("lease", &lease)?;
+        if let Some(lease) = &self.lease {
+            map.serialize_entry("lease", lease)?;
         }
         if let Some(ttl) = self.lease_ttl {
             map.serialize_entry("lease_ttl", &ttl)?;
@@ -390,6 +439,10 @@ impl Serialize for Record<'_> {
 /// Returns the lease ID in hexadecimal, like etcdctl. Many parsers would round a JSON number.
 fn lease(kv: &KeyValue) -> Option<String> {
     (kv.lease != 0).then(|| format!("{:x}", kv.lease))
+}
+
+fn tenant_cell(name: &str) -> String {
+    printable(name.as_bytes(), NAME_CHARS_MAX)
 }
 
 /// Describes a value on one line.

@@ -55,6 +55,9 @@ async fn dump_prints_the_same_records_in_every_format() {
             names.iter().all(|record| record.get("value").is_none()),
             "{names:?}"
         );
+        let table = keyspace.run(&["dump", "--keys-only", "-o", "table"]);
+        let columns = Vec::from_iter(table.split_whitespace().take(3));
+        assert_eq!(columns, ["MODIFIED", "VERSION", "KEY"]);
     }
 }
 
@@ -192,4 +195,45 @@ async fn a_prefix_may_be_given_as_to_get_and_may_be_any_bytes() {
         let record: serde_json::Value = serde_json::from_str(&super::succeeded(dump)).unwrap();
         assert_eq!(record["key_hex"], "ff61");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_namespace_is_found_under_every_prefix_of_its_cluster() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    let expected = [
+        "/kubernetes.io/example.com/carts/shop/a",
+        "/kubernetes.io/namespaces/shop",
+        "/kubernetes.io/services/specs/shop/web",
+        "/openshift.io/routes/shop/web",
+    ];
+    let others = [
+        "/app/config/shop/color",
+        "/kubernetes.io/configmaps/namespaces/shop",
+        "/kubernetes.io/example.com/shop/of-the-cluster",
+        "/openshift.io/routes/other/shop",
+    ];
+    for key in expected.into_iter().chain(others) {
+        keyspace.put(key, "").await;
+    }
+
+    let of_cluster = ["dump", "--namespace=shop", "--etcd-prefix=/kubernetes.io"];
+    assert_eq!(keys(&keyspace.run(&of_cluster[..2])), expected);
+    assert_eq!(keys(&keyspace.run(&of_cluster)), expected);
+    let (code, _, error) = keyspace.fail(&["dump", "--namespace=shopp"]);
+    assert!(code == 4 && error.contains("names are shop"), "{error}");
+    let (code, _, error) = keyspace.fail(&["dump", "--namespace=shop", "--etcd-prefix=/k8s"]);
+    assert!(code == 4 && error.contains(" /kubernetes.io"), "{error}");
+
+    // Only the user knows which of two clusters is meant.
+    keyspace.put("/second/namespaces/shop", "").await;
+    let (code, _, error) = keyspace.fail(&of_cluster[..2]);
+    assert!(code == 2 && error.contains(" /second"), "{error}");
+    assert_eq!(keys(&keyspace.run(&of_cluster)), expected);
+
+    // The key of an unknown kind does not show that it is one of Kubernetes.
+    keyspace.put("/second/namespaces/new", "").await;
+    keyspace.put("/second/novelties/new/a", "").await;
+    assert_eq!(keyspace.fail(&["dump", "--namespace=new"]).0, 2);
+    let dump = keyspace.run(&["dump", "--namespace=new", "--etcd-prefix=/second"]);
+    assert_eq!(keys(&dump).len(), 2);
 }

@@ -1,11 +1,15 @@
 //! `kvtool dump`: streams a key range at one revision, or its history.
 
+mod parts;
+
 use super::decryption::DecryptionArgs;
 use super::namespace::{NamespaceArgs, NamespaceFilter};
+use super::scope::ScopeArgs;
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX};
 use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
 use crate::output::encoding::{Encoding, shell_bytes};
+use crate::output::json_lines::JsonLines;
 use crate::output::objects::ObjectArgs;
 use crate::output::records::{Printer, RecordFormat};
 use crate::output::{progress, terminal};
@@ -13,9 +17,10 @@ use crate::pb::mvccpb::KeyValue;
 use crate::source::{HashCheck, Query, Source, SourceArgs, Values};
 use anyhow::{Context, Result, bail};
 use clap::{Args, ValueEnum};
+use parts::{Part, Parts};
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::OsString;
-use std::io::{self, BufWriter};
+use std::io::{self, BufWriter, Write};
 use std::os::unix::ffi::OsStrExt;
 
 /// The size of the output buffer.
@@ -25,9 +30,8 @@ const LEASES_MAX: usize = 100_000;
 
 /// Print keys and values from a server, snapshot or data directory
 ///
-/// The revision is fixed at the start, so concurrent writes do not affect the output. If the
-/// revision is compacted during the dump, the exit code is 4 and the output is incomplete.
-/// `kvtool load` writes a dump back.
+/// The revision is fixed at the start, so concurrent writes do not affect the output. Groups and
+/// tenants each have their own. `kvtool load` writes a dump back, unless the dump has failed.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -40,7 +44,7 @@ Examples:
   kvtool dump --data-dir /var/lib/etcd --history /app/config -o table
 
 Record fields:
-  key, key_base64 or key_hex; value, value_base64 or value_hex (omitted with --keys-only);
+  tenant (in a dump of all tenants); key, key_base64 or key_hex; value, value_base64 or value_hex;
   create_revision, mod_revision, version, lease (hexadecimal string, omitted without a lease),
   lease_ttl (granted seconds, or 0 if the lease has ended; only in dumps that can be loaded)
   With --history, a deletion has key, deleted and mod_revision.
@@ -80,7 +84,7 @@ pub struct DumpArgs {
     objects: ObjectArgs,
     #[command(flatten)]
     decryption: DecryptionArgs,
-    /// Omit values
+    /// Omit values and leases
     #[arg(long)]
     keys_only: bool,
     /// Maximum number of keys to print
@@ -98,12 +102,8 @@ pub struct DumpArgs {
     /// Read a snapshot even if it does not match its hash
     #[arg(long)]
     skip_hash_check: bool,
-    /// Read the whole sharded service whose master is at --endpoints
-    ///
-    /// The keys are those that its clients use. Each group is read at one revision of its own, so the
-    /// revision of the dump is 0.
-    #[arg(long, conflicts_with_all = ["rev", "history"])]
-    all_groups: bool,
+    #[command(flatten)]
+    scope: ScopeArgs,
     #[command(flatten)]
     source: SourceArgs,
 }
@@ -145,6 +145,36 @@ impl DumpArgs {
         }
         Ok(KeyRange::between(from, to))
     }
+
+    fn printer(&self, parts: &[Part]) -> io::Result<Printer<Box<dyn Write>>> {
+        let out: Box<dyn Write> = match self.format {
+            RecordFormat::Jsonl => Box::new(JsonLines::stdout()?),
+            _ => Box::new(BufWriter::with_capacity(BUFFER_BYTES, io::stdout().lock())),
+        };
+        let mut printer = Printer::new(out, self.format, self.encoding, 0)
+            .with_tenants(parts.iter().filter_map(|part| part.tenant.as_deref()))
+            .within(terminal::width());
+
+        if self.keys_only {
+            printer = printer.without_values();
+        }
+        if self.history {
+            printer = printer.with_deletions();
+        }
+        if let Some(Decode::Kubernetes) = self.decode {
+            printer = printer.with_objects(self.objects);
+        } else if !self.objects.show_secrets {
+            printer = printer.without_secrets();
+        }
+        Ok(printer)
+    }
+
+    fn can_be_loaded(&self) -> bool {
+        !self.keys_only
+            && !self.history
+            && self.decode.is_none()
+            && self.format != RecordFormat::Table
+    }
 }
 
 pub(crate) async fn run(args: DumpArgs) -> Result<()> {
@@ -158,12 +188,14 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
 
     let mut decryption = args.decryption.open()?;
     let mut namespace = NamespaceFilter::new(&args.namespace);
-    let source = if args.all_groups {
-        Source::open_groups(&location).await?
-    } else {
-        Source::open(&location, HashCheck::unless(args.skip_hash_check)).await?
-    };
-    source.warn_of_others().await;
+    let hash = HashCheck::unless(args.skip_hash_check);
+    let mut parts = Parts::open(&location, args.scope, hash).await?;
+    if args.rev.is_some() && parts.all.len() > 1 {
+        bail!(UsageError::new(
+            "each tenant has its own revisions: for --rev, choose one with --tenant, or with \
+             --instance in a store"
+        ));
+    }
 
     let bar = progress::keys();
     let values = if args.keys_only {
@@ -171,59 +203,49 @@ pub(crate) async fn run(args: DumpArgs) -> Result<()> {
     } else {
         Values::Whole
     };
-    let query = Query {
-        limit: args.limit.unwrap_or_default(),
-        page_keys: args.page_size as usize,
-        wants_count: !bar.is_hidden(),
-        ..Query::new(range, args.rev, values)
-    };
-    let mut records = if args.history {
-        source.history(query).await?
-    } else {
-        source.keys(query).await?
-    };
-    if let Some(count) = records.head.count {
-        bar.set_length(count);
-    }
-
-    let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout().lock());
-    let mut printer = Printer::new(out, args.format, args.encoding, records.head.revision)
-        .within(terminal::width());
-    if args.keys_only {
-        printer = printer.without_values();
-    }
-    if args.history {
-        printer = printer.with_deletions();
-    }
-    if let Some(Decode::Kubernetes) = args.decode {
-        printer = printer.with_objects(args.objects);
-    } else if !args.objects.show_secrets {
-        printer = printer.without_secrets();
-    }
-
-    let can_be_loaded = !args.keys_only
-        && !args.history
-        && args.decode.is_none()
-        && args.format != RecordFormat::Table;
-    while let Some(mut batch) = records.next().await? {
-        bar.inc(batch.len() as u64);
-        batch.retain(|kv| namespace.selects(&kv.key));
-        for kv in batch.iter_mut() {
-            decryption.apply(kv);
+    let mut printer = args.printer(&parts.all).context("cannot write")?;
+    for Part { tenant, source } in parts.all.drain(..) {
+        let read_keys = bar.position();
+        if args.limit == Some(read_keys) {
+            break;
         }
-        if can_be_loaded {
-            look_up_leases(&source, &batch, &mut printer.lease_ttls).await?;
+
+        let query = Query {
+            limit: args.limit.map_or(0, |limit| limit - read_keys),
+            page_keys: args.page_size as usize,
+            wants_count: !bar.is_hidden(),
+            ..Query::new(range.clone(), args.rev, values)
+        };
+        let mut records = if args.history {
+            source.history(query).await?
+        } else {
+            source.keys(query).await?
+        };
+        if let Some(count) = records.head.count {
+            bar.set_length(read_keys + count);
         }
-        if !batch.is_empty() {
-            printer.print(&batch).context("cannot write")?;
+
+        printer.begin_keyspace(tenant, records.head.revision);
+        while let Some(mut batch) = records.next().await? {
+            bar.inc(batch.len() as u64);
+            batch.retain(|kv| namespace.selects(&kv.key));
+            for kv in batch.iter_mut() {
+                decryption.apply(kv);
+            }
+            if args.can_be_loaded() {
+                look_up_leases(&source, &batch, &mut printer.lease_ttls).await?;
+            }
+            if !batch.is_empty() {
+                printer.print(&batch).context("cannot write")?;
+            }
         }
     }
 
     bar.finish_and_clear();
+    // The output is completed last, so that `load` rejects it after any failure.
+    namespace.check()?;
     printer.finish().context("cannot write")?;
-    namespace.finish();
     decryption.finish();
-    source.warn_of_groups().await;
     Ok(())
 }
 
