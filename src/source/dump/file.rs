@@ -1,14 +1,15 @@
 //! Checks a file to its end, and then reads its records as often as needed.
 
 use super::format::{Format, Role};
-use super::json;
+use super::json::{self, Place};
+use super::object::Object;
 use super::record::{Encoding, Record, visit_map};
 use super::survey::Survey;
 use super::yaml::Translator;
 use crate::bolt::is_database;
+use crate::client::tenant;
 use crate::error::UsageError;
-use crate::files::input::{self, Input, STDIN, TemporaryFile, forms};
-use crate::output::progress;
+use crate::files::input::{Input, STDIN, TemporaryFile, forms};
 use anyhow::{Context, Result, bail};
 use std::io::{self, BufReader, Read, Seek, Write};
 use std::path::{Path, PathBuf};
@@ -22,6 +23,10 @@ pub(crate) struct DumpFile {
     pub(crate) path: PathBuf,
     /// The number of records.
     pub(crate) records: u64,
+    /// Whether any record may have a lease.
+    pub(crate) has_leases: bool,
+    /// The value of `--tenant`, which selects records from a dump of all tenants.
+    tenant: Option<String>,
     /// The revision at which the keys were read, if the file has it.
     pub(super) revision: Option<i64>,
     format: Option<Format>,
@@ -51,20 +56,28 @@ impl DumpFile {
             copy: pipe_copy.as_mut(),
         };
         let mut survey = Survey::new(format);
+        let tenant = tenant::selected();
+        let mut has_other_tenants = false;
         visit_objects(Box::new(text), is_json, &mut |object, place| {
+            if is_of_other_tenant(object, place, format, tenant.as_deref())? {
+                has_other_tenants = true;
+                return Ok(());
+            }
             survey.add(object, place)
         })?;
-        let loose_encoding = survey.conclude()?;
 
-        if survey.is_partial {
-            let name = input::name(path);
-            progress::warn(format_args!(
-                "{name} has only some keys of its range, because it was exported with --limit"
+        if has_other_tenants && survey.records == 0 {
+            bail!(UsageError::new(
+                "it has only keys of other tenants than --tenant: to copy those, remove their \
+                 field `tenant`"
             ));
         }
+        let loose_encoding = survey.conclude()?;
         Ok(Self {
             path: path.to_owned(),
             records: survey.records,
+            has_leases: survey.has_leases,
+            tenant,
             revision: survey.revision,
             format,
             is_json,
@@ -89,6 +102,9 @@ impl DumpFile {
             visit(record)
         };
         visit_objects(text, self.is_json, &mut |object, place| {
+            if is_of_other_tenant(object, place, self.format, self.tenant.as_deref())? {
+                return Ok(());
+            }
             let encoding = match Role::of(object, place, self.format)? {
                 Role::Document => return Ok(()),
                 Role::Map => return visit_map(object, &mut count_and_visit),
@@ -105,6 +121,26 @@ impl DumpFile {
         }
         Ok(())
     }
+}
+
+/// Returns whether an object is a record of another tenant than the `selected` one. Fails for any
+/// record with a tenant if none is selected, because the keys of all would end up in one keyspace.
+fn is_of_other_tenant(
+    object: &Object<'_>,
+    place: Place,
+    format: Option<Format>,
+    selected: Option<&str>,
+) -> Result<bool> {
+    if !object.has("tenant") || Role::of(object, place, format)? == Role::Map {
+        return Ok(false);
+    }
+    if selected.is_none() {
+        return Err(object.invalid(
+            "this is a dump of all tenants: choose one with --tenant, or select its records and \
+             remove their field `tenant`",
+        ));
+    }
+    Ok(object.text("tenant")?.as_deref() != selected)
 }
 
 fn unreadable(error: io::Error) -> UsageError {

@@ -3,12 +3,14 @@
 use super::json::Place;
 use super::object::Object;
 use super::record::Encoding;
+use crate::mvcc::check::quoted;
 use anyhow::Result;
 use clap::ValueEnum;
 
 const KEY_FIELDS: [&str; 3] = ["key", "key_base64", "key_hex"];
-/// The other fields of records and documents.
-const OTHER_FIELDS: [&str; 14] = [
+/// The other fields of a record.
+const RECORD_FIELDS: [&str; 9] = [
+    "tenant",
     "value",
     "value_base64",
     "value_hex",
@@ -17,13 +19,8 @@ const OTHER_FIELDS: [&str; 14] = [
     "version",
     "lease",
     "lease_ttl",
-    "revision",
-    "records",
-    "header",
-    "kvs",
-    "count",
-    "more",
 ];
+const DOCUMENT_FIELDS: [&str; 6] = ["revision", "records", "header", "kvs", "count", "more"];
 
 /// The value of `--input-format`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -62,10 +59,31 @@ impl Role {
             (Place::TopLevel | Place::Array, None) => Self::LooseRecord,
         })
     }
+
+    /// Fails if an object has a field that would be ignored. It may be misspelled, or show that the
+    /// file is from another program, whose other fields mean something else too.
+    pub(super) fn check_fields(self, object: &Object<'_>) -> Result<()> {
+        let is_known = |name: &str| match self {
+            Self::Map => true,
+            Self::Document => DOCUMENT_FIELDS.contains(&name),
+            Self::Record(_) | Self::LooseRecord => {
+                KEY_FIELDS.contains(&name) || RECORD_FIELDS.contains(&name)
+            }
+        };
+
+        match object.names().find(|name| !is_known(name)) {
+            None => Ok(()),
+            Some(name) => Err(object.invalid(format!(
+                "the field {} is unknown: correct it or, if the file is from another program, \
+                 convert it to records with `key` and either `value` or `value_base64`",
+                quoted(name.as_bytes())
+            ))),
+        }
+    }
 }
 
 fn has_own_names(object: &Object<'_>) -> bool {
-    object.names().any(|name| !OTHER_FIELDS.contains(&name))
+    object.names().any(|name| !DOCUMENT_FIELDS.contains(&name))
 }
 
 /// Returns whether this is the output of a `get` that has found no key, which has no list at all.

@@ -5,7 +5,7 @@
 //! and what `jq` makes of it.
 
 use super::object::Object;
-use super::{NOT_A_DUMP, RECORD_BYTES_MAX, invalid, too_long};
+use super::{NOT_A_DUMP, RECORD_BYTES_MAX, TRUNCATED, invalid, too_long};
 use crate::error::UsageError;
 use anyhow::Result;
 use std::io::{self, BufRead};
@@ -176,7 +176,7 @@ impl<R: BufRead> Scanner<R> {
                 match byte {
                     // A JSON string cannot contain a line break, so the line was cut off.
                     b'\n' if is_quoted => {
-                        return Err(invalid(start_line, "the record is truncated"));
+                        return Err(invalid(start_line, TRUNCATED));
                     }
                     b'\n' => self.line += 1,
                     _ if is_escaped => is_escaped = false,
@@ -191,6 +191,9 @@ impl<R: BufRead> Scanner<R> {
                     b'}' | b']' => depth -= 1,
                     _ => {}
                 }
+                if json.len() == RECORD_BYTES_MAX {
+                    return Err(too_long(start_line).into());
+                }
                 json.push(*byte);
                 if stop.is_some() {
                     break;
@@ -199,9 +202,6 @@ impl<R: BufRead> Scanner<R> {
 
             self.input.consume(json.len() - length_before);
             self.last_line = self.line;
-            if json.len() > RECORD_BYTES_MAX {
-                return Err(too_long(start_line).into());
-            }
             if let Some(stop) = stop {
                 return Ok(stop);
             }

@@ -1,6 +1,6 @@
 //! A JSON object whose fields keep their order, their repetitions and their spelling.
 
-use super::invalid;
+use super::{TRUNCATED, invalid};
 use anyhow::Result;
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
@@ -26,7 +26,7 @@ impl<'a> Object<'a> {
     pub(super) fn parse(line: u64, json: &'a [u8]) -> Result<Self> {
         match serde_json::from_slice(json) {
             Ok(Fields(fields)) => Ok(Self { line, json, fields }),
-            Err(error) if error.is_eof() => Err(invalid(line, "the record is truncated")),
+            Err(error) if error.is_eof() => Err(invalid(line, TRUNCATED)),
             Err(error) => Err(invalid(
                 line + (error.line() as u64).saturating_sub(1),
                 format!("the record is malformed: {}", without_position(&error)),

@@ -14,7 +14,8 @@ use crate::error::UsageError;
 use anyhow::{Result, bail};
 
 /// The fields that only `kvtool dump` writes.
-const DUMP_FIELDS: [&str; 5] = [
+const DUMP_FIELDS: [&str; 6] = [
+    "tenant",
     "key_base64",
     "key_hex",
     "value_base64",
@@ -73,11 +74,14 @@ impl Sign {
 #[derive(Default)]
 pub(super) struct Survey {
     format: Option<Format>,
+    /// Whether the file has any object, which may be a document without records.
+    has_object: bool,
     pub(super) records: u64,
+    pub(super) has_leases: bool,
     /// The revision of the last document.
     pub(super) revision: Option<i64>,
-    /// Whether a document says that a limit has left keys out.
-    pub(super) is_partial: bool,
+    /// Whether the last document says that a limit has left keys out. Earlier ones may be its pages.
+    is_partial: bool,
     has_map: bool,
     has_value: bool,
     text_signs: u64,
@@ -107,19 +111,29 @@ impl Survey {
             ));
         }
 
+        self.has_object = true;
         match role {
-            Role::Document => return self.add_document(object),
-            Role::Map => return self.add_map(object),
-            Role::Record(encoding) => drop(Record::decode(object, encoding)?),
+            Role::Document => self.add_document(object)?,
+            Role::Map => self.add_map(object)?,
+            Role::Record(encoding) => self.add_record(object, encoding)?,
             Role::LooseRecord => self.add_loose_record(object)?,
         }
+        role.check_fields(object)
+    }
+
+    fn add_record(&mut self, object: &Object<'_>, encoding: Encoding) -> Result<()> {
+        self.count(object);
+        Record::decode(object, encoding).map(drop)
+    }
+
+    fn count(&mut self, record: &Object<'_>) {
         self.records += 1;
-        self.has_value |= object.names().any(|name| name.starts_with("value"));
-        Ok(())
+        self.has_value |= record.names().any(|name| name.starts_with("value"));
+        self.has_leases |= record.has("lease");
     }
 
     fn add_document(&mut self, document: &Object<'_>) -> Result<()> {
-        self.is_partial |= matches!(document.get("more")?, Some("true" | "\"true\""));
+        self.is_partial = matches!(document.get("more")?, Some("true" | "\"true\""));
         if let Some(header) = document.get("header")? {
             self.revision = Object::parse(document.line, header.as_bytes())?.integer("revision")?;
             return Ok(());
@@ -142,6 +156,7 @@ impl Survey {
     }
 
     fn add_loose_record(&mut self, object: &Object<'_>) -> Result<()> {
+        self.count(object);
         let as_text = Record::decode(object, Encoding::Text);
         match Sign::of(object) {
             Sign::Text => {
@@ -158,8 +173,20 @@ impl Survey {
         Ok(())
     }
 
-    /// Returns the encoding of the loose records, or fails if the file is ambiguous.
+    /// Returns the encoding of the loose records, or fails if the file is incomplete or ambiguous.
     pub(super) fn conclude(&mut self) -> Result<Encoding> {
+        if !self.has_object {
+            bail!(UsageError::new(
+                "it is empty: check whether the command that wrote it has failed, or has found no key"
+            ));
+        }
+        if self.is_partial {
+            bail!(UsageError::new(
+                "it has only some keys of its range: export them without --limit, or take these \
+                 out of the export with `jq .kvs`"
+            ));
+        }
+
         // Loading an export without values would empty every key.
         if self.records > 0 && !self.has_value && self.format != Some(Format::Etcdctl) {
             bail!(UsageError::new(

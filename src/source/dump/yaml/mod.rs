@@ -19,6 +19,7 @@ mod piece;
 use super::json::Place;
 use super::{NOT_A_DUMP, RECORD_BYTES_MAX, at_line, too_long};
 use crate::error::UsageError;
+use crate::output::records::{YAML_END, YAML_START};
 use piece::{Kind, Piece};
 use std::collections::VecDeque;
 use std::io::{self, BufRead, Read};
@@ -31,6 +32,8 @@ pub(super) struct Translator<R> {
     has_ended: bool,
     /// Whether any line had more than a comment.
     has_content: bool,
+    /// Whether the comment that starts a dump was read, and the one that ends it is still to come.
+    awaits_end: bool,
     /// The JSON that the reader has not taken yet.
     json: VecDeque<u8>,
     /// The line on which the JSON so far ends.
@@ -71,6 +74,7 @@ impl<R: BufRead> Translator<R> {
             lines: 0,
             has_ended: false,
             has_content: false,
+            awaits_end: false,
             json: VecDeque::new(),
             json_line: 1,
             document: Document::default(),
@@ -84,6 +88,7 @@ impl<R: BufRead> Translator<R> {
         match limited.read_line(&mut line) {
             Err(error) => return Err(at_line(self.lines + 1, error)),
             Ok(RECORD_BYTES_MAX) => return Err(too_long(self.lines + 1)),
+            Ok(0) if self.awaits_end => return Err(self.lacks_end()),
             // `dump --decode` writes only comments for the values that it cannot decode.
             Ok(0) if !self.has_content => return Err(at_line(1, NOT_A_DUMP)),
             Ok(0) => {
@@ -95,11 +100,22 @@ impl<R: BufRead> Translator<R> {
 
         // If files were concatenated, each part may begin with a byte-order mark.
         let line = line.trim_start_matches('\u{feff}');
+        match line.trim_ascii_end() {
+            YAML_START if self.awaits_end => return Err(self.lacks_end()),
+            YAML_START => self.awaits_end = true,
+            YAML_END => self.awaits_end = false,
+            _ => {}
+        }
         if begins_with_word(line, "---") || begins_with_word(line, "...") {
             self.end_document()?;
             return self.add_line(&line[3..]);
         }
         self.add_line(line)
+    }
+
+    fn lacks_end(&self) -> UsageError {
+        let problem = format!("the dump is truncated, because it lacks the line `{YAML_END}`");
+        at_line(self.lines, problem)
     }
 
     fn add_line(&mut self, line: &str) -> Result<(), UsageError> {
@@ -126,10 +142,10 @@ impl<R: BufRead> Translator<R> {
         }
 
         if let Some(piece) = &mut self.document.piece {
-            piece.text += line;
-            if piece.text.len() > RECORD_BYTES_MAX {
+            if piece.text.len() + line.len() > RECORD_BYTES_MAX {
                 return Err(too_long(piece.line));
             }
+            piece.text += line;
         }
         Ok(())
     }
@@ -211,7 +227,7 @@ impl<R: BufRead> Translator<R> {
         self.end_piece()?;
         let document = std::mem::take(&mut self.document);
 
-        // YAML has no closing bracket, so a dump that is cut off between two lines is still valid.
+        // A dump of kvtool 0.8.0 has no closing comment, and is valid if it is cut between two lines.
         // Only the lease follows the version of a record, so one with a version counts as complete.
         if document.lacks_version {
             return Err(at_line(
