@@ -48,7 +48,7 @@ mod commit;
 mod count;
 pub mod instance;
 pub mod keyspace;
-mod lease;
+pub(crate) mod lease;
 mod maintenance;
 pub(crate) mod offload;
 mod overlay;

@@ -173,14 +173,66 @@ async fn keys_never_lose_their_lease_silently() {
         r#"{"key":"a","value":"","lease":"1","lease_ttl":0}"#,
     );
     assert_eq!(keyspace.json(&["load", &expired, "-o=json"])["expired"], 1);
-    let unknown = file(&files, r#"{"key":"b","value":"","lease":"2"}"#);
+    let mut text = String::from_iter((0..500).map(|n| record(&format!("/{n}"), "v")));
+    text += r#"{"key":"b","value":"","lease":"2"}"#;
+    let unknown = file(&files, &text);
     for flag in ["--dry-run", "-o=json"] {
         let (code, _, error) = keyspace.fail(&["load", &unknown, flag]);
         assert_eq!(code, 4, "{error}");
         assert!(error.contains("--no-leases"), "{error}");
     }
+    assert_eq!(keyspace.run(&["dump"]), "");
     keyspace.run(&["load", &unknown, "--no-leases"]);
-    assert_eq!(contents(&keyspace.run(&["dump"])), lines(&record("b", "")));
+    assert_eq!(
+        contents(&keyspace.run(&["dump", "b"])),
+        lines(&record("b", ""))
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_joins_only_a_lease_that_it_has_had_on_that_server() {
+    let files = TempDir::new().unwrap();
+    let lease_of = |keyspace: &Keyspace, key: &str| {
+        let record = keyspace.json(&["dump", key]);
+        assert_eq!(record["lease_ttl"], 600, "{key}");
+        record["lease"].as_str().unwrap().to_owned()
+    };
+
+    for program in programs("load with leases in use") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put_leased("/prod/a", "1", 7).await;
+        keyspace.put_leased("/prod/b", "1", 7).await;
+        let whole = keyspace.run(&["dump"]);
+        let part = keyspace.run(&["dump", "/prod/a"]);
+
+        // Copies share a lease with each other, but not with the originals or with other copies.
+        let path = file(&files, &whole);
+        for rewrite in ["/prod/=/staging/", "/prod/=/test/"] {
+            let load = ["load", &path, "--rewrite-prefix", rewrite, "-o=json"];
+            assert_eq!(keyspace.json(&load)["new_lease"], 2);
+            assert_eq!(keyspace.json(&load)["unchanged"], 2);
+        }
+        let staging = lease_of(&keyspace, "/staging/a");
+        assert_ne!(staging, "7");
+        assert_eq!(lease_of(&keyspace, "/staging/b"), staging);
+        assert_ne!(lease_of(&keyspace, "/test/a"), staging);
+        keyspace.run(&["load", &file(&files, &part.replace("prod", "edited"))]);
+        assert_ne!(lease_of(&keyspace, "/edited/a"), "7");
+
+        keyspace.delete("/prod/a").await;
+        keyspace.run(&["load", &file(&files, &part)]);
+        assert_eq!(lease_of(&keyspace, "/prod/a"), "7");
+
+        // A load that continues on another server keeps the ID, unless that server uses it.
+        let mut other = Keyspace::new(&program).await;
+        other.run(&["load", &file(&files, &part)]);
+        other.run(&["load", &file(&files, &whole)]);
+        assert_eq!(lease_of(&other, "/prod/b"), "7");
+        other.put_leased("/unrelated", "1", 8).await;
+        let leased = json!({"key": "/c", "value": "", "lease": "8", "lease_ttl": 600});
+        other.run(&["load", &file(&files, &leased.to_string())]);
+        assert_ne!(lease_of(&other, "/c"), "8");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

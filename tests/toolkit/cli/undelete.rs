@@ -161,6 +161,12 @@ async fn an_object_that_would_not_stay_is_named_with_the_reason() {
         };
         let (code, _, error) = keyspace.fail(&["undelete", &name, "-n", namespace]);
         assert!(code == 4 && error.contains(reason), "{error}");
+        // A finished Job would have gone anyway.
+        if kind == "Job" {
+            keyspace.warned(&["load", &dump, "--dry-run"]);
+        } else {
+            assert_eq!(keyspace.fail(&["load", &dump]).0, 4, "{kind}");
+        }
         assert_eq!(keyspace.run(&["get", &key]), "");
         let (_, warning) = keyspace.warned(&["load", &dump, "--dry-run", "--force"]);
         assert!(warning.contains(reason), "{warning}");
@@ -271,8 +277,8 @@ async fn load_finds_a_prefix_of_several_segments() {
     let record = json!({"key": "/a/b/configmaps/shop/x", "value": map});
     std::fs::write(&dump, record.to_string()).unwrap();
 
-    let (_, warning) = keyspace.warned(&["load", &dump, "--dry-run"]);
-    assert!(warning.contains("namespace/shop"), "{warning}");
+    let (code, _, error) = keyspace.fail(&["load", &dump, "--dry-run"]);
+    assert!(code == 4 && error.contains("namespace/shop"), "{error}");
 
     let metadata = json!({"metadata": {"deletionTimestamp": "now"}});
     let terminating = object("Namespace", metadata);

@@ -23,14 +23,6 @@ pub(super) fn command(name: &str, flags: &[String], arguments: &str) -> String {
     Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
 }
 
-/// Returns a command line that pipes `dump` into `load`.
-///
-/// If the dump fails, `load` would take its empty output for an empty dump and report success. Some
-/// shells lack `pipefail`, so the failure is passed on as a line that `load` cannot parse.
-pub(super) fn pipeline(dump: &str, load: &str) -> String {
-    format!("({dump} || echo failed) | {load}")
-}
-
 /// Returns the commands that reverse the changes. They begin by saving a snapshot, except on kine,
 /// which has none.
 pub(super) fn undo(
@@ -49,14 +41,11 @@ pub(super) fn undo(
         let key = shell_bytes(key);
         lines.push(match old_revision {
             None => command("del", connection, &format!("-- {key}")),
-            Some(revision) => pipeline(
-                &command(
-                    "dump",
-                    connection,
-                    &format!("--rev={revision} -o json -- {key}"),
-                ),
-                &command("load", connection, "--overwrite --force"),
-            ),
+            Some(revision) => {
+                let dump = command("dump", connection, &format!("--rev={revision} -- {key}"));
+                let load = command("load", connection, "--overwrite --force");
+                format!("{dump} | {load}")
+            }
         });
     }
     format!("  {}", lines.join(" &&\n  "))

@@ -1,17 +1,18 @@
 //! `kvtool load`: writes the records of a dump to a server.
 //!
-//! A load first checks the dump to its end. While a blocking thread reads it again, the keys that
-//! are not Kubernetes objects are written in concurrent batches, and the objects are held back. At
-//! the end, the objects are checked together, and written in stages so that controllers leave them
-//! alone.
+//! A load first checks the dump to its end, and decides about its leases. While a blocking thread
+//! reads it again, the keys that are not Kubernetes objects are written in concurrent batches, and
+//! the objects are held back. At the end, the objects are checked together, and written in stages so
+//! that controllers leave them alone.
 //!
 //! - `input`: turns the dump into batches, and `rewrite` renames their keys.
+//! - `leases`: decides which lease each key gets.
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `readability`: converts or refuses what kube-apiserver could not read.
 //! - `survival`: says which objects will not stay, for which `cluster` looks up others.
 //! - `undelete`: loads the one object that `last_version` finds. `left_out` says what a namespace
 //!   lacks.
-//! - `writer`: writes one batch.
+//! - `writer`: writes one batch, which `service` sends on to a sharded service.
 //! - `advice`: builds the commands that messages propose.
 
 mod advice;
@@ -19,10 +20,12 @@ mod cluster;
 mod hazards;
 mod input;
 mod last_version;
+mod leases;
 mod left_out;
 mod objects;
 mod readability;
 mod rewrite;
+mod service;
 mod survival;
 pub(crate) mod undelete;
 mod writer;
@@ -35,8 +38,9 @@ use crate::files::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::printable_key;
 use crate::output::{OutputArgs, progress, table};
+use crate::runtime::task::spawn_blocking;
 use crate::source::dump::{DumpFile, Format};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use clap::{Args, ValueHint};
 use cluster::Cluster;
@@ -51,21 +55,23 @@ use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use tokio::sync::mpsc;
-use writer::{Counts, Existing, Writer};
+use writer::{Counts, Existing, TargetArgs, Writer};
 
 /// The number of transactions in flight.
 const CONCURRENT_BATCHES: usize = 16;
 /// The time that controllers get to see one stage of Kubernetes objects before the next.
 const STAGE_PAUSE: Duration = Duration::from_secs(2);
-/// The number of objects that get a warning of their own.
-const WARNINGS_MAX: usize = 20;
 
 /// Write the keys of a dump to a server
 ///
 /// Reads the output of `kvtool dump` or `etcdctl get -w json`, or a JSON or YAML map from keys to
-/// values, also compressed with gzip or zstd. The file is checked to its end before the first write.
+/// values, also compressed with gzip or zstd. The file is checked to its end before the first write,
+/// and is refused if it is empty or incomplete, or has an unknown field. From a dump of all tenants,
+/// --tenant selects the keys of one. At a master, the keys go to its sharded service.
+///
 /// Keys and values are written exactly, under new revisions. Leases keep their IDs and start with
-/// their full TTL.
+/// their full TTL. If the server uses such an ID for other keys, as when you copy a prefix, a key that
+/// never had that lease there gets a new one with the same TTL.
 ///
 /// A key that already has the same value and lease is left alone, so the same command finishes an
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
@@ -73,8 +79,8 @@ const WARNINGS_MAX: usize = 20;
 ///
 /// Kubernetes objects wait in TMPDIR until the whole dump is read. Owners are then written before
 /// their dependents, and namespaces last, so that running controllers leave the objects alone. The
-/// command warns about objects that will not stay, and exits with 4 if others are gone three seconds
-/// after the load.
+/// exit code is 4 if Kubernetes would not keep an object, or if one is gone three seconds after the
+/// load.
 ///
 /// An object that kube-apiserver could not read is converted, which may need --encryption-config,
 /// or stops the load with exit code 4. In doubt, the command prints how to undo the write.
@@ -85,17 +91,17 @@ Examples:
   etcdctl get /app/ --prefix -w json | kvtool load
   echo '/app/color: blue' | kvtool load
   kvtool dump --snapshot backup.db.gz --prefix /app/ | kvtool load --skip-existing
-  kvtool dump --snapshot backup.db.gz --namespace shop -o json | kvtool load
+  kvtool dump --snapshot backup.db.gz --namespace shop | kvtool load
   kvtool load dump.jsonl.gz --rewrite-prefix /prod/=/staging/ --overwrite
   kvtool load dump.jsonl --dry-run -o json
 
 You can edit a dump. A record that you add needs a key and a value, and at the end of a YAML dump
-also `version: 1`. Only a dump in the json format shows whether it was cut off between two
-lines.
+also `version: 1`.
 
 JSON and YAML fields:
   dry_run, created, overwritten, unchanged, skipped (with --skip-existing), conflicts (keys that
-  differ, with --dry-run), expired (keys whose lease had ended when they were dumped)
+  differ, with --dry-run), expired (keys whose lease had ended when they were dumped),
+  new_lease (written keys that got another lease than in the dump)
   With --dry-run: writes (the first 100000, in order)
   writes: action (create or overwrite), key (or key_base64)")]
 pub struct LoadArgs {
@@ -114,7 +120,7 @@ pub struct LoadArgs {
     /// Replace the prefix OLD of keys with NEW
     ///
     /// May be repeated, and the first match applies. Other keys are loaded unchanged. Write \= for
-    /// an equals sign in OLD. If no key matches, the load fails unless --force is set.
+    /// an equals sign in OLD. If no key matches, the load fails.
     #[arg(long, value_name = "OLD=NEW", value_parser = Rewrite::parse)]
     rewrite_prefix: Vec<Rewrite>,
     /// Load all keys without leases, so that none expires
@@ -125,8 +131,9 @@ pub struct LoadArgs {
     dry_run: bool,
     /// Load Kubernetes objects even if controllers may delete them
     ///
-    /// Without this flag, the load stops with exit code 4 before the first object if the order of
-    /// the writes cannot protect the objects. Stop kube-controller-manager before you use it.
+    /// Without this flag, the load stops with exit code 4 before the first object if one would be
+    /// lost, or if the order of the writes cannot protect them. In the second case, stop
+    /// kube-controller-manager before you use it.
     /// The flag also allows objects that are probably, but not certainly, unreadable.
     #[arg(long)]
     force: bool,
@@ -137,6 +144,8 @@ pub struct LoadArgs {
     /// The keys of a transaction share a revision. A Kubernetes object always gets its own.
     #[arg(long, value_name = "KEYS", default_value_t = 128, value_parser = clap::value_parser!(u16).range(1..))]
     batch_size: u16,
+    #[command(flatten)]
+    target: TargetArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
@@ -154,12 +163,18 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     } else {
         Existing::Refuse
     };
-    let writer = Writer::connect(dialer, existing, args.dry_run).await?;
+    let mut writer = Writer::connect(dialer, args.target, existing, args.dry_run).await?;
+    if writer.is_service() && (args.force || args.decryption.encryption_config.is_some()) {
+        bail!(UsageError::new(
+            "--force and --encryption-config apply to Kubernetes, which does not use a sharded \
+             service: omit them"
+        ));
+    }
 
     let rules = Rules {
         rewrites: args.rewrite_prefix.clone(),
-        is_forced: args.force,
         has_leases: !args.no_leases,
+        may_have_objects: !writer.is_service(),
         batch_keys: if writer.known_kind == Some(ServerKind::Kine) {
             1
         } else {
@@ -168,14 +183,24 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         decryption: decryption.clone(),
     };
 
-    let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
     let path = args.file.clone().unwrap_or_else(|| STDIN.into());
     let format = args.input_format;
-    let read_task = crate::runtime::task::spawn_blocking(move || {
-        let file = check(contents, &path, format)?;
-        input::read(&file, &rules, &sender)
-    });
+    let prepare = async {
+        let preview = spawn_blocking(move || {
+            let file = check(contents, &path, format)?;
+            let leases = input::preview(&file, &rules)?;
+            anyhow::Ok((file, rules, leases))
+        });
+        let (file, rules, leases) = preview.await??;
+        writer.leases = leases.plan(&writer, &rules.rewrites).await?;
+        anyhow::Ok((file, rules))
+    };
+    let (file, rules) = prepare
+        .await
+        .with_context(|| format!("cannot load {name}"))?;
 
+    let (sender, batches) = mpsc::channel::<Vec<Entry>>(1);
+    let read_task = spawn_blocking(move || input::read(&file, &rules, &sender));
     let load = async {
         let mut cluster = Cluster::new(&writer, decryption.clone(), DEFAULT_PREFIX);
         let checked = stream::unfold(
@@ -193,7 +218,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     };
     let loaded = load.await;
 
-    let counts = writer.take_counts();
+    let counts = writer.finish().await;
     loaded.with_context(|| {
         let written = counts.created + counts.overwritten;
         if written > 0 && !args.dry_run {
@@ -264,13 +289,7 @@ async fn load_objects(
     }
 
     let doomed = survival::predict(objects, &mut cluster).await?;
-    for reason in doomed.values().take(WARNINGS_MAX) {
-        progress::warn(reason);
-    }
-    if doomed.len() > WARNINGS_MAX {
-        let more = doomed.len() - WARNINGS_MAX;
-        progress::warn(format_args!("{more} more objects will not stay or work"));
-    }
+    survival::refuse_or_warn(&doomed, &cluster, args.force).await?;
     survival::warn_about_node_ports(objects, &cluster).await?;
     report.print(&cluster, connection);
 
@@ -405,6 +424,11 @@ fn draw(counts: &Counts) -> String {
     text += &totals.add_row(cells.map(|count| count.to_string())).draw();
     if counts.expired > 0 {
         text += "\nkeys whose lease had expired were left out: load them with --no-leases";
+    }
+    if counts.new_lease > 0 {
+        let keys = counts.new_lease;
+        text +=
+            &format!("\nkeys with a new lease, because the server has theirs for others: {keys}");
     }
     if counts.dry_run {
         text += "\ndry run: nothing was written";

@@ -24,6 +24,8 @@ const ACCOUNT_NAME: &str = "kubernetes.io/service-account.name";
 /// The kinds in the references between a PersistentVolume and its claim.
 pub(super) const VOLUME: &str = "pv";
 pub(super) const CLAIM: &str = "pvc";
+/// The kind in the reference from a Pod to its node.
+pub(super) const NODE: &str = "node";
 
 /// Names another object. The UID is empty if any object of that name will do.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
@@ -106,7 +108,7 @@ impl Dependency {
     fn of(kind: &str, spec: &Value, claim: Option<&Reference>) -> Option<Self> {
         let dependency = match kind {
             "Pod" => Self {
-                target: Reference::to("node", text(&spec["nodeName"])),
+                target: Reference::to(NODE, text(&spec["nodeName"])),
                 consequence: "will be deleted",
             },
             "PersistentVolumeClaim" => Self {

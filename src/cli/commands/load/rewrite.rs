@@ -1,10 +1,18 @@
 //! The value of `--rewrite-prefix`.
 
+use std::fmt;
+
 /// A replacement of one key prefix by another.
 #[derive(Debug, Clone)]
 pub(super) struct Rewrite {
     old: String,
     new: String,
+}
+
+impl fmt::Display for Rewrite {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}={}", self.old, self.new)
+    }
 }
 
 impl Rewrite {

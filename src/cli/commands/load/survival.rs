@@ -6,7 +6,7 @@
 //! `verify` also reads the other objects back after the write.
 
 use super::cluster::Cluster;
-use super::objects::{Allocation, CLAIM, Dependency, Object, Objects, Reference, VOLUME};
+use super::objects::{Allocation, CLAIM, Dependency, NODE, Object, Objects, Reference, VOLUME};
 use super::writer::Existing;
 use crate::cli::commands::refusal;
 use crate::kubernetes::key;
@@ -20,12 +20,38 @@ use std::time::Duration;
 
 /// The time that controllers get to react to the restored objects.
 const REACTION_TIME: Duration = Duration::from_secs(3);
+/// The number of objects that an error names.
+const REFUSALS_MAX: usize = 5;
+/// The number of objects that get a warning of their own.
+const WARNINGS_MAX: usize = 20;
+
+/// Why an object will not stay or work.
+pub(super) struct Loss {
+    pub(super) reason: String,
+    /// Whether Kubernetes would also have removed the object if it had never been deleted.
+    pub(super) is_routine: bool,
+}
+
+impl Loss {
+    fn new(key: &Bytes, object: &Object, reason: &str) -> Self {
+        // The controller of a Pod replaces it when its node is gone.
+        let needed = object
+            .needs
+            .as_ref()
+            .map(|needed| needed.target.kind.as_str());
+        let is_replaceable = needed == Some(NODE) && !object.owners.is_empty();
+        Self {
+            reason: format!("{} {reason}", quoted(key)),
+            is_routine: object.is_terminating || object.has_finished || is_replaceable,
+        }
+    }
+}
 
 /// Returns the objects that will not stay or work, each with the reason.
 pub(super) async fn predict(
     objects: &Objects,
     cluster: &mut Cluster<'_>,
-) -> Result<BTreeMap<Bytes, String>> {
+) -> Result<BTreeMap<Bytes, Loss>> {
     let uids: HashSet<&String> = objects.iter().map(|(_, object)| &object.uid).collect();
     let prefix = cluster.prefix.clone();
     let has_allocations = objects
@@ -68,16 +94,46 @@ pub(super) async fn predict(
             ))
         });
         if let Some(reason) = reason(object, namespace, &mut exists).await?.or(conflict) {
-            reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
+            reasons.insert(key.clone(), Loss::new(key, object, &reason));
         }
     }
 
     for (key, object) in objects.iter() {
         if let Some(reason) = lost_volume(key, object, objects, cluster).await? {
-            reasons.insert(key.clone(), format!("{} {reason}", quoted(key)));
+            reasons.insert(key.clone(), Loss::new(key, object, &reason));
         }
     }
     Ok(reasons)
+}
+
+/// Fails if the load would write an object that is then lost, unless that is routine or `is_forced`
+/// is set. Otherwise names the losses.
+pub(super) async fn refuse_or_warn(
+    losses: &BTreeMap<Bytes, Loss>,
+    cluster: &Cluster<'_>,
+    is_forced: bool,
+) -> Result<()> {
+    let overwrites = cluster.writer.existing == Existing::Overwrite;
+    let mut refusals = Vec::new();
+    for (key, loss) in losses {
+        let may_stop_load = !is_forced && !loss.is_routine && refusals.len() < REFUSALS_MAX;
+        if may_stop_load && (overwrites || cluster.writer.read(key).await?.is_none()) {
+            refusals.push(loss.reason.clone());
+        }
+    }
+    if !refusals.is_empty() {
+        refusals.push("to load the objects anyway, add --force".to_owned());
+    }
+    super::hazards::refuse_or_warn(refusals, false)?;
+
+    for loss in losses.values().take(WARNINGS_MAX) {
+        progress::warn(&loss.reason);
+    }
+    if losses.len() > WARNINGS_MAX {
+        let more = losses.len() - WARNINGS_MAX;
+        progress::warn(format_args!("{more} more objects will not stay or work"));
+    }
+    Ok(())
 }
 
 /// Returns a reason if the object is a claim whose volume will belong to another claim.

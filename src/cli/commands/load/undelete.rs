@@ -3,7 +3,7 @@
 use super::cluster::{Cluster, unless_denied};
 use super::last_version::{self, Version};
 use super::objects::{Object, Objects};
-use super::writer::{Existing, Writer};
+use super::writer::{Existing, TargetArgs, Writer};
 use super::{advice, hazards, left_out, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::refusal;
@@ -69,6 +69,8 @@ pub(crate) struct UndeleteArgs {
     #[command(flatten)]
     decryption: DecryptionArgs,
     #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
     source: SourceArgs,
@@ -87,7 +89,15 @@ pub(crate) async fn run(
 ) -> Result<()> {
     let (location, client) = args.source.location_and_target()?;
     let mut decryption = args.decryption.open_for_writing()?;
-    let writer = Writer::connect(Dialer::new(&client)?, Existing::Refuse, args.dry_run).await?;
+    let dialer = Dialer::new(&client)?;
+    let writer = Writer::connect(dialer, args.target, Existing::Refuse, args.dry_run).await?;
+    if writer.is_service() {
+        bail!(UsageError::new(
+            "a sharded service has no history of its own to search: write the key with `kvtool \
+             load` from a dump, or add --own-keyspace for a key of the master itself"
+        ));
+    }
+
     let mut cluster = Cluster::new(&writer, decryption.clone(), &args.etcd_prefix);
     let key = key_of(&args, &mut cluster).await?;
     refuse_existing(&key, &cluster).await?;
@@ -145,7 +155,7 @@ pub(crate) async fn run(
 
 async fn refuse_existing(key: &Bytes, cluster: &Cluster<'_>) -> Result<()> {
     // Nothing is written yet, so a cluster without a quorum is not waited for.
-    if cluster.writer.read_once(key).await?.is_none() {
+    if cluster.writer.read_once(key, 0).await?.is_none() {
         return Ok(());
     }
 
@@ -234,7 +244,8 @@ async fn find_risks(
         }
     }
 
-    risks.extend(survival::predict(objects, cluster).await?.into_values());
+    let losses = survival::predict(objects, cluster).await?.into_values();
+    risks.extend(losses.map(|loss| loss.reason));
     Ok(risks)
 }
 
@@ -287,7 +298,7 @@ impl Reload<'_> {
     }
 
     fn command(&self, selection: &str) -> String {
-        let dump_flags = format!("{selection} --rev={} -o json", self.revision);
+        let dump_flags = format!("{selection} --rev={}", self.revision);
         let load_flags = match self.encryption_config {
             Some(file) => format!(
                 "--encryption-config={}",
@@ -298,7 +309,7 @@ impl Reload<'_> {
 
         let dump = advice::command("dump", &self.source_flags, &dump_flags);
         let load = advice::command("load", self.connection, &load_flags);
-        advice::pipeline(&dump, &load)
+        format!("{dump} | {load}")
     }
 }
 

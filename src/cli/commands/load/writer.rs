@@ -10,14 +10,16 @@
 //! that `c` is still absent.
 
 use super::input::Entry;
+use super::leases::Leases;
+use super::service::Service;
 use crate::cli::commands::refusal;
 use crate::client::kine::{self, Kine};
-use crate::client::{Client, ConnectError, Dialer, ServerKind, header};
-use crate::error::Error;
+use crate::client::shard::Remote;
+use crate::client::{Client, ConnectError, Dialer, ServerKind, header, is_denied};
 use crate::error::retry::{Backoff, is_oversized, may_succeed_later, timed_out};
+use crate::error::{Error, UsageError};
 use crate::mvcc::check::quoted;
 use crate::output::encoding::Name;
-use crate::output::progress;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
@@ -25,10 +27,12 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::upstream::shards::is_master;
-use crate::upstream::tenants::warn_of_own_only;
+use crate::shard::Router;
+use crate::upstream::scope::Scope;
+use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
+use clap::Args;
 use futures_util::future::try_join_all;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
@@ -43,6 +47,17 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 const CONFLICTS_MAX: usize = 30;
 /// The number of writes that a dry run lists.
 const LISTED_MAX: usize = 100_000;
+
+/// Where the keys go if the address stands for more than one keyspace.
+#[derive(Debug, Clone, Copy, Args)]
+pub(super) struct TargetArgs {
+    /// Write to the server's own keyspace
+    ///
+    /// Without this flag, a master stands for its sharded service, and the command fails at one of
+    /// its groups, or with an operator's certificate and no --tenant.
+    #[arg(long)]
+    pub(super) own_keyspace: bool,
+}
 
 /// What to do with a key that exists with another value or lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,6 +77,8 @@ pub(super) struct Counts {
     pub(super) skipped: u64,
     pub(super) conflicts: u64,
     pub(super) expired: u64,
+    /// The written keys that got another lease than in the dump.
+    pub(super) new_lease: u64,
     /// What a dry run would write.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) writes: Option<Vec<Write>>,
@@ -81,6 +98,9 @@ pub(super) struct Write {
 pub(super) struct Writer {
     pub(super) dialer: Dialer,
     client: RefCell<Client>,
+    /// The sharded service that gets the keys in place of its master.
+    service: Option<Service>,
+    pub(super) leases: Leases,
     pub(super) existing: Existing,
     pub(super) is_dry_run: bool,
     /// Only kine is recognized, for which each batch must have one key.
@@ -105,22 +125,21 @@ struct Conflict {
 }
 
 /// The server's version of each key of a batch.
-type Found = Vec<Option<KeyValue>>;
+pub(super) type Found = Vec<Option<KeyValue>>;
 
 /// The result of sending a batch once.
-enum Sent {
+pub(super) enum Sent {
     /// All entries were written.
     Written,
     /// Nothing was written, because a key was not as expected or because this is a dry run.
     OnlyRead(Found),
 }
 
-fn unknown_lease(entry: &Entry) -> anyhow::Error {
-    refusal(&format!(
-        "line {}: lease {:x} does not exist, and the dump lacks its TTL: make a new dump, or use \
-         --no-leases",
-        entry.line, entry.lease
-    ))
+/// A lease that the server has.
+pub(super) struct Lease {
+    pub(super) ttl: i64,
+    /// Its keys, or `None` if the user may not read all of them.
+    pub(super) keys: Option<Vec<Bytes>>,
 }
 
 fn is_error(status: &Status, error: &Error) -> bool {
@@ -163,6 +182,7 @@ fn absence_condition(entry: &Entry) -> Option<Compare> {
 impl Writer {
     pub(super) async fn connect(
         dialer: Dialer,
+        target: TargetArgs,
         existing: Existing,
         is_dry_run: bool,
     ) -> Result<Self> {
@@ -172,13 +192,25 @@ impl Writer {
             ..Counts::default()
         };
         let mut client = dialer.connect().await?;
-        warn_of_own_only(&dialer, &client).await;
-        if is_master(&client).await {
-            progress::warn(
-                "this is the master of a sharded service, whose clients will not see these keys: \
-                 to write to the service, use `kvtool shard put` or `kvtool shard restore`",
-            );
-        }
+        let scope = if target.own_keyspace {
+            Scope::Keyspace
+        } else {
+            Scope::of(&dialer, &client).await?
+        };
+        let service = match scope {
+            Scope::Keyspace => None,
+            Scope::Service => Some(Service(Router::new(Remote::with_login_of(&dialer)?))),
+            Scope::Tenants => bail!(UsageError::new(
+                "the server has tenants: choose one with --tenant, or add --own-keyspace for the \
+                 operators' instance"
+            )),
+            Scope::Group(name) => bail!(UsageError::new(format!(
+                "this is the group {} of a sharded service, whose clients would not see the keys: \
+                 give the master in --endpoints, or add --own-keyspace",
+                some_of(&[name])
+            ))),
+        };
+
         Ok(Self {
             // A server that is unavailable is retried with the first batch.
             known_kind: match Kine::detect(&mut client).await {
@@ -187,6 +219,8 @@ impl Writer {
             },
             sorted: Cell::new(0),
             client: RefCell::new(client),
+            service,
+            leases: Leases::default(),
             dialer,
             existing,
             is_dry_run,
@@ -196,8 +230,15 @@ impl Writer {
         })
     }
 
-    /// Takes the final counts.
-    pub(super) fn take_counts(&self) -> Counts {
+    pub(super) fn is_service(&self) -> bool {
+        self.service.is_some()
+    }
+
+    /// Ends the load, and returns the final counts.
+    pub(super) async fn finish(&self) -> Counts {
+        if let Some(Service(router)) = &self.service {
+            router.close().await;
+        }
         self.counts.take()
     }
 
@@ -217,22 +258,67 @@ impl Writer {
         }
     }
 
-    /// Returns the server's version of a key.
-    pub(super) async fn read(&self, key: &Bytes) -> Result<Option<KeyValue>> {
+    /// Repeats a read after transient failures.
+    async fn retry<T>(&self, read: impl AsyncFn() -> Result<T, Status>) -> Result<T> {
         let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         loop {
-            match self.read_once(key).await {
+            match read().await {
                 Err(status) if may_succeed_later(&status) && backoff.may_retry() => {}
-                read => return read.with_context(|| format!("cannot read {}", quoted(key))),
+                result => return Ok(result?),
             }
             backoff.pause().await;
             self.reconnect().await?;
         }
     }
 
-    pub(super) async fn read_once(&self, key: &Bytes) -> Result<Option<KeyValue>, Status> {
+    /// Returns the server's version of a key.
+    pub(super) async fn read(&self, key: &Bytes) -> Result<Option<KeyValue>> {
+        self.read_at(key, 0).await
+    }
+
+    /// Returns a key as it was at a revision, or `None` if the server lacks that revision.
+    pub(super) async fn read_at(&self, key: &Bytes, revision: i64) -> Result<Option<KeyValue>> {
+        let read = self.retry(async || match self.read_once(key, revision).await {
+            Err(status) if is_error(&status, &Error::Compacted) => Ok(None),
+            Err(status) if is_error(&status, &Error::FutureRevision) => Ok(None),
+            read => read,
+        });
+        read.await
+            .with_context(|| format!("cannot read {}", quoted(key)))
+    }
+
+    /// Returns the server's lease with this ID, if there is one.
+    pub(super) async fn lease(&self, id: i64) -> Result<Option<Lease>> {
+        let read = self.retry(async || {
+            let client = self.client();
+            match client.look_up_lease(id, true).await {
+                Err(status) if is_denied(&status) => Ok(Lease {
+                    ttl: client.look_up_lease(id, false).await?.granted_ttl,
+                    keys: None,
+                }),
+                found => found.map(|found| Lease {
+                    ttl: found.granted_ttl,
+                    keys: Some(found.keys),
+                }),
+            }
+        });
+        let lease = read
+            .await
+            .with_context(|| format!("cannot read lease {id:x}"))?;
+        Ok((lease.ttl > 0).then_some(lease))
+    }
+
+    /// Reads a key at a revision, or at the current one if that is 0.
+    pub(super) async fn read_once(
+        &self,
+        key: &Bytes,
+        revision: i64,
+    ) -> Result<Option<KeyValue>, Status> {
         let mut client = self.client();
-        let request = client.request(get(key));
+        let request = client.request(RangeRequest {
+            revision,
+            ..get(key)
+        });
         match client.kv.range(request).await?.into_inner().kvs.pop() {
             // An old kine takes the key as an SQL pattern, so a read of `a_c` may return `abc`. It
             // would then also consider `a_c` to exist, and refuse to create it.
@@ -279,7 +365,12 @@ impl Writer {
         batch.retain(|entry| entry.lease_ttl != Some(0));
         self.counts.borrow_mut().expired += (count - batch.len()) as u64;
         if self.known_kind == Some(ServerKind::Kine) {
-            self.adapt_to_kine(&mut batch)?;
+            // kine uses this key for its own compaction.
+            let internal = batch.extract_if(.., |entry| entry.key == kine::COMPACTION_KEY);
+            self.counts.borrow_mut().skipped += internal.count() as u64;
+        }
+        for entry in &mut batch {
+            self.leases.assign(entry, self).await?;
         }
 
         // This is a stack. A part that is split leaves its first half on top, so that the entries
@@ -329,17 +420,6 @@ impl Writer {
         Ok(())
     }
 
-    /// Skips the key that kine uses for its own compaction. Also replaces lease IDs with TTLs,
-    /// because kine takes the lease of a put as a number of seconds.
-    fn adapt_to_kine(&self, batch: &mut Vec<Entry>) -> Result<()> {
-        let internal = batch.extract_if(.., |entry| entry.key == kine::COMPACTION_KEY);
-        self.counts.borrow_mut().skipped += internal.count() as u64;
-        for entry in batch.iter_mut().filter(|entry| entry.lease != 0) {
-            entry.lease = entry.lease_ttl.ok_or_else(|| unknown_lease(entry))?;
-        }
-        Ok(())
-    }
-
     async fn reconnect(&self) -> Result<()> {
         let failed = self.client();
         match self.dialer.connect_behind(&failed).await {
@@ -353,21 +433,12 @@ impl Writer {
 
     /// Tries to write the entries, and removes those that are done.
     async fn attempt(&self, entries: &mut Vec<Entry>) -> Result<()> {
-        let sent = match &entries[..] {
-            [entry] if self.known_kind == Some(ServerKind::Kine) => self.read_and_put(entry).await,
-            entries => match self.transaction(entries).await {
-                Err(status) if is_too_large(&status) && entries.len() == 1 => {
-                    self.read_and_put(&entries[0]).await
-                }
-                sent => sent,
-            },
-        };
-
+        let sent = self.send(entries).await;
         match sent {
             // Leases are granted only when the server misses one. The entries stay, so the next
             // attempt writes them.
             Err(status) if is_error(&status, &Error::LeaseNotFound) => {
-                return self.ensure_leases(entries).await;
+                return self.grant_leases(entries).await;
             }
             Err(status) => return Err(status.into()),
             Ok(Sent::Written) => {}
@@ -376,7 +447,6 @@ impl Writer {
                 if !self.is_dry_run {
                     return self.first_conflict().map_or(Ok(()), Err);
                 }
-                self.ensure_leases(entries).await?;
             }
         }
 
@@ -384,10 +454,29 @@ impl Writer {
         Ok(())
     }
 
+    async fn send(&self, entries: &[Entry]) -> Result<Sent, Status> {
+        match (&self.service, entries) {
+            (Some(service), _) if self.is_dry_run => {
+                service.read_all(entries).await.map(Sent::OnlyRead)
+            }
+            (Some(service), _) => service.send(entries, self.existing).await,
+            (None, [entry]) if self.known_kind == Some(ServerKind::Kine) => {
+                self.read_and_put(entry).await
+            }
+            (None, _) => match self.transaction(entries).await {
+                Err(status) if is_too_large(&status) && entries.len() == 1 => {
+                    self.read_and_put(&entries[0]).await
+                }
+                sent => sent,
+            },
+        }
+    }
+
     /// Removes and counts the entries, which have been written, or would be in a dry run.
     fn count_written(&self, entries: &mut Vec<Entry>) {
         let mut counts = self.counts.borrow_mut();
         for entry in entries.drain(..) {
+            counts.new_lease += u64::from(entry.has_substitute);
             let action = if entry.is_on_server {
                 counts.overwritten += 1;
                 "overwrite"
@@ -448,7 +537,7 @@ impl Writer {
     /// Like [`transaction`](Self::transaction), but with a separate request for the read. That is
     /// for kine, and for a value so close to the server's limit that only a put can carry it.
     async fn read_and_put(&self, entry: &Entry) -> Result<Sent, Status> {
-        let found = self.read_once(&entry.key).await?;
+        let found = self.read_once(&entry.key, 0).await?;
         if self.is_dry_run || (found.is_some() && !entry.is_on_server) {
             return Ok(Sent::OnlyRead(vec![found]));
         }
@@ -477,8 +566,9 @@ impl Writer {
             let Some(kv) = kv else {
                 return true;
             };
+            let is_same = kv.value == entry.value && self.leases.is_same(kv.lease, entry);
             match self.existing {
-                _ if kv.value == entry.value && kv.lease == entry.lease => counts.unchanged += 1,
+                _ if is_same => counts.unchanged += 1,
                 Existing::Overwrite => return true,
                 Existing::Skip => counts.skipped += 1,
                 Existing::Refuse => {
@@ -496,31 +586,22 @@ impl Writer {
         });
     }
 
-    /// Makes sure that the leases of the entries exist, or in a dry run that they could.
-    async fn ensure_leases(&self, entries: &[Entry]) -> Result<()> {
-        // The order is reversed so that the map keeps the first entry of each lease.
-        let leased = entries.iter().rev().filter(|entry| entry.lease != 0);
-        let leases: BTreeMap<i64, &Entry> = leased.map(|entry| (entry.lease, entry)).collect();
-        let grants = leases.into_values().map(|entry| self.ensure_lease(entry));
-        try_join_all(grants).await.map(drop)
-    }
-
-    async fn ensure_lease(&self, entry: &Entry) -> Result<()> {
-        let mut client = self.client();
-        let id = entry.lease;
-        match entry.lease_ttl {
-            Some(_) if self.is_dry_run => Ok(()),
-            Some(ttl) => {
+    /// Grants those leases of the entries that the server lacks.
+    async fn grant_leases(&self, entries: &[Entry]) -> Result<()> {
+        let ttls = entries
+            .iter()
+            .filter_map(|entry| Some((entry.lease, entry.lease_ttl?)));
+        let grants = BTreeMap::from_iter(ttls)
+            .into_iter()
+            .map(|(id, ttl)| async move {
+                let mut client = self.client();
                 let request = client.request(LeaseGrantRequest { ttl, id });
                 match client.lease.lease_grant(request).await {
-                    Err(status) if !is_error(&status, &Error::LeaseExists) => Err(status.into()),
+                    Err(status) if !is_error(&status, &Error::LeaseExists) => Err(status),
                     _ => Ok(()),
                 }
-            }
-            None => match client.look_up_lease(id, false).await?.granted_ttl {
-                0 => Err(unknown_lease(entry)),
-                _ => Ok(()),
-            },
-        }
+            });
+        try_join_all(grants).await?;
+        Ok(())
     }
 }

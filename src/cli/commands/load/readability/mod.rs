@@ -213,6 +213,10 @@ async fn examine(
 /// Fails if one of these values, which are not objects, would be written among Kubernetes' objects.
 /// Only known prefixes are checked, so that loading other keys takes no further requests.
 pub(super) async fn check_others(entries: &[Entry], cluster: &mut Cluster<'_>) -> Result<()> {
+    if cluster.writer.is_service() {
+        return Ok(());
+    }
+
     for Entry { key, value, .. } in entries {
         if !is_key_of_object(key, cluster).await? {
             continue;
