@@ -207,7 +207,7 @@ impl Server {
 
 /// Returns whether a snapshot has the keys that `client` sees. A gRPC proxy with `--namespace` shows
 /// only the keys under a prefix, and without that prefix, but passes on the whole database.
-async fn has_same_keys(client: &Client, snapshot: &Snapshot) -> Result<bool> {
+pub(crate) async fn has_same_keys(client: &Client, snapshot: &Snapshot) -> Result<bool> {
     if !history::is_proxy(client).await? {
         return Ok(true);
     }

@@ -364,7 +364,7 @@ mod tests {
             }),
             space: Some(Space {
                 live_bytes,
-                history_bytes,
+                history_bytes: Some(history_bytes),
                 ..Space::default()
             }),
             ..Report::default()

@@ -15,6 +15,7 @@ use crate::kubernetes::{self, Decoded};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
+use crate::source::server::has_same_keys;
 use crate::source::snapshot::Snapshot;
 use crate::source::{Query, Source, Values};
 use anyhow::{Result, ensure};
@@ -41,7 +42,8 @@ const PREFIXES: Naming = Naming {
 pub struct Space {
     pub revision: i64,
     pub live_bytes: u64,
-    pub history_bytes: u64,
+    /// This is `None` on kine, as it is in the rows.
+    pub history_bytes: Option<u64>,
     pub resources: Vec<Row>,
     pub keys: Vec<Row>,
     /// For a snapshot, the size of all pages and of those in use.
@@ -53,6 +55,16 @@ pub struct Space {
     /// The leases of a snapshot.
     #[serde(skip)]
     pub leases: Leases,
+}
+
+impl Space {
+    /// Marks the history as unknown, after a read of only the live keys.
+    fn omit_history(&mut self) {
+        self.history_bytes = None;
+        for row in self.resources.iter_mut().chain(&mut self.keys) {
+            row.history_bytes = None;
+        }
+    }
 }
 
 #[derive(Clone, Copy, Default)]
@@ -116,7 +128,7 @@ impl Packing {
 pub struct Row {
     pub name: String,
     pub live_bytes: u64,
-    pub history_bytes: u64,
+    pub history_bytes: Option<u64>,
     pub writer: Option<String>,
     /// The bytes that the samples attribute to each writer.
     #[serde(skip)]
@@ -127,7 +139,7 @@ pub struct Row {
 
 impl Row {
     fn bytes(&self) -> u64 {
-        self.live_bytes + self.history_bytes
+        self.live_bytes + self.history_bytes.unwrap_or_default()
     }
 
     /// Counts a version that replaces `replaced` live bytes.
@@ -139,7 +151,7 @@ impl Row {
         let total = self.bytes() + size(kv);
         let live = live_size(kv);
         self.live_bytes = (self.live_bytes + live).saturating_sub(replaced);
-        self.history_bytes = total - self.live_bytes;
+        self.history_bytes = Some(total - self.live_bytes);
         if live > 0 && (self.written.is_empty() || total - self.sampled_bytes >= stride) {
             *self.written.entry(writer(&kv.value)).or_default() += total - self.sampled_bytes;
             self.sampled_bytes = total;
@@ -203,7 +215,7 @@ impl Ranking {
         self.rows.truncate(self.rows_max - 1);
         let row = Row {
             live_bytes: live,
-            history_bytes: total - live,
+            history_bytes: Some(total - live),
             ..Row::default()
         };
         self.rows.push((name.to_vec(), row));
@@ -347,7 +359,7 @@ impl Tally<'_> {
         Ok(Space {
             revision,
             live_bytes: self.live_bytes,
-            history_bytes: self.bytes - self.live_bytes,
+            history_bytes: Some(self.bytes - self.live_bytes),
             resources: largest(resources.chain(self.further_resources.rows).collect()),
             keys: largest(self.keys.rows),
             page_bytes,
@@ -371,19 +383,25 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
     };
     let query = Query::new(KeyRange::prefix(b""), args.rev, Values::Whole);
     // A request for the status needs no quorum.
-    let known_kind = async |client: &Client| {
-        let (status, _) = client.status().await.ok()?;
-        ServerKind::from_cluster_id(status.header.unwrap_or_default().cluster_id)
-    };
+    let mut is_kine = false;
+    if let Some(client) = client
+        && let Ok((status, _)) = client.status().await
+    {
+        let cluster_id = status.header.unwrap_or_default().cluster_id;
+        is_kine = ServerKind::from_cluster_id(cluster_id) == Some(ServerKind::Kine);
+    }
 
     let mut records = match (source, client) {
         (Source::Snapshot(snapshot), _) => return tally.read_snapshot(snapshot),
-        (_, Some(client)) if known_kind(client).await == Some(ServerKind::Kine) => {
-            // The history of kine cannot be read, so only its live keys are counted.
-            source.keys(query).await?
-        }
+        // The history of kine cannot be read, so only its live keys are counted.
+        _ if is_kine => source.keys(query).await?,
         (_, Some(client)) if client.lacks_kvtool_services().await => {
-            return tally.read_snapshot(&Snapshot::download(client).await?);
+            let snapshot = Snapshot::download(client).await?;
+            ensure!(
+                has_same_keys(client, &snapshot).await?,
+                "the proxy does not show the keys of the whole database: connect to a member"
+            );
+            return tally.read_snapshot(&snapshot);
         }
         _ => source.history(query).await?,
     };
@@ -396,5 +414,10 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         }
         bar.set_position(tally.bytes);
     }
-    tally.finish(records.head.revision, None)
+
+    let mut space = tally.finish(records.head.revision, None)?;
+    if is_kine {
+        space.omit_history();
+    }
+    Ok(space)
 }

@@ -92,12 +92,12 @@ fn draw_sizes(report: &Report) -> String {
         database.and_then(|database| database.quota_bytes),
         database.map(|database| database.size_bytes),
         space.map(|space| space.live_bytes),
-        space.map(|space| space.history_bytes),
+        space.and_then(|space| space.history_bytes),
         database.map(|database| database.free_bytes),
         database.zip(space).and_then(|(database, space)| {
             database
                 .size_bytes
-                .checked_sub(database.free_bytes + space.live_bytes + space.history_bytes)
+                .checked_sub(database.free_bytes + space.live_bytes + space.history_bytes?)
         }),
     ];
     let cells = sizes.map(|size| or_dash(size.map(bytes)));
@@ -112,7 +112,7 @@ fn draw_ranking(title: &str, rows: &[Row]) -> String {
     let mut text = format!("      LIVE     HISTORY  {:width$}  {title}", "WRITER");
     for row in rows {
         let live = bytes(row.live_bytes);
-        let history = bytes(row.history_bytes);
+        let history = or_dash(row.history_bytes.map(bytes));
         let writer = or_dash(row.writer.clone());
         text += &format!("\n{live:>10}  {history:>10}  {writer:width$}  {}", row.name);
     }

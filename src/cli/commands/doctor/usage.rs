@@ -91,8 +91,8 @@ impl<'a> Usage<'a> {
         let size = database.size_bytes;
         let space = report.space.as_ref();
         let live = space.map_or(0, |space| space.live_bytes);
-        let history = space.map_or(0, |space| space.history_bytes);
-        let is_hot = |key: &&Row| key.history_bytes > (live + history) / 2;
+        let history = space.and_then(|space| space.history_bytes).unwrap_or(0);
+        let is_hot = |key: &&Row| key.history_bytes > Some((live + history) / 2);
 
         // etcd counts partly empty pages as in use, but a defragmentation fills them.
         let packed = space.and_then(|space| space.packed_bytes).unwrap_or(size);
@@ -135,7 +135,7 @@ impl<'a> Usage<'a> {
         }
 
         let is_mostly_history = self.history >= waste_min.max(3 * self.live);
-        let is_large = |key: &Row| key.history_bytes >= KEY_HISTORY_BYTES_MIN;
+        let is_large = |key: &Row| key.history_bytes >= Some(KEY_HISTORY_BYTES_MIN);
         if is_mostly_history || self.hot_key.is_some_and(is_large) {
             return Some((Kind::History, Vec::new()));
         }
