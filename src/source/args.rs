@@ -21,6 +21,8 @@ pub(crate) enum Location {
     Server(Box<ClientArgs>),
     /// A snapshot, or etcd's database.
     Snapshot(PathBuf),
+    /// The database in etcd's data directory, which stands for the writes in the WAL too.
+    EtcdDirectory(PathBuf),
     /// A snapshot or a dump.
     File(PathBuf, Option<Format>),
     /// A store, and the name of the instance if one was given.
@@ -174,7 +176,7 @@ impl SourceArgs {
 
         let database = path.join(ETCD_DATABASE);
         if database.is_file() && !path.join(FORMAT).is_file() {
-            return Location::Snapshot(database);
+            return Location::EtcdDirectory(database);
         }
         Location::Store(Backend::Raft(path.to_owned()), self.instance.clone())
     }
@@ -221,7 +223,9 @@ impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
-            Self::Snapshot(path) | Self::File(path, _) => f.write_str(&input::name(path)),
+            Self::Snapshot(path) | Self::EtcdDirectory(path) | Self::File(path, _) => {
+                f.write_str(&input::name(path))
+            }
             #[cfg(feature = "backup")]
             Self::Backup(archived) => f.write_str(&archived.url),
             Self::Store(backend, instance) => match backend.directory() {

@@ -94,6 +94,11 @@ impl Source {
                 let open = move || Self::open_snapshot(open_input(&path)?, &path, hash);
                 tokio::task::spawn_blocking(open).await??
             }
+            Location::EtcdDirectory(path) => {
+                let path = path.clone();
+                let open = move || Snapshot::open_directory(open_input(&path)?, &path, hash);
+                Self::Snapshot(Arc::new(tokio::task::spawn_blocking(open).await??))
+            }
             Location::File(path, format) => {
                 let path = path.clone();
                 let format = *format;
@@ -189,8 +194,10 @@ impl Source {
     }
 
     async fn read(&self, query: Query, versions: Versions) -> Result<Records> {
-        if let Self::Store { stored, .. } = self {
-            stored.require_choice()?;
+        match self {
+            Self::Store { stored, .. } => stored.require_choice()?,
+            Self::Snapshot(snapshot) if query.revision == 0 => snapshot.require_newest()?,
+            _ => {}
         }
 
         let (mut sink, pending) = Sink::new(&query);

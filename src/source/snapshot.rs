@@ -27,6 +27,8 @@ pub(crate) struct Snapshot {
     pub(crate) reader: SnapshotReader,
     /// The unpacked file.
     pub(crate) file: File,
+    /// Whether this stands for a data directory whose WAL may have newer writes.
+    is_behind_log: bool,
     leases: OnceLock<Result<HashMap<i64, i64>, Error>>,
 }
 
@@ -44,6 +46,19 @@ pub(super) fn unreadable(error: io::Error) -> anyhow::Error {
 impl Snapshot {
     /// Reads the input that was opened at `path`. This blocks.
     pub(super) fn open(input: Input, path: &Path, hash: HashCheck) -> Result<Self> {
+        let snapshot = Self::open_file(input, path, hash)?;
+        snapshot.compare_with_log();
+        Ok(snapshot)
+    }
+
+    /// Like [`open`](Self::open), for the database in a data directory of etcd.
+    pub(super) fn open_directory(input: Input, path: &Path, hash: HashCheck) -> Result<Self> {
+        let mut snapshot = Self::open_file(input, path, hash)?;
+        snapshot.is_behind_log = snapshot.compare_with_log() && snapshot.records_every_entry()?;
+        Ok(snapshot)
+    }
+
+    fn open_file(input: Input, path: &Path, hash: HashCheck) -> Result<Self> {
         let name = input::name(path);
         let open = || -> Result<_> {
             let file = snapshot_file(input, path).map_err(unreadable)?;
@@ -62,16 +77,46 @@ impl Snapshot {
             Ok((reader, file))
         };
         let (reader, file) = open().with_context(|| format!("cannot read {name}"))?;
+        Ok(Self::new(path, reader, file))
+    }
 
-        match unapplied_entries(path, &reader.database) {
-            Ok(0) => {}
+    /// Prints a note and returns `true` if a WAL next to the database may have newer writes.
+    fn compare_with_log(&self) -> bool {
+        let name = &self.name;
+        match unapplied_entries(&self.path, &self.reader.database) {
+            Ok(0) => return false,
             Ok(count) => progress::note(format!(
                 "the last {count} entries of etcd's WAL are not in {name}, so the newest writes may \
                  be missing: start and stop etcd to apply them"
             )),
             Err(error) => progress::note(format!("{name} may lack the newest writes: {error:#}")),
         }
-        Ok(Self::new(path, reader, file))
+        true
+    }
+
+    /// Returns whether the database is from etcd 3.5 or later, which also stores its term. An older
+    /// etcd records only the entries that change a key, so even a complete database may seem behind.
+    fn records_every_entry(&self) -> Result<bool, Error> {
+        let mut has_term = false;
+        if let Some(meta) = self.reader.database.bucket("meta")? {
+            meta.walk::<Error>(|key, _, _| {
+                has_term |= key == b"term";
+                Ok(())
+            })?;
+        }
+        Ok(has_term)
+    }
+
+    /// Fails if the latest revision of the source may not be in the database.
+    pub(super) fn require_newest(&self) -> Result<(), UsageError> {
+        if self.is_behind_log {
+            return Err(UsageError::new(format!(
+                "the result could lack writes: to read the database without its WAL, use \
+                 --snapshot {}",
+                self.name
+            )));
+        }
+        Ok(())
     }
 
     /// Downloads a member's database to an unnamed file. This needs no quorum.
@@ -90,6 +135,7 @@ impl Snapshot {
             path: path.to_owned(),
             reader,
             file,
+            is_behind_log: false,
             leases: OnceLock::new(),
         }
     }

@@ -1,7 +1,7 @@
 //! Tests that a history is complete behind etcd's gRPC proxy, and on an etcd that reports its
-//! progress too early.
+//! progress too early. The same holds for the keys in a directory of etcd.
 
-use super::{Keyspace, kvtool, lines, piped, programs};
+use super::{Keyspace, failed, kvtool, lines, piped, programs, succeeded};
 use crate::support;
 use crate::support::client::Client;
 use crate::support::keyspace::put;
@@ -88,6 +88,10 @@ async fn history_behind_a_proxy_is_that_of_its_namespace() {
 
     let team = start_proxy(&etcd, &keyspace, "/team");
     assert_eq!(values(&team, &["/app/color"]), ["ours"]);
+    let doctor = kvtool(&["doctor", "--endpoints", &team.endpoint()]).output();
+    let report = String::from_utf8(doctor.unwrap().stdout).unwrap();
+    assert!(!report.contains("/bulk/"), "{report}");
+
     let plain = start_proxy(&etcd, &keyspace, "");
     assert_eq!(values(&plain, &["/app/color"]), ["theirs", "still theirs"]);
 }
@@ -116,6 +120,34 @@ async fn user_without_the_root_role_gets_the_history_of_a_deleted_key() {
             assert_eq!(read, ["red", ""], "{program:?}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn directory_of_etcd_is_refused_while_its_log_has_newer_writes() {
+    let Some(etcd) = Etcd::reference("writes that are only in the WAL") else {
+        return;
+    };
+    let program = Program::Etcd(etcd);
+    let mut keyspace = Keyspace::new(&program).await;
+    keyspace.put("a", "old").await;
+    keyspace.server.terminate();
+
+    // The old database beside the new WAL is what a crash before etcd's next commit leaves.
+    let directory = keyspace.data.path();
+    let database = directory.join("member/snap/db");
+    let old = std::fs::read(&database).unwrap();
+    let mut server = Server::start(&program, directory, &[]);
+    run_at(&server, &["put", "a", "new"]);
+    server.terminate();
+    let of_directory = ["dump", "--data-dir", directory.to_str().unwrap()];
+    assert!(succeeded(kvtool(&of_directory)).contains("new"));
+    std::fs::write(&database, old).unwrap();
+
+    let (code, output, error) = failed(kvtool(&of_directory));
+    assert_eq!((code, output.as_str()), (2, ""), "{error}");
+    assert!(error.contains("--snapshot"), "{error}");
+    let of_file = kvtool(&["dump", "--snapshot", database.to_str().unwrap()]).output();
+    assert!(String::from_utf8_lossy(&of_file.unwrap().stdout).contains("old"));
 }
 
 /// Adds a user who may read `/app/`.
