@@ -15,7 +15,7 @@ pub(super) struct ScopeArgs {
     /// all tenants. Use it for the master itself, for one group, or for the operators' instance.
     #[arg(long, conflicts_with_all = ["all_groups", "all_tenants"])]
     own_keyspace: bool,
-    /// Cover a sharded service, and fail if the source is none
+    /// Cover a sharded service, and fail for any other source
     #[arg(long, conflicts_with = "all_tenants")]
     all_groups: bool,
     /// Cover all instances of a server that allows tenants, even if it has none yet
