@@ -1,14 +1,12 @@
-//! The clusters of a sharded service, and the warning about those that a command leaves out.
+//! The clusters of a sharded service.
 
 use super::is_unsupported;
-use super::tenants::some_of;
 use crate::client::endpoint::ClientArgs;
 use crate::client::shard::Remote;
 use crate::client::{Client, ConnectError, is_denied};
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::MASTER_KEY;
-use crate::output::progress;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::shard::{self, Configuration, Router};
 use anyhow::{Result, bail};
@@ -107,39 +105,7 @@ pub(crate) async fn is_part_of_service(reader: &KeyspaceReader) -> Result<bool, 
     Ok(reader.has_key(MASTER_KEY).await? || reader.has_key(GROUP_KEY).await?)
 }
 
-/// Returns whether the cluster is the master of a sharded service.
-pub(crate) async fn is_master(client: &Client) -> bool {
-    read(client, MASTER_KEY).await.is_some()
-}
-
-/// Warns if the cluster is the master or a group of a sharded service, for a command that could
-/// cover all of the service with `--all-groups`.
-pub(crate) async fn warn_of_groups(client: &Client) {
-    let (configuration, group) = tokio::join!(read(client, MASTER_KEY), read(client, GROUP_KEY));
-
-    if configuration.is_some() {
-        progress::warn(
-            "this covers only the master of a sharded service, and leaves out its groups: add \
-             --all-groups",
-        );
-    } else if let Some(record) = group {
-        // The record has the ID of the service, a space, and the name of the group.
-        let record = String::from_utf8_lossy(&record);
-        let (_, name) = record.split_once(' ').unwrap_or_default();
-        progress::warn(format_args!(
-            "this covers only the group {} of a sharded service: to include the other groups, give \
-             the master in --endpoints and add --all-groups",
-            some_of(&[name])
-        ));
-    }
-}
-
-/// Reads a key without needing a quorum. An error counts as a missing key, because the user need
-/// not have the permission to read it.
-async fn read(client: &Client, key: &'static str) -> Option<Bytes> {
-    try_read(client, key).await.ok()?
-}
-
+/// Reads a key without needing a quorum.
 async fn try_read(client: &Client, key: &'static str) -> Result<Option<Bytes>, Status> {
     let request = client.request(RangeRequest {
         key: key.into(),

@@ -1,10 +1,9 @@
-//! The instances of a source that has tenants: their record beside snapshots and archives, and the
-//! warning about those that a command leaves out.
+//! The instances of a source that has tenants, and their record beside snapshots and archives.
 
 use super::origin::Origin;
 use super::snapshot::corrupt;
+use crate::client::Client;
 use crate::client::tenant::explain;
-use crate::client::{Client, Dialer};
 use crate::error::UsageError;
 use crate::mvcc::tenant::catalog::{Details, Entry, STALE_LIST_HEADER};
 use crate::mvcc::tenant::replace::original_of;
@@ -14,7 +13,7 @@ use crate::pb::kvtool::admin::v1::{
     ListTenantsRequest, ListTenantsResponse, Tenant, TenantSettings,
 };
 use crate::pb::kvtool::control::v1::Allowance;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -28,7 +27,7 @@ pub(crate) const MANIFEST_BYTES_MAX: u64 = 64 << 20;
 const FORMAT: u32 = 1;
 /// A longer file name ends in a hash instead. File systems allow 255 bytes, with all extensions.
 const FILE_NAME_BYTES_MAX: usize = 200;
-/// The number of instances that a warning names.
+/// The number of instances that a message names.
 const NAMED_MAX: usize = 5;
 
 /// What is needed to create the instances again, apart from their data.
@@ -334,48 +333,6 @@ pub(crate) fn some_of(names: &[impl AsRef<str>]) -> String {
     match names.len().saturating_sub(NAMED_MAX) {
         0 => shown,
         more => format!("{shown} and {more} more"),
-    }
-}
-
-/// Says which instances a command without `--tenant` leaves out. If the command `copies` data, it
-/// fails when the operator's instance has none.
-pub(crate) async fn warn_of_others(dialer: &Dialer, client: &Client, copies: bool) -> Result<()> {
-    if dialer.tenant.is_some() {
-        return Ok(());
-    }
-    // The command's own requests report a server that refuses this one.
-    let Ok(Some(selection)) = client.selection().await else {
-        return Ok(());
-    };
-
-    let own = some_of(&[selection.instance]);
-    let others = some_of(&selection.others);
-    let fix = "add --all-tenants, or choose one with --tenant";
-    if !selection.is_operator {
-        progress::note(format_args!(
-            "the server has tenants, and this covers only the instance {own}, which the \
-             certificate selects"
-        ));
-    } else if copies && selection.revision <= 1 && !others.is_empty() {
-        bail!(UsageError::new(format!(
-            "the server's own instance is empty, and the instances {others} would be left out: {fix}"
-        )));
-    } else if !others.is_empty() {
-        progress::warn(format_args!("the instances {others} are left out: {fix}"));
-    }
-    Ok(())
-}
-
-/// Like [`warn_of_others`], for a command that has no `--all-tenants`. It says nothing to a tenant.
-pub(crate) async fn warn_of_own_only(dialer: &Dialer, client: &Client) {
-    if dialer.tenant.is_none()
-        && let Ok(Some(selection)) = client.selection().await
-        && !selection.others.is_empty()
-    {
-        progress::warn(format_args!(
-            "this covers only the server's own instance, and not {}: choose one with --tenant",
-            some_of(&selection.others)
-        ));
     }
 }
 

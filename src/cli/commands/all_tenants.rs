@@ -5,32 +5,10 @@ pub(super) use super::each::Reported;
 use super::each::{Named, Repetition};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, tenant};
-use crate::error::UsageError;
 use crate::output::OutputArgs;
 use crate::upstream::tenants::{self, Manifest};
-use anyhow::{Result, ensure};
-use clap::Args;
+use anyhow::Result;
 use serde::Serialize;
-
-#[derive(Debug, Clone, Copy, Args)]
-pub(super) struct AllTenantsArgs {
-    /// Cover all instances of a server that has tenants
-    ///
-    /// The certificate must be in the server's --instances-operators. A failure does not keep the
-    /// command from the other instances.
-    #[arg(long)]
-    all_tenants: bool,
-}
-
-impl AllTenantsArgs {
-    pub(super) fn is_set(self) -> Result<bool> {
-        ensure!(
-            !self.all_tenants || tenant::selected().is_none(),
-            UsageError::new("--all-tenants conflicts with --tenant")
-        );
-        Ok(self.all_tenants)
-    }
-}
 
 #[derive(Serialize)]
 struct Reports<R> {
