@@ -267,6 +267,11 @@ impl Keyspace for Remote {
         remote.map_err(|error| refused(error_message(&error)))
     }
 
+    fn urls(&self) -> Vec<String> {
+        let endpoints = self.0.dialer.endpoints().iter();
+        endpoints.map(|at| at.url().to_owned()).collect()
+    }
+
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         let mut client = self.connected().await?;
         let response = client.kv.txn(client.request(request)).await;

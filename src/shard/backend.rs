@@ -63,6 +63,9 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
     /// Fails if the endpoints are invalid.
     fn beside(&self, endpoints: &[String]) -> Result<Self, Fault>;
 
+    /// Returns the URLs at which this handle reaches the keyspace.
+    fn urls(&self) -> Vec<String>;
+
     /// Executes a transaction.
     fn txn(&self, request: TxnRequest) -> impl Future<Output = Result<TxnResponse, Fault>> + Send;
 

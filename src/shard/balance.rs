@@ -6,13 +6,17 @@
 //!
 //! For example, groups of 90, 20 and 10 GB have a mean of 40. The first step moves 30 GB from the
 //! first group to the third, which settles the third. The next moves 20 GB to the second.
+//!
+//! A partition that was declared for atomic writes moves only as a whole. If the largest group has
+//! nothing else to give, the other groups are evened out among themselves.
 
 use super::backend::Keyspace;
-use super::config::Configuration;
+use super::config::{Configuration, Partition};
 use super::operator::Operator;
 use super::{Error, Result};
 use bytes::Bytes;
 use std::collections::HashMap;
+use tonic::Code;
 
 /// The slack in a group's size is the mean divided by this number. The groups count as even when
 /// the largest and the smallest differ by at most twice the slack.
@@ -38,54 +42,82 @@ struct Cut {
     head_bytes: u64,
 }
 
-/// Returns the next move, or `None` if the groups are even. `sizes` has the bytes of each
-/// partition, by ID.
+/// Returns the next move, or `None` if the groups are as even as they can be. `sizes` has the bytes
+/// of each partition, by ID.
 fn next_step(known: &Configuration, sizes: &HashMap<u64, u64>) -> Option<Step> {
-    let size = |id: u64| sizes.get(&id).copied().unwrap_or(0);
-    let group_bytes = |group: &String| {
-        known
-            .owned_by(group)
-            .map(|partition| size(partition.id))
-            .sum::<u64>()
-    };
+    let size = |partition: &Partition| sizes.get(&partition.id).copied().unwrap_or(0);
+    let with_bytes = |group| (group, known.owned_by(group).map(size).sum::<u64>());
+    let mut groups = Vec::from_iter(known.groups.keys().map(String::as_str).map(with_bytes));
+    groups.sort_by_key(|(_, bytes)| *bytes);
 
-    let largest = known.groups.keys().max_by_key(|group| group_bytes(group))?;
-    let smallest = known.groups.keys().min_by_key(|group| group_bytes(group))?;
-    let mean = known.groups.keys().map(group_bytes).sum::<u64>() / known.groups.len() as u64;
-    let gap = group_bytes(largest) - group_bytes(smallest);
+    let mut counts = (2..=groups.len()).rev();
+    counts.find_map(|count| step_among(known, &groups[..count], size))
+}
+
+/// Returns a move from the last of `groups` to the first. They have their bytes, by which they are
+/// sorted.
+fn step_among(
+    known: &Configuration,
+    groups: &[(&str, u64)],
+    size: impl Fn(&Partition) -> u64,
+) -> Option<Step> {
+    let &[(smallest, smallest_bytes), .., (largest, largest_bytes)] = groups else {
+        return None;
+    };
+    let mean = groups.iter().map(|(_, bytes)| bytes).sum::<u64>() / groups.len() as u64;
+    let gap = largest_bytes - smallest_bytes;
     let slack = mean / TOLERANCE;
     if gap <= 2 * slack {
         return None;
     }
 
     // This amount brings one of the two groups to the mean, without taking the other past it.
-    let surplus = group_bytes(largest) - mean;
-    let deficit = mean - group_bytes(smallest);
+    let surplus = largest_bytes - mean;
+    let deficit = mean - smallest_bytes;
     let wanted_bytes = surplus.min(deficit).max(1);
 
+    let may_split = |partition: &Partition| partition.is_atomic != Some(true);
+    let mut useful = Vec::from_iter(known.owned_by(largest));
+    useful
+        .retain(|partition| size(partition) > 0 && (may_split(partition) || size(partition) < gap));
+    useful.sort_by_key(|partition| size(partition));
+
     // Choose the smallest partition that has about the wanted amount or more, or else the largest.
-    let mut owned: Vec<_> = known
-        .owned_by(largest)
-        .map(|partition| partition.id)
-        .collect();
-    owned.sort_by_key(|id| size(*id));
-    let mut sufficient = owned.iter().filter(|id| size(**id) + slack >= wanted_bytes);
-    let partition = sufficient.find(|id| size(**id) > 0).or(owned.last());
-    let partition = *partition?;
+    let mut candidates = useful.iter();
+    let sufficient = candidates.find(|partition| size(partition) + slack >= wanted_bytes);
+    let partition = *sufficient.or(useful.last())?;
 
     // A partition that would overshoot is split, and only its tail moves.
     let is_too_large = size(partition) > wanted_bytes + slack || size(partition) >= gap;
     Some(Step {
-        partition,
-        to: smallest.clone(),
-        tail_bytes: is_too_large.then_some(wanted_bytes),
+        partition: partition.id,
+        to: smallest.to_owned(),
+        tail_bytes: (is_too_large && may_split(partition)).then_some(wanted_bytes),
         gap,
     })
 }
 
+/// Fails if a partition with keys may have been declared for atomic writes by a release that did not
+/// record it. The only partition of a service cannot have been.
+fn check_declarations(known: &Configuration, sizes: &HashMap<u64, u64>) -> Result<()> {
+    let has_keys = |id| sizes.get(&id).is_some_and(|bytes| *bytes > 0);
+    let is_unknown =
+        |partition: &Partition| partition.is_atomic.is_none() && has_keys(partition.id);
+    if known.partitions.len() == 1 || !known.partitions.iter().any(is_unknown) {
+        return Ok(());
+    }
+
+    let problem = "release 0.8.0 did not record which partitions must stay whole for atomic writes: \
+                   repeat `kvtool shard add-partition` for each of those, and then run `kvtool \
+                   shard balance --split --force <connection flags>` once";
+    let subject = "cannot split partitions";
+    Err(Error::rejected(subject, Code::FailedPrecondition, problem))
+}
+
 impl<K: Keyspace> Operator<K> {
     /// Splits and moves partitions until the sizes of the groups differ by at most a fifth of their
-    /// mean, as far as the sizes of single keys allow. Returns the number of moves.
+    /// mean, as far as the sizes of single keys and of atomic partitions allow. Returns the number
+    /// of moves.
     ///
     /// # Errors
     ///
@@ -101,6 +133,10 @@ impl<K: Keyspace> Operator<K> {
         // Without any data there are no sizes to compare, so even out the numbers of partitions.
         if sizes.values().sum::<u64>() == 0 {
             return self.balance().await;
+        }
+
+        if next_step(&known, &sizes).is_some() {
+            check_declarations(&known, &sizes)?;
         }
 
         let moves_max = known.partitions.len() + 2 * known.groups.len();

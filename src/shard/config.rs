@@ -36,7 +36,7 @@ pub struct Configuration {
 }
 
 /// A key range that extends to the start of the next partition.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Eq, Serialize, Deserialize)]
 pub struct Partition {
     /// The partition ID.
     pub id: u64,
@@ -52,6 +52,18 @@ pub struct Partition {
     /// The number of the configuration that assigned the current owner and bounds. It is part of
     /// the partition's fence, so requests that were routed by an earlier assignment fail.
     pub since: u64,
+    /// Whether the range was declared for atomic writes, so that balancing must not split it. This
+    /// is unknown if release 0.8.0 or an earlier one has stored the partition.
+    #[serde(rename = "atomic", default, skip_serializing_if = "Option::is_none")]
+    pub is_atomic: Option<bool>,
+}
+
+/// Release 0.8.0 drops `is_atomic`, and must still agree with this one on how a change has ended.
+impl PartialEq for Partition {
+    fn eq(&self, other: &Self) -> bool {
+        (self.id, &self.start, &self.group, self.since)
+            == (other.id, &other.start, &other.group, other.since)
+    }
 }
 
 /// A multi-step change. Any process can resume it.
@@ -349,6 +361,15 @@ impl Configuration {
         })
     }
 
+    /// Returns the next configuration, in which `choose` says whether each partition is atomic.
+    pub(super) fn declared(&self, choose: impl Fn(&Partition) -> Option<bool>) -> Result<Self> {
+        let mut next = self.next()?;
+        for partition in &mut next.partitions {
+            partition.is_atomic = choose(partition);
+        }
+        Ok(next)
+    }
+
     /// Returns an ID for a new partition, other than `reserved`.
     pub(super) fn unused_id(&self, reserved: u64) -> u64 {
         let mut id = self.number + 1;
@@ -438,11 +459,16 @@ impl Configuration {
                     start: Bytes::new(),
                     group,
                     since: number,
+                    is_atomic: Some(false),
                 }]
             }
             Task::Split { partition, at, new } => {
                 let index = next.index_of(partition)?;
                 next.partitions[index].since = number;
+                // A range that has been cut is no longer written atomically.
+                if at != next.partitions[index].start {
+                    next.partitions[index].is_atomic = Some(false);
+                }
                 let new = Partition {
                     id: new,
                     start: at,
@@ -460,9 +486,15 @@ impl Configuration {
                 next: successor,
             } => {
                 let index = next.index_of(successor)?;
-                next.partitions.remove(index);
+                let removed = next.partitions.remove(index);
                 let index = next.index_of(partition)?;
-                next.partitions[index].since = number;
+                let merged = &mut next.partitions[index];
+                merged.since = number;
+                // A declared range stays whole within the larger one.
+                merged.is_atomic = match (merged.is_atomic, removed.is_atomic) {
+                    (Some(true), _) | (_, Some(true)) => Some(true),
+                    (first, second) => first.and(second),
+                };
             }
             Task::Move { partition, to } => {
                 let index = next.index_of(partition)?;

@@ -110,7 +110,7 @@ pub(super) async fn are_same_keyspace<K: Keyspace>(
 }
 
 /// Returns whether a keyspace has the CORRUPT alarm, with which a standby fences its source.
-async fn is_fenced<K: Keyspace>(keyspace: &Group<K>) -> bool {
+pub(super) async fn is_fenced<K: Keyspace>(keyspace: &Group<K>) -> bool {
     let probed = keyspace.probe_writes().await;
     matches!(probed, Err(Error::Keyspace { error, .. }) if error == crate::error::Error::Corrupt)
 }

@@ -4,6 +4,7 @@
 //! latest, and under a key with its number, which is kept for a while. The transaction compares the
 //! mod revision of the fixed key, so only one process can store the successor of a configuration.
 
+mod address;
 mod prune;
 
 use super::backend::{
@@ -24,7 +25,7 @@ use std::sync::Arc;
 pub(super) const MASTER_NAME: &str = "the master";
 
 /// The key of the latest configuration.
-const NEWEST: Bytes = Bytes::from_static(b"kvtool/shard/configuration");
+pub(crate) const NEWEST: Bytes = Bytes::from_static(b"kvtool/shard/configuration");
 
 /// The key of the configuration that a gateway or node remembered when it found the master empty.
 const LOST: Bytes = Bytes::from_static(b"kvtool/shard/lost");
@@ -95,7 +96,7 @@ pub(super) fn other_service(found: &str, own: &str) -> Error {
     let reason = format!(
         "it has service {}, but this server belongs to service {}: check the master's URLs. If the \
          master has lost its data and founded that service, save the keys written since with \
-         `kvtool snapshot save DIR --all-groups <connection flags>`, empty the master again and run \
+         `kvtool snapshot save DIR <connection flags>`, empty the master again and run \
          `kvtool shard rebuild <connection flags>`",
         found.escape_debug(),
         own.escape_debug()
@@ -210,7 +211,12 @@ impl<K: Keyspace> Master<K> {
 
     /// Returns the URLs that the nodes of a group last registered.
     pub(super) async fn registered(&self, group: &str) -> Result<Vec<String>> {
-        let kv = self.0.read_key(&registered_key(group)).await?;
+        self.read_urls(&registered_key(group)).await
+    }
+
+    /// Returns the URLs that `key` holds, separated by commas.
+    async fn read_urls(&self, key: &Bytes) -> Result<Vec<String>> {
+        let kv = self.0.read_key(key).await?;
         let text = kv.map(|kv| kv.value).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
         Ok(text.split_terminator(',').map(str::to_owned).collect())

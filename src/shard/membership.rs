@@ -100,6 +100,7 @@ impl<K: Keyspace> Operator<K> {
         // The first join gives the plane its random ID, which the keyspace is about to store.
         let known = self.configuration(None).await?;
         self.0.fail_if_master_is_only_a_group(&known).await?;
+        self.0.fail_if_master_is_copy().await?;
         if known.plane.is_empty() {
             let plane = number_text(rand::random());
             self.run_change(|known| known.named(&plane)).await?;

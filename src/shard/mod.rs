@@ -16,9 +16,9 @@
 //   `transfer` copies a moving partition under a `lock`. `outcome` decides how a change ends.
 //   `membership` adds and removes groups, `partitions` adds and removes partitions, `balance` evens
 //   out sizes, `cleanup` deletes what moves leave behind, and `rebuild` refills a lost master.
-// - Operations on data: `read`, `write` (with `full_group`), `changes`, `snapshot` and `usage`.
-//   `service` puts the `pipeline` or the `append_queues` in front of the writes, and `ordered`
-//   commits what they have queued.
+// - Operations on data: `read`, `write` (with `full_group`), `replace`, `changes`, `snapshot` and
+//   `usage`. `service` puts the `pipeline` or the `append_queues` in front of the writes, and
+//   `ordered` commits what they have queued.
 // - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
 //   `session` numbers writes so that retries are recognized. `health` explains why a group does
 //   not serve its keys, and `identity` tells a group from its copies.
@@ -55,6 +55,7 @@ mod partitions;
 pub mod pipeline;
 mod read;
 mod rebuild;
+mod replace;
 mod request;
 mod retry;
 mod router;
@@ -89,6 +90,7 @@ pub use session::{ClientId, RequestId};
 
 pub(crate) use backend::{any_stale_read, batches, create_watch, create_watch_with_progress};
 pub(crate) use health::{ProblemKind, ServiceHealth};
+pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;
 pub(crate) use page::{PAGE_BYTES_MAX, Received, receive_page};
 pub(crate) use read::Scanner;

@@ -153,6 +153,7 @@ impl<K: Keyspace> Operator<K> {
     /// Fails if there is nothing to cancel, the change has already taken effect, another change has
     /// started, or the master or both groups of a move are unavailable.
     pub async fn cancel(&self) -> Result<()> {
+        self.0.fail_if_master_is_copy().await?;
         let stored = self.0.read_master().await?;
         if stored.configuration.change.is_none() {
             let restores = self.0.unfinished_restores().await?;
@@ -233,6 +234,7 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if a keyspace is unavailable, or another process cancels or takes over the change.
     pub async fn resume(&self) -> Result<Option<Task>> {
+        self.0.fail_if_master_is_copy().await?;
         let stored = self.0.read_master().await?;
         let task = stored.configuration.task().cloned();
         self.finish_or_roll_back(stored).await?;
@@ -241,7 +243,18 @@ impl<K: Keyspace> Operator<K> {
 
     /// Runs forever. Resumes changes whose process has died, and cleans up after finished ones.
     pub async fn attend(&self) {
-        tokio::join!(self.resume_forever(), self.clean_forever());
+        tokio::join!(
+            self.record_master(),
+            self.resume_forever(),
+            self.clean_forever()
+        );
+    }
+
+    /// Stores the URLs at which this server uses the master, as soon as that has a service.
+    async fn record_master(&self) {
+        while self.0.load().await.is_err() || self.0.confirm_master().await.is_err() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 
     async fn clean_forever(&self) {
@@ -353,6 +366,7 @@ impl<K: Keyspace> Operator<K> {
             let known = self.0.read_master().await?;
             let current = &known.configuration;
             let next = derive_next(current)?;
+            self.0.confirm_master().boxed().await?;
             self.0.fail_if_master_is_behind(current).await?;
 
             let storing = self.0.master().store_with(&known, next, operations.clone());

@@ -2,14 +2,14 @@
 //! cover all keys, so neither operation creates or deletes data.
 
 use super::backend::Keyspace;
-use super::config::Configuration;
+use super::config::{Configuration, Partition};
 use super::operator::Operator;
 use super::{Error, Result};
 use tonic::Code;
 
 impl<K: Keyspace> Operator<K> {
-    /// Makes `[start, end)` a partition of its own, and returns its ID. Without `end`, the range has
-    /// no upper bound.
+    /// Makes `[start, end)` a partition of its own, which balancing never splits, and returns its
+    /// ID. Without `end`, the range has no upper bound.
     ///
     /// # Errors
     ///
@@ -41,13 +41,46 @@ impl<K: Keyspace> Operator<K> {
             .partition_of(start)
             .is_some_and(|partition| partition.start == start);
         match id {
+            Some(id) if known.find(id).is_ok() => {}
             Some(id) => self.run_change(|known| known.split_as(start, id)).await?,
             None if is_boundary => {}
             None => self.split(start).await?,
         }
 
         let known = self.configuration(None).await?;
-        Ok(known.partition_of(start).ok_or(Error::NoGroups)?.id)
+        let id = known.partition_of(start).ok_or(Error::NoGroups)?.id;
+        self.set_atomic(id, true).await?;
+        Ok(id)
+    }
+
+    async fn set_atomic(&self, id: u64, is_atomic: bool) -> Result<()> {
+        self.declare(|partition| {
+            if partition.id == id {
+                return Some(is_atomic);
+            }
+            partition.is_atomic
+        })
+        .await
+    }
+
+    /// Lets balancing split the partitions of which it is unknown whether they were declared.
+    pub(crate) async fn allow_splitting_old_partitions(&self) -> Result<()> {
+        self.declare(|partition| partition.is_atomic.or(Some(false)))
+            .await
+    }
+
+    /// Stores what `choose` says about whether each partition is atomic, unless that is no change.
+    pub(super) async fn declare(&self, choose: impl Fn(&Partition) -> Option<bool>) -> Result<()> {
+        let known = self.configuration(None).await?;
+        let is_unchanged = |partition: &Partition| choose(partition) == partition.is_atomic;
+        if known.partitions.iter().all(is_unchanged) {
+            return Ok(());
+        }
+
+        self.run_change(|known| known.declared(&choose)).await?;
+        // This change touches no group, and a rebuild must not forget it.
+        self.0.tell_all_groups().await;
+        Ok(())
     }
 
     /// Gives a partition's range and keys to an adjacent partition, if possible one of the same
@@ -79,6 +112,8 @@ impl<K: Keyspace> Operator<K> {
             self.relocate(id, &receiver.group).await?;
         }
 
+        // Otherwise the receiver would inherit the declaration.
+        self.set_atomic(id, false).await?;
         if receiver.start < removed.start {
             return self.merge(receiver.id).await;
         }
@@ -111,7 +146,10 @@ fn check_new_range<'a>(
     let (_, next_start) = known.find(enclosing.id)?;
     let enclosing_end = next_start.map(|key| &key[..]);
 
+    // A partition that has this range is only declared, and may keep its ID.
+    let has_range = enclosing.start == start && end == enclosing_end;
     if let Some(id) = id
+        && !(has_range && id == enclosing.id)
         && (id == 0 || known.find(id).is_ok())
     {
         let problem = format!("the ID {id} is in use or reserved: choose another, or omit it");
@@ -131,7 +169,7 @@ fn check_new_range<'a>(
         );
         return invalid(Code::FailedPrecondition, problem);
     }
-    if enclosing.start == start && end == enclosing_end {
+    if has_range && enclosing.is_atomic == Some(true) {
         let problem = format!("partition {} already has this range", enclosing.id);
         return invalid(Code::FailedPrecondition, problem);
     }

@@ -31,6 +31,7 @@ pub(crate) struct Scanner<K> {
     end: Option<Bytes>,
     /// Whether the reads are serializable, and so may return stale data.
     is_stale: bool,
+    omits_values: bool,
     page_keys: usize,
 }
 
@@ -43,8 +44,27 @@ impl<K: Keyspace> Scanner<K> {
             next: if is_empty { None } else { Some(start) },
             end,
             is_stale,
+            omits_values: false,
             page_keys: FIRST_PAGE_KEYS,
         }
+    }
+
+    /// Makes the scan return empty values, if `omits_values` is set.
+    pub(crate) fn keys_only(self, omits_values: bool) -> Self {
+        Self {
+            omits_values,
+            ..self
+        }
+    }
+
+    /// Returns the number of the remaining keys.
+    pub(crate) async fn count(mut self) -> Result<i64> {
+        self.omits_values = true;
+        let mut count = 0;
+        while let found @ 1.. = self.next(usize::MAX).await?.len() {
+            count += found as i64;
+        }
+        Ok(count)
     }
 
     /// Returns at least one and at most `limit` further pairs, or none at the end of the range.
@@ -75,6 +95,7 @@ impl<K: Keyspace> Scanner<K> {
             let (first, last) = data_range(&start, boundary.as_deref().or(self.end.as_deref()));
             let request = RangeRequest {
                 serializable: self.is_stale,
+                keys_only: self.omits_values,
                 ..with_values(&first, &last, limit as i64)
             };
 

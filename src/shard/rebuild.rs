@@ -106,6 +106,7 @@ impl<K: Keyspace> Operator<K> {
         given: &[Vec<String>],
         force: bool,
     ) -> Result<RebuildPlan> {
+        self.0.fail_if_master_is_copy().await?;
         let master = self.0.master().load(None).await?;
         let mut newest = master.configuration.clone();
         if !force {

@@ -398,8 +398,6 @@ async fn emptied_master_founds_no_service_and_is_rebuilt() {
 
     let planned = plane.done(&["rebuild", "--dry-run"]);
     assert!(planned.contains("group a has lost its data"), "{planned}");
-    let (_, warned) = plane.run(&["rebuild", "--dry-run", "--user=root:secret"]);
-    assert!(warned.contains("has no authentication"), "{warned}");
     assert!(!plane.run(&["list"]).0);
     let rebuilt = plane.changed(&["rebuild"]);
     assert_eq!(rebuilt["plane"], before["plane"]);
@@ -431,4 +429,24 @@ async fn client_stays_with_its_service() {
     assert_eq!(client.get("k").await.unwrap().unwrap(), "own");
     client.put("k", "new").await.unwrap();
     assert_eq!(own.plane.done(&["get", "k"]), "new\n");
+}
+
+#[tokio::test]
+async fn master_is_not_rebuilt_without_the_authentication_of_its_groups() {
+    let mut setup = Setup::new();
+    let group = setup.start("a", free_port(), &["--bcrypt-cost=4"]);
+    let url = group.endpoint();
+    setup.plane.done(&["join", "a", &url]);
+    let mut client = support::client::Client::connect(&url).await.unwrap();
+    client.enable_auth().await;
+
+    setup.master.kill();
+    setup.erase("master");
+    setup.master = setup.start("master", setup.master.port(), &[]);
+    let rebuild = ["rebuild", &url, "--user=root:secret"];
+    let (done, output) = setup.plane.run(&rebuild);
+    assert!(!done && output.contains("--without-auth"), "{output}");
+    setup
+        .plane
+        .done(&[&rebuild[..], &["--without-auth"]].concat());
 }

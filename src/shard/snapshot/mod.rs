@@ -137,6 +137,7 @@ impl<K: Keyspace> Restore<K> {
         force: bool,
     ) -> Result<Self> {
         let restore = Self::open(&operator.0, path, name.clone()).await?;
+        operator.0.fail_if_master_is_copy().await?;
         let stored = operator.0.load().await?;
         if restore.header.plane != stored.configuration.plane && !force {
             let problem = "it is a snapshot of another sharded service: to discard this service's \

@@ -40,6 +40,7 @@ impl<K: Keyspace> ServiceRestore<K> {
         let (saved, contents) = blocking(&name, move || Ok(verify(&path))).await??;
 
         let router = &operator.0;
+        router.fail_if_master_is_copy().await?;
         let is_same_service = router.load().await?.configuration.plane == saved.plane;
         let is_target_empty = router.scan(Bytes::new(), None, 1).await?.pairs.is_empty();
         if !is_same_service && !is_target_empty && !force {
@@ -96,6 +97,10 @@ impl<K: Keyspace> ServiceRestore<K> {
                 operator.relocate(partition.id, group).await?;
             }
         }
+
+        operator
+            .declare(|partition| self.saved.partition_of(&partition.start)?.is_atomic)
+            .await?;
 
         let owners = self.saved.assignments().into_keys();
         Ok(owners

@@ -4,7 +4,7 @@
 use super::network::empty_keyspace;
 use super::{GROUPS, Network, with_groups};
 use crate::mvcc::Instance;
-use crate::shard::{Configuration, Error, Operator, Result, Router, Write};
+use crate::shard::{Configuration, Error, Keyspace, Operator, Result, Router, Write};
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
@@ -22,12 +22,13 @@ enum Day {
     Rehearsal,
     RehearsalWhileGroupIsDown,
     CopyIsJoined,
+    CopyOfMasterIsUsed,
     MasterIsEmptied,
     MasterIsRestored,
     MasterOfAnotherService,
 }
 
-const DAYS: [Day; 11] = [
+const DAYS: [Day; 12] = [
     Day::Change,
     Day::Change,
     Day::NodeRestarts,
@@ -36,6 +37,7 @@ const DAYS: [Day; 11] = [
     Day::Rehearsal,
     Day::RehearsalWhileGroupIsDown,
     Day::CopyIsJoined,
+    Day::CopyOfMasterIsUsed,
     Day::MasterIsEmptied,
     Day::MasterIsRestored,
     Day::MasterOfAnotherService,
@@ -176,6 +178,12 @@ impl Simulation {
                 let error = operator.join(&group, vec![copy], false).await.unwrap_err();
                 assert!(error.to_string().contains("still serves"), "{error}");
                 assert_eq!(self.configuration().await, before);
+            }
+            Day::CopyOfMasterIsUsed => {
+                let copy = self.start(self.network.back_up("master").await);
+                let operator = Operator::new(Router::new(self.network.beside(&[copy]).unwrap()));
+                let error = operator.split(b"zz").await.unwrap_err();
+                assert!(error.to_string().contains("copy of the master"), "{error}");
             }
             Day::MasterIsEmptied => self.empty_master(&group, &url).await,
             Day::MasterIsRestored => self.restore_master().await,

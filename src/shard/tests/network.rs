@@ -208,6 +208,10 @@ impl Keyspace for Network {
         })
     }
 
+    fn urls(&self) -> Vec<String> {
+        vec![self.url.clone()]
+    }
+
     async fn txn(&self, request: TxnRequest) -> Result<TxnResponse, Fault> {
         if self.count_down() {
             self.interrupted.notify_one();

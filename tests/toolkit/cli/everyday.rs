@@ -58,10 +58,8 @@ async fn output_equals_that_of_etcdctl() {
             let expected = etcdctl(&args);
             keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
             if line.starts_with("del a b") {
-                let (output, warning) = keyspace.warned(&args);
-                assert_eq!(output, expected);
-                assert!(warning.contains("from 'a' up to 'b'"), "{warning}");
-                keyspace.put_leased("a", "1\n\x1b", 0x1f).await;
+                let (code, _, error) = keyspace.fail(&args);
+                assert!(code == 2 && error.contains("--range"), "{error}");
                 args.push("--range");
             }
             assert_eq!(keyspace.run(&args), expected, "{line}");

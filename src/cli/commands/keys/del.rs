@@ -1,20 +1,22 @@
 //! `kvtool del`: deletes a key or a range, at once or at a limited rate.
 
 use super::print::{PrintArgs, Printer, header};
+use super::service::{KeyspaceArgs, Service, pair};
 use super::{RangeArgs, count, scan};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, Dialer};
-use crate::error::UsageError;
 use crate::error::retry::{Backoff, may_succeed_later};
+use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::successor;
-use crate::output::encoding::printable;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, DeleteRangeResponse, RangeRequest};
+use crate::shard::batches;
 use anyhow::{Context, Result, bail};
+use bytes::Bytes;
 use clap::Args;
 use serde_json::json;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 use tonic::Code;
 
 /// The most keys that one request deletes without `--force`. All other writes wait for it.
@@ -26,14 +28,13 @@ const BATCH_KEYS_MAX: u32 = 500;
 const LISTED_KEYS: i64 = 100_000;
 /// How long a batch waits for an election or a restart.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long the user can cancel the delete of a range without `--range`, as in etcdctl.
-const WARNING_PAUSE: Duration = Duration::from_secs(2);
-/// How much of each key that warning shows.
-const SHOWN_CHARS_MAX: usize = 1000;
 
 /// Delete a key or a range of keys
 ///
 /// Prints the number of deleted keys. Their space is freed by the next compaction.
+///
+/// On the master of a sharded service, this deletes keys of that service. A range is then always
+/// deleted in batches, as with --rate.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -47,7 +48,7 @@ JSON fields, omitted if they are zero or empty:
 pub(crate) struct DelArgs {
     #[command(flatten)]
     range: RangeArgs,
-    /// Delete up to RANGE_END without a warning and a pause
+    /// Confirm that all keys from KEY up to RANGE_END are meant
     #[arg(long = "range")]
     is_range_meant: bool,
     /// Count the keys, and delete nothing
@@ -66,13 +67,16 @@ pub(crate) struct DelArgs {
     #[arg(long)]
     force: bool,
     #[command(flatten)]
+    keyspace: KeyspaceArgs,
+    #[command(flatten)]
     print: PrintArgs,
     #[command(flatten)]
     client: ClientArgs,
 }
 
 pub(crate) async fn run(args: DelArgs) -> Result<()> {
-    let range = args.range.request()?;
+    // A wrong range is reported before the command connects.
+    args.range.request()?;
     if args.range.start.is_empty() && !args.force && !args.dry_run {
         bail!(UsageError::new(
             "KEY is empty, so the delete would start at the very first key: if that is meant, save \
@@ -80,21 +84,38 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         ));
     }
 
-    let mut printer = Printer::new(&args.print)?;
-    let dialer = Dialer::new(&args.client)?;
-    let mut client = dialer.connect().await?;
-
-    if args.range.range_end.is_some() && !args.is_range_meant && !args.dry_run {
-        progress::warn(format_args!(
-            "all keys from '{}' up to '{}' will be deleted: press Ctrl-C within {} seconds to \
-             cancel, or add --range to skip this pause",
-            printable(&range.key, SHOWN_CHARS_MAX),
-            printable(&range.range_end, SHOWN_CHARS_MAX),
-            WARNING_PAUSE.as_secs()
+    if args.range.range_end.is_some() && !args.is_range_meant {
+        bail!(UsageError::new(
+            "two arguments select all keys between them: add --range if that is meant, or delete \
+             one key at a time"
         ));
-        sleep(WARNING_PAUSE).await;
     }
 
+    let mut printer = Printer::new(&args.print)?;
+    let dialer = Dialer::new(&args.client)?;
+    let client = dialer.connect().await?;
+    let done = match args.keyspace.service(&dialer, &client).await? {
+        Some(service) => in_service(&args, &service).await?,
+        None => in_keyspace(&args, &dialer, client).await?,
+    };
+    if args.dry_run {
+        progress::note("dry run: nothing was deleted");
+    }
+
+    let previous = Vec::from_iter(done.prev_kvs.iter().map(|kv| printer.json(kv)));
+    let json = json!({
+        "header": header(done.header), "deleted": done.deleted,
+        "prev_kvs": previous, "dry_run": args.dry_run,
+    });
+    printer.response(json, &done.deleted.to_string(), &done.prev_kvs)
+}
+
+async fn in_keyspace(
+    args: &DelArgs,
+    dialer: &Dialer,
+    mut client: Client,
+) -> Result<DeleteRangeResponse> {
+    let range = args.range.request()?;
     let counted = match count(&client, range.clone()).await {
         // A user may be allowed to delete keys but not to count them. The count is then taken as 0,
         // so the limit on the size of a delete does not apply.
@@ -116,12 +137,11 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
     };
 
     if args.dry_run {
-        progress::note("dry run: nothing was deleted");
         done.deleted = total;
     } else if let Some(rate) = args.rate
         && !range.range_end.is_empty()
     {
-        let outcome = in_batches(&dialer, client, range, rate, total, &mut done).await;
+        let outcome = in_batches(dialer, client, range, rate, total, &mut done).await;
         outcome.with_context(|| format!("stopped after {} of {total} keys", done.deleted))?;
     } else if total > AT_ONCE_KEYS_MAX && !args.force {
         bail!(UsageError::new(format!(
@@ -135,13 +155,63 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         });
         done = client.kv.delete_range(request).await?.into_inner();
     }
+    Ok(done)
+}
 
-    let previous = Vec::from_iter(done.prev_kvs.iter().map(|kv| printer.json(kv)));
-    let json = json!({
-        "header": header(done.header), "deleted": done.deleted,
-        "prev_kvs": previous, "dry_run": args.dry_run,
+async fn in_service(args: &DelArgs, service: &Service) -> Result<DeleteRangeResponse> {
+    // Counting also shows that all groups respond, before any key is deleted.
+    let counting = args.range.scanner(service, false)?.count();
+    let total = counting.await.map_err(Error::from)?;
+    let mut done = DeleteRangeResponse::default();
+    if args.dry_run {
+        done.deleted = total;
+        return Ok(done);
+    }
+    if args.prev_kv && total > AT_ONCE_KEYS_MAX && !args.force {
+        bail!(UsageError::new(format!(
+            "--prev-kv would hold {total} values in memory: omit it, or add --force"
+        )));
+    }
+
+    let mut scanner = args.range.scanner(service, false)?.keys_only(true);
+    let batch_keys = args.rate.unwrap_or(u32::MAX).min(BATCH_KEYS_MAX) as usize;
+    // Only a delete of one key tells what it has removed. Of two clients that delete the same key,
+    // only one must print 1.
+    let is_one_by_one = args.prev_kv || total == 1;
+    let bar = progress::counted("deleting", "keys");
+    let deleting = service.write(async |router| {
+        loop {
+            let started = Instant::now();
+            let pairs = scanner.next(batch_keys).await?;
+            let keys = Vec::from_iter(pairs.into_iter().map(|(key, _)| key));
+            let listed = keys.len() as u64;
+            if listed == 0 {
+                return Ok(());
+            }
+
+            if is_one_by_one {
+                for key in keys {
+                    let previous = router.replace(key.clone(), None).await?;
+                    done.deleted += i64::from(previous.is_some());
+                    let shown = previous.filter(|_| args.prev_kv);
+                    done.prev_kvs.extend(shown.map(|value| pair(key, value)));
+                }
+            } else {
+                for batch in batches(keys, batch_keys, Bytes::len) {
+                    router.remove_all(&batch).await?;
+                    done.deleted += batch.len() as i64;
+                }
+            }
+
+            progress::advance(&bar, done.deleted as u64, total as u64);
+            if let Some(rate) = args.rate {
+                sleep_until(started + Duration::from_secs(listed) / rate).await;
+            }
+        }
     });
-    printer.response(json, &done.deleted.to_string(), &done.prev_kvs)
+    let outcome = deleting.await;
+    outcome.with_context(|| format!("stopped after {} of {total} keys", done.deleted))?;
+    Ok(done)
 }
 
 /// Deletes about `total` keys in key order, and adds up the responses in `done`.

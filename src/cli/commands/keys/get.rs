@@ -5,17 +5,19 @@
 //! in further pages if the read is serializable. A sorted range is read in one request.
 
 use super::print::{PrintArgs, Printer, header, without_defaults};
+use super::service::{KeyspaceArgs, Service, pair, reject};
 use super::{RangeArgs, count, read, scan};
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
-use crate::error::UsageError;
+use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::successor;
 use crate::output::one_line;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
+use crate::pb::mvccpb::KeyValue;
 use anyhow::{Result, bail};
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::io::Write;
 
 /// The keys of the first request, and of each page of a serializable read.
@@ -27,6 +29,9 @@ const SORTED_KEYS_MAX: i64 = 10_000;
 ///
 /// A range is read in parts, all at one revision. As in etcdctl, a missing key prints nothing and is
 /// no error. Values are printed as they are stored, but a terminal gets no control characters.
+///
+/// On the master of a sharded service, this reads the keys of that service. They have no revisions,
+/// and the later parts of a range may reflect later writes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -36,7 +41,8 @@ Examples:
 
 JSON fields, omitted if they are zero or empty:
   header, count, more, kvs (key and value in base64, create_revision, mod_revision, version, lease)
-  With --decode, one of object, encrypted and envelope replaces value.")]
+  With --decode, one of object, encrypted and envelope replaces value.
+  A sharded service has no header, only key and value in kvs, and no count if more is set.")]
 pub(crate) struct GetArgs {
     #[command(flatten)]
     range: RangeArgs,
@@ -65,6 +71,8 @@ pub(crate) struct GetArgs {
     #[arg(long, default_value = "ASCEND", ignore_case = true, value_parser = ["ASCEND", "DESCEND"])]
     order: String,
     #[command(flatten)]
+    keyspace: KeyspaceArgs,
+    #[command(flatten)]
     print: PrintArgs,
     #[command(flatten)]
     client: ClientArgs,
@@ -81,13 +89,26 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         ..args.range.request()?
     };
 
-    let mut printer = Printer::new(&args.print)?;
+    let mut list = List {
+        printer: Printer::new(&args.print)?,
+        omits_keys: args.print_value_only,
+        printed: 0,
+    };
     let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
 
     // Only MODIFY has another name in the API.
     let target = SortTarget::from_str_name(&args.sort_by.to_uppercase()).unwrap_or(SortTarget::Mod);
     let order = SortOrder::from_str_name(&args.order.to_uppercase()).unwrap_or_default();
+    if let Some(service) = args.keyspace.service(&dialer, &client).await? {
+        reject(&[
+            ("--rev", request.revision != 0),
+            ("--sort-by", target != SortTarget::Key),
+            ("--order", order != SortOrder::Ascend),
+        ])?;
+        return print_from_service(&service, &args, limit, list).await;
+    }
+
     if (target, order) != (SortTarget::Key, SortOrder::Ascend) {
         if count(&client, request.clone()).await?.count > SORTED_KEYS_MAX {
             bail!(UsageError::new(format!(
@@ -106,31 +127,21 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     // not.
     let is_cut_by_limit = page.more && page.count > limit;
     let head = json!({"header": header(page.header), "count": page.count, "more": is_cut_by_limit});
-    if args.count_only || (printer.is_json && page.kvs.is_empty()) {
-        return printer.response(head, &page.count.to_string(), &[]);
+    if args.count_only {
+        return list.printer.response(head, &page.count.to_string(), &[]);
     }
 
     if request.revision == 0 {
         request.revision = page.header.unwrap_or_default().revision;
     }
-    let mut remaining = limit;
     let mut open_scan = None;
     while let Some(last) = page.kvs.last() {
         request.key = successor(&last.key);
         for kv in &page.kvs {
-            if printer.is_json {
-                let is_first = remaining == limit;
-                let before = if is_first { "{\"kvs\":[" } else { "," };
-                let record = one_line(printer.json(kv));
-                write!(printer.out, "{before}{record}")?;
-            } else if args.print_value_only {
-                printer.value(kv)?;
-            } else {
-                printer.pair(kv)?;
-            }
-            remaining -= 1;
+            list.push(kv)?;
         }
 
+        let remaining = limit - list.printed;
         if !page.more || remaining <= 0 {
             break;
         }
@@ -149,11 +160,75 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
         };
         page.kvs = key_scan.next().await?.unwrap_or_default();
     }
+    list.finish(head)
+}
 
-    if printer.is_json {
-        // So far, the output is `{"kvs":[A,B`. The other fields belong to the same object, so
-        // `{"count":2}` is printed as `],"count":2}`.
-        printer.line(one_line(without_defaults(head)).replacen('{', "],", 1))?;
+async fn print_from_service(
+    service: &Service,
+    args: &GetArgs,
+    limit: i64,
+    mut list: List,
+) -> Result<()> {
+    let scanner = args.range.scanner(service, args.consistency == "s")?;
+    if args.count_only {
+        let count = scanner.count().await.map_err(Error::from)?;
+        let head = json!({"count": count});
+        return list.printer.response(head, &count.to_string(), &[]);
     }
-    Ok(printer.out.flush()?)
+
+    let mut scanner = scanner.keys_only(args.keys_only);
+    while list.printed < limit {
+        let pairs = scanner.next((limit - list.printed) as usize).await;
+        let pairs = pairs.map_err(Error::from)?;
+        if pairs.is_empty() {
+            break;
+        }
+        for (key, value) in pairs {
+            list.push(&pair(key, value))?;
+        }
+    }
+
+    // Only JSON says whether keys follow. Their number stays unknown.
+    let mut head = json!({"count": list.printed});
+    if list.printer.is_json && !scanner.next(1).await.map_err(Error::from)?.is_empty() {
+        head = json!({"more": true});
+    }
+    list.finish(head)
+}
+
+/// Prints keys as they arrive.
+struct List {
+    printer: Printer,
+    omits_keys: bool,
+    printed: i64,
+}
+
+impl List {
+    fn push(&mut self, kv: &KeyValue) -> Result<()> {
+        if self.printer.is_json {
+            let before = if self.printed == 0 { "{\"kvs\":[" } else { "," };
+            let record = one_line(self.printer.json(kv));
+            write!(self.printer.out, "{before}{record}")?;
+        } else if self.omits_keys {
+            self.printer.value(kv)?;
+        } else {
+            self.printer.pair(kv)?;
+        }
+        self.printed += 1;
+        Ok(())
+    }
+
+    /// Ends the output. `head` has the JSON fields other than the keys.
+    fn finish(mut self, head: Value) -> Result<()> {
+        if self.printer.is_json {
+            let mut rest = one_line(without_defaults(head));
+            // So far, the output is `{"kvs":[A,B`. The other fields belong to the same object, so
+            // `{"count":2}` is printed as `],"count":2}`.
+            if self.printed > 0 {
+                rest = rest.replacen('{', "],", 1);
+            }
+            self.printer.line(rest)?;
+        }
+        Ok(self.printer.out.flush()?)
+    }
 }

@@ -4,14 +4,19 @@ pub(crate) mod del;
 pub(crate) mod get;
 mod print;
 pub(crate) mod put;
+pub(super) mod service;
 pub(crate) mod watch;
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
+use crate::client::shard::Remote;
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
+use crate::shard::Scanner;
 use bytes::Bytes;
 use clap::Args;
+use service::Service;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
 use tonic::Status;
@@ -53,6 +58,18 @@ impl RangeArgs {
             range_end: end,
             ..RangeRequest::default()
         })
+    }
+
+    /// Returns a scan of the selected keys in a sharded service, where the empty key can exist.
+    fn scanner(&self, service: &Service, is_stale: bool) -> Result<Scanner<Remote>, UsageError> {
+        let start = Bytes::copy_from_slice(self.start.as_bytes());
+        let end = self.request()?.range_end;
+        let end = match end[..] {
+            [] => Some(successor(&start)),
+            [0] => None,
+            _ => Some(end),
+        };
+        Ok(Scanner::new(service.0.clone(), start, end, is_stale))
     }
 }
 

@@ -148,7 +148,9 @@ pub(super) fn without_defaults(mut object: Value) -> Value {
 }
 
 pub(super) fn header(header: Option<ResponseHeader>) -> Value {
-    let header = header.unwrap_or_default();
+    let Some(header) = header else {
+        return Value::Null;
+    };
     without_defaults(json!({
         "cluster_id": header.cluster_id, "member_id": header.member_id,
         "revision": header.revision, "raft_term": header.raft_term,

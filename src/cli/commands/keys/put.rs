@@ -1,10 +1,12 @@
 //! `kvtool put`: writes a key.
 
 use super::print::{PrintArgs, Printer, header};
-use crate::client::Client;
+use super::service::{KeyspaceArgs, Service, pair, reject};
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
-use crate::pb::etcdserverpb::PutRequest;
+use crate::pb::etcdserverpb::{PutRequest, PutResponse};
+use crate::shard::Write;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use serde_json::json;
@@ -16,6 +18,8 @@ use tokio::io::AsyncReadExt;
 const INPUT_BYTES_MAX: usize = 64 << 20;
 
 /// Write a key
+///
+/// On the master of a sharded service, this writes a key of that service.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -44,6 +48,8 @@ pub(crate) struct PutArgs {
     #[arg(long, conflicts_with = "lease")]
     ignore_lease: bool,
     #[command(flatten)]
+    keyspace: KeyspaceArgs,
+    #[command(flatten)]
     print: PrintArgs,
     #[command(flatten)]
     client: ClientArgs,
@@ -51,7 +57,8 @@ pub(crate) struct PutArgs {
 
 pub(crate) async fn run(args: PutArgs) -> Result<()> {
     let mut printer = Printer::new(&args.print)?;
-    let mut client = Client::connect(&args.client).await?;
+    let dialer = Dialer::new(&args.client)?;
+    let mut client = dialer.connect().await?;
 
     let mut value = args.value.clone().unwrap_or_default().into_vec();
     if args.value.is_none() && !args.ignore_value {
@@ -65,17 +72,43 @@ pub(crate) async fn run(args: PutArgs) -> Result<()> {
         );
     }
 
-    let request = client.request(PutRequest {
+    let request = PutRequest {
         key: args.name.into_vec().into(),
         value: value.into(),
         lease: args.lease.unwrap_or_default() as i64,
         prev_kv: args.prev_kv,
         ignore_value: args.ignore_value,
         ignore_lease: args.ignore_lease,
-    });
-    let response = client.kv.put(request).await?.into_inner();
+    };
+    let response = match args.keyspace.service(&dialer, &client).await? {
+        Some(service) => put_in_service(&service, request).await?,
+        None => client.kv.put(client.request(request)).await?.into_inner(),
+    };
 
     let previous = response.prev_kv.as_ref().map(|kv| printer.json(kv));
     let json = json!({"header": header(response.header), "prev_kv": previous});
     printer.response(json, "OK", response.prev_kv.as_slice())
+}
+
+async fn put_in_service(service: &Service, request: PutRequest) -> Result<PutResponse> {
+    reject(&[
+        ("--lease", request.lease != 0),
+        ("--ignore-lease", request.ignore_lease),
+        ("--ignore-value", request.ignore_value),
+    ])?;
+    let PutRequest { key, value, .. } = request;
+    ensure!(!key.is_empty(), UsageError::new("the key is empty"));
+
+    let writing = service.write(async |router| {
+        if request.prev_kv {
+            return router.replace(key.clone(), Some(value)).await;
+        }
+        let write = Write::Put([(key.clone(), value)].into());
+        router.write(write).await.map(|()| None)
+    });
+    let previous = writing.await?;
+    Ok(PutResponse {
+        prev_kv: previous.map(|value| pair(key, value)),
+        ..PutResponse::default()
+    })
 }

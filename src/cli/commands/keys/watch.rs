@@ -2,15 +2,16 @@
 
 use super::RangeArgs;
 use super::print::{PrintArgs, Printer, header, without_defaults};
+use super::service::KeyspaceArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::status_message;
 use crate::client::{Client, Dialer};
-use crate::error::Error;
 use crate::error::retry::{Backoff, may_succeed_later};
+use crate::error::{Error, UsageError};
 use crate::output::{one_line, progress};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest, WatchResponse};
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use futures_util::{StreamExt, stream};
 use serde_json::json;
@@ -46,6 +47,8 @@ pub(crate) struct WatchArgs {
     #[arg(long)]
     prev_kv: bool,
     #[command(flatten)]
+    keyspace: KeyspaceArgs,
+    #[command(flatten)]
     print: PrintArgs,
     #[command(flatten)]
     client: ClientArgs,
@@ -67,6 +70,12 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
     let mut printer = Printer::new(&args.print)?;
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
+    if args.keyspace.service(&dialer, &client).await?.is_some() {
+        bail!(UsageError::new(
+            "this is the master of a sharded service, whose keys cannot be watched: read its change \
+             logs with the gRPC call Changes, or add --own-keyspace to watch the master's own keys"
+        ));
+    }
     let mut responses = open(&mut client, &watch).await;
 
     // There are no retries until the first response, so a watch that cannot be created fails at

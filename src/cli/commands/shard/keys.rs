@@ -1,10 +1,9 @@
-//! The subcommands that read and write single keys. They go to the groups directly, so no pipeline
-//! applies to them.
+//! The subcommands that read and write single keys.
 
 use super::connect;
+use crate::cli::commands::keys::service::Service;
 use crate::cli::commands::member::Common;
 use crate::client::endpoint::ClientArgs;
-use crate::error::Error;
 use crate::output::Format;
 use crate::shard::{PAIR_BYTES_MAX, Write};
 use anyhow::{Context, Result};
@@ -49,8 +48,8 @@ struct Found {
 }
 
 pub(super) async fn get(key: String, common: Common) -> Result<()> {
-    let router = connect(common.client).await?;
-    let value = router.get(key.as_bytes()).await.map_err(Error::from)?;
+    let service = Service(connect(common.client).await?);
+    let value = service.get(key.as_bytes(), false).await?;
 
     if common.output.format != Format::Table {
         let found = Found {
@@ -70,8 +69,7 @@ pub(super) async fn get(key: String, common: Common) -> Result<()> {
 }
 
 pub(super) async fn write(client: ClientArgs, write: Write) -> Result<()> {
-    let router = connect(client).await?;
-    let written = router.write(write).await;
-    router.close().await;
-    Ok(written.map_err(Error::from)?)
+    let service = Service(connect(client).await?);
+    let writing = service.write(async |router| router.write(write).await);
+    Ok(writing.await?)
 }

@@ -45,8 +45,8 @@ Examples:
 
 JSON and YAML fields:
   plane (name of the sharded key space), number, groups (URLs by group name), partitions (each with
-  id, start_base64, group, since and, in `list`, keys, bytes, bytes_estimated), change (the change
-  in progress, if any), restores (the unfinished ones, if any, each with id, file, partition,
+  id, start_base64, group, since, atomic and, in `list`, keys, bytes, bytes_estimated), change (the
+  change in progress, if any), restores (the unfinished ones, if any, each with id, file, partition,
   start_base64, end_base64), problems (in `list`, the errors of unhealthy groups by name, if any),
   change_stuck (in `list`, true if the change has made no progress for 5 seconds)")]
 pub struct ShardArgs {
@@ -143,8 +143,15 @@ Examples:
         /// Even out bytes instead of partition counts, splitting as needed
         ///
         /// Reads all keys, and cuts a partition at the key that leaves the groups with equal sizes.
+        /// A partition from `add-partition` moves only as a whole.
         #[arg(long)]
         split: bool,
+        /// Allow splits of partitions from release 0.8.0 or earlier
+        ///
+        /// Those releases did not record which partitions came from `add-partition`. Repeat that
+        /// command for each of them first. This flag is needed only once.
+        #[arg(long, requires = "split")]
+        force: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -170,7 +177,8 @@ Examples:
     },
     /// Make a key range a partition of its own
     ///
-    /// The range must lie within one partition. Its keys stay where they are.
+    /// The range must lie within one partition. Its keys stay where they are, and can be written
+    /// together atomically, because `balance` never splits this partition.
     #[command(after_help = "\
 Examples:
   kvtool shard add-partition users/ users0 --id 100")]
@@ -305,8 +313,15 @@ async fn act(action: OneShot) -> Result<()> {
                 .change(async |operator| operator.relocate(partition, &group).await)
                 .await
         }
-        OneShot::Balance { split, common } => {
+        OneShot::Balance {
+            split,
+            force,
+            common,
+        } => {
             let balance = async |operator: &Operator<_>| {
+                if force {
+                    operator.allow_splitting_old_partitions().await?;
+                }
                 if split {
                     operator.balance_by_size().await.map(drop)
                 } else {
@@ -390,14 +405,15 @@ async fn show_list(number: Option<u64>, is_exact: bool, common: Common) -> Resul
 
 async fn resume(operator: &Operator<Remote>) -> crate::shard::Result<()> {
     operator.resume().await?;
-    match operator.clean().await {
-        // The change is finished, and a group that is down is cleaned later.
-        Err(error @ crate::shard::Error::Unavailable { .. }) => {
-            progress::note(format!("a group was not cleaned up: {error}"));
-            Ok(())
+    operator.clean().await.map_err(|error| match error {
+        crate::shard::Error::Unavailable { group, reason } => {
+            let reason =
+                format!("{reason}; no change is in progress, but the cleanup is unfinished");
+            let reason = reason.into();
+            crate::shard::Error::Unavailable { group, reason }
         }
-        cleaned => cleaned,
-    }
+        other => other,
+    })
 }
 
 async fn cancel(operator: &Operator<Remote>) -> crate::shard::Result<()> {
@@ -433,6 +449,10 @@ impl Common {
         changed.map_err(Error::from)?;
 
         let configuration = operator.configuration(None).await.map_err(Error::from)?;
+        // Without a service, `balance` and `resume` find nothing to do.
+        if configuration.groups.is_empty() {
+            return Err(Error::from(crate::shard::Error::NoGroups).into());
+        }
         let state = list::State {
             restores: operator.unfinished_restores().await.map_err(Error::from)?,
             ..list::State::default()

@@ -2,12 +2,13 @@
 
 use super::list;
 use crate::cli::commands::member::Common;
+use crate::client::is_denied;
 use crate::client::shard::Remote;
-use crate::error::Error;
+use crate::error::{Error, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthStatusRequest;
-use crate::shard::{Operator, Router};
-use anyhow::Result;
+use crate::shard::{Configuration, Keyspace, Operator, Router};
+use anyhow::{Result, bail};
 use clap::Args;
 
 /// Rebuild a lost or outdated master from the groups
@@ -38,6 +39,9 @@ pub(super) struct RebuildArgs {
     /// also accepts a group that has no configuration as the master.
     #[arg(long)]
     force: bool,
+    /// Accept a master without authentication, although a group has it
+    #[arg(long)]
+    without_auth: bool,
     #[command(flatten)]
     common: Common,
 }
@@ -46,11 +50,14 @@ pub(super) async fn run(args: RebuildArgs) -> Result<()> {
     let split = |urls: &String| urls.split(',').map(str::to_owned).collect();
     let given: Vec<Vec<String>> = args.groups.iter().map(split).collect();
     let master = Remote::new(args.common.client)?;
-    warn_if_users_are_missing(&master).await?;
-    let operator = Operator::new(Router::new(master));
+    let operator = Operator::new(Router::new(master.clone()));
 
     let planning = operator.plan_rebuild(&given, args.force);
     let plan = planning.await.map_err(Error::from)?;
+    if !args.without_auth {
+        fail_if_users_are_missing(&master, &plan.configuration).await?;
+    }
+
     let configuration = if args.dry_run {
         progress::note("dry run: the master would be rebuilt from this configuration");
         plan.configuration
@@ -69,21 +76,34 @@ pub(super) async fn run(args: RebuildArgs) -> Result<()> {
     list::print(&args.common.output, &configuration, &state)
 }
 
-/// Warns if the command has credentials that the master does not need. The lost master then probably
-/// had users, which a rebuild does not bring back.
-async fn warn_if_users_are_missing(master: &Remote) -> Result<()> {
-    let mut client = master.client().await?;
-    if master.args().user.is_none() && master.args().cert.is_none() {
+/// Fails if a group has authentication and the master has none. The lost master then probably had
+/// users, which a rebuild does not bring back.
+async fn fail_if_users_are_missing(master: &Remote, known: &Configuration) -> Result<()> {
+    let has_credentials = master.args().user.is_some() || master.args().cert.is_some();
+    if !has_credentials || has_authentication(master).await != Some(false) {
         return Ok(());
     }
 
-    let request = client.request(AuthStatusRequest {});
-    let status = client.auth.auth_status(request).await;
-    if status.is_ok_and(|status| !status.get_ref().enabled) {
-        progress::warn(
-            "this master has no authentication, so any of its clients can change the \
-             configuration: if the lost one had users, set them up again",
-        );
+    for (name, urls) in &known.groups {
+        if let Ok(group) = master.beside(urls)
+            && has_authentication(&group).await == Some(true)
+        {
+            bail!(UsageError::new(format!(
+                "group {} has authentication and this master has none, so any of its clients could \
+                 change the configuration: set up its users again, or add --without-auth",
+                name.escape_debug()
+            )));
+        }
     }
     Ok(())
+}
+
+/// Returns whether a cluster has authentication enabled, or `None` if it does not say.
+async fn has_authentication(cluster: &Remote) -> Option<bool> {
+    let mut client = cluster.client().await.ok()?;
+    let request = client.request(AuthStatusRequest {});
+    match client.auth.auth_status(request).await {
+        Ok(status) => Some(status.get_ref().enabled),
+        Err(status) => is_denied(&status).then_some(true),
+    }
 }

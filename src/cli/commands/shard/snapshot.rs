@@ -4,7 +4,7 @@ use super::connect;
 use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::confirm::confirm;
 use crate::cli::commands::member::Common;
-use crate::error::{Error, UsageError};
+use crate::error::Error;
 use crate::output::{OutputArgs, progress, table};
 use crate::shard::Operator;
 use crate::shard::snapshot::{Header, Restore, Save, ServiceRestore};
@@ -46,27 +46,27 @@ pub(super) struct SnapshotArgs {
 #[command(after_help = "\
 Examples:
   kvtool shard restore partition-2.snapshot
-  kvtool shard restore backups/monday --all-groups
+  kvtool shard restore backups/monday
 
 JSON and YAML fields:
   file, partition, revision (of the group), keys
-  With --all-groups: directory, keys, partitions (as saved: partition, group, revision, keys)")]
+  For a directory: directory, keys, partitions (as saved: partition, group, revision, keys)")]
 pub(super) struct RestoreArgs {
-    /// File written by `kvtool shard snapshot` or the control plane
+    /// File written by `kvtool shard snapshot` or the control plane, or a directory
+    ///
+    /// A directory from `kvtool snapshot save` or `kvtool backup restore` replaces all keys of the
+    /// service. A service without keys needs no --force, and also gets the saved partitions, each in
+    /// the group with the saved name.
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Replace all keys of the service
-    ///
-    /// FILE is then a directory that `kvtool snapshot save` or `kvtool backup restore` has written
-    /// with --all-groups. A service without keys needs no --force, and also gets the saved
-    /// partitions, each in the group with the saved name.
+    /// Fail unless FILE is such a directory
     #[arg(long)]
     all_groups: bool,
     /// Accept a snapshot of another sharded service
     #[arg(long)]
     force: bool,
-    /// Do not ask before --all-groups takes the saved service itself back
-    #[arg(long, requires = "all_groups")]
+    /// Do not ask before a directory takes the saved service itself back
+    #[arg(long)]
     yes: bool,
     #[command(flatten)]
     common: Common,
@@ -90,13 +90,8 @@ pub(super) async fn save(args: SnapshotArgs) -> Result<()> {
 }
 
 pub(super) async fn restore(args: RestoreArgs) -> Result<()> {
-    if args.all_groups {
+    if args.all_groups || args.file.is_dir() {
         return restore_all(args).await;
-    }
-    if args.file.is_dir() {
-        let shown = args.file.display();
-        let text = format!("{shown} is a directory: to restore a whole service, add --all-groups");
-        return Err(UsageError::new(text).into());
     }
 
     let router = connect(args.common.client).await?;

@@ -1,0 +1,72 @@
+//! Writes that are made of several requests, for the toolkit's `put` and `del`.
+
+use super::backend::Keyspace;
+use super::request::{
+    Batch, Condition, DataError, Identity, Operation, Version, Versions, Write, WriteRequest,
+};
+use super::retry::Retry;
+use super::router::Router;
+use super::{Error, Result};
+use bytes::Bytes;
+
+/// Returns the condition that holds while a key has this `value`, or is missing.
+fn unchanged(value: Option<&[u8]>) -> Condition {
+    match value {
+        Some(value) => Condition {
+            if_match: Some(Versions::OneOf(vec![Version::of(value)])),
+            if_none_match: None,
+        },
+        None => Condition {
+            if_match: None,
+            if_none_match: Some(Versions::Any),
+        },
+    }
+}
+
+impl<K: Keyspace> Router<K> {
+    /// Sets a key, or deletes it if `value` is `None`. Returns the value that this has replaced.
+    pub(crate) async fn replace(&self, key: Bytes, value: Option<Bytes>) -> Result<Option<Bytes>> {
+        let is_deletion = value.is_none();
+        let write = match value {
+            Some(value) => Write::Put([(key.clone(), value)].into()),
+            None => Write::Remove(key.clone()),
+        };
+
+        let retry = Retry::new(false);
+        loop {
+            let previous = self.get(&key).await?;
+            if is_deletion && previous.is_none() {
+                return Ok(None);
+            }
+
+            let mut request = WriteRequest::new(write.clone(), Identity::Automatic);
+            request.condition = Some(unchanged(previous.as_deref()));
+            match self.apply(request).await {
+                Ok(_) => return Ok(previous),
+                Err(DataError::ConditionFailed) => retry.check()?,
+                // A full group accepts only deletes without a condition.
+                Err(DataError::Shard(error)) if is_deletion && error.is_full() => {
+                    return self.write(write).await.map(|()| previous);
+                }
+                Err(error) => return Err(error.into()),
+            }
+        }
+    }
+
+    /// Deletes keys: in one transaction if they are in one partition and their group has space, and
+    /// otherwise one by one.
+    pub(crate) async fn remove_all(&self, keys: &[Bytes]) -> Result<()> {
+        let pairs = keys.iter().map(|key| (key.clone(), Bytes::new()));
+        let batch = Batch::new(Operation::Remove, pairs.collect());
+        let request = WriteRequest::new(batch, Identity::Automatic);
+        match self.apply(request).await.map_err(Error::from) {
+            Err(error) if error == Error::SeveralPartitions || error.is_full() => {}
+            result => return result.map(drop),
+        }
+
+        for key in keys {
+            self.write(Write::Remove(key.clone())).await?;
+        }
+        Ok(())
+    }
+}
