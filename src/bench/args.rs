@@ -46,6 +46,8 @@ pub struct LoadArgs {
 #[command(next_help_heading = "Data")]
 pub struct DataArgs {
     /// Prefix of all keys
+    ///
+    /// A run that could overwrite keys other than those of earlier benchmarks is refused.
     #[arg(long, value_name = "TEXT", default_value = "bench/")]
     pub prefix: String,
     /// Key size in bytes, including the prefix
@@ -139,8 +141,8 @@ pub struct ServerArgs {
     pub max_error_rate: f64,
     /// Delete the keys that the benchmark wrote
     ///
-    /// Other keys under --prefix are kept, including those left by earlier benchmarks. The deleted
-    /// keys stay in the history until the next compaction.
+    /// Other keys under --prefix are kept, including those of earlier benchmarks that this one did
+    /// not write again. The deleted keys stay in the history until the next compaction.
     #[arg(long)]
     pub cleanup: bool,
     /// Report memory and CPU time of a local server process

@@ -14,13 +14,15 @@
 //! - `noop` is the no-op server, which with a `log` becomes the bare server. `fdb_baseline` writes
 //!   to FoundationDB directly.
 //! - `keys` makes random values, and `samples` has real Kubernetes objects.
-//! - `prefill` writes the keys before a run, and `cleanup` deletes them afterwards.
+//! - `area` tells the keys of benchmarks from others. A `claim` reserves one for a run, and deletes
+//!   the run's keys afterwards. `prefill` writes the keys before a run.
 //! - `quota` keeps a run from filling a store that has other data.
 //! - `shard` sends the `put` and `get` workloads to the sharded service.
 //! - `process` reads the memory and CPU time of a process.
 
+mod area;
 mod args;
-mod cleanup;
+mod claim;
 mod compactor;
 mod compare;
 #[cfg_attr(not(feature = "foundationdb"), path = "fdb_baseline_disabled.rs")]
@@ -105,7 +107,7 @@ pub struct BenchArgs {
     /// Allow a load that fills a store with other data
     ///
     /// Without this flag, a load is refused or stopped, with exit code 4, if it would take a store
-    /// with keys outside --prefix above 80% of its quota. A full store rejects all puts.
+    /// with other keys above 80% of its quota. A full store rejects all puts.
     #[arg(long, global = true)]
     ignore_quota: bool,
     #[command(subcommand)]
@@ -118,9 +120,9 @@ enum BenchCommand {
     Workload(WorkloadArgs),
     /// Run the standard suite and check its performance goals
     ///
-    /// The large rows run only if --only names them. Use disposable servers for them: they write
-    /// gigabytes, and large-steady COMPACTS the history of all keys, including those outside
-    /// --prefix. Start etcd with --quota-backend-bytes=17179869184.
+    /// The large rows run only if --only names them. They write gigabytes, so start etcd with
+    /// --quota-backend-bytes=17179869184. large-steady compacts the server, which therefore must have
+    /// no other keys.
     #[command(after_help = "\
 Examples:
   kvtool bench all --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
@@ -144,9 +146,8 @@ Fields of storage, for each server of a large row:
     /// write until its event arrives. With --max-p99, it searches for the largest cluster that the
     /// server can hold.
     ///
-    /// Use disposable servers: unless --compact-interval is 0, the benchmark COMPACTS the history of
-    /// all keys, including those outside --prefix. Start etcd with
-    /// --quota-backend-bytes=17179869184.
+    /// The benchmark compacts the server, so it refuses one with other keys unless --compact-interval
+    /// is 0. Start etcd with --quota-backend-bytes=17179869184.
     #[command(after_help = kubernetes::AFTER_HELP, after_long_help = kubernetes::after_long_help())]
     Kubernetes(Box<kubernetes::KubernetesArgs>),
     /// Measure memory per key, watcher, connection and lease
@@ -365,9 +366,7 @@ async fn run_guarded(choice: BenchCommand, guard: &QuotaGuard) -> Result<()> {
     target::ask_password(&mut servers.all)?;
     let stop = stop_on_signals()?;
     if let Some(bytes) = plan.least_written_bytes() {
-        guard
-            .protect(&servers.all, &common.data.prefix, bytes, &stop)
-            .await?;
+        guard.protect(&servers.all, bytes, &stop).await?;
     }
 
     let measured = measure(&common, &plan, &servers, &stop).await;

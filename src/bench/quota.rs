@@ -5,6 +5,7 @@
 //! in advance, so the guard also polls the store's size and stops the run before the store is full.
 //! A store that has only the keys of benchmarks is not guarded.
 
+use super::area::find_other_key;
 use super::stop::Stop;
 use super::target::BenchServer;
 use crate::client::metrics::Metrics;
@@ -12,7 +13,6 @@ use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer};
 use crate::error::Error;
 use crate::output::bytes;
-use crate::pb::etcdserverpb::RangeRequest;
 use anyhow::Result;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -24,7 +24,6 @@ const FILL_PERCENT_MAX: u64 = 80;
 /// etcd updates its size every 100 ms.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const METRICS_TIMEOUT: Duration = Duration::from_secs(2);
-const DEFAULT_PREFIX: &str = "bench/";
 
 /// Refuses a load that is known to be too large, and stops one that turns out to be.
 #[derive(Clone)]
@@ -40,12 +39,11 @@ impl QuotaGuard {
         Self { is_off, refusal }
     }
 
-    /// Fails if a server with keys outside `prefix` has no space for `planned_bytes`. Otherwise, it
+    /// Fails if a server with other keys has no space for `planned_bytes`. Otherwise, it
     /// starts a task for each such server, which sets `stop` if it comes close to its quota.
     pub async fn protect(
         &self,
         servers: impl IntoIterator<Item = &BenchServer>,
-        prefix: &str,
         planned_bytes: u64,
         stop: &Arc<Stop>,
     ) -> Result<()> {
@@ -61,7 +59,7 @@ impl QuotaGuard {
             let Some(Space { mut used, quota }) = read_space(&client).await else {
                 continue;
             };
-            if !has_other_keys(&client, prefix).await {
+            if !has_other_keys(&dialer).await {
                 continue;
             }
 
@@ -141,29 +139,7 @@ async fn read_space(client: &Client) -> Option<Space> {
 }
 
 /// Returns `true` unless the server is known to have only the keys of benchmarks.
-async fn has_other_keys(client: &Client, prefix: &str) -> bool {
-    // Other benchmarks may have left keys elsewhere under `bench/`, so a run under `bench/memory/`
-    // treats all of `bench/` as benchmark data. An empty prefix would cover every key, so it is
-    // treated like the default too.
-    let is_default = prefix.is_empty() || prefix.starts_with(DEFAULT_PREFIX);
-    let bench_prefix = if is_default { DEFAULT_PREFIX } else { prefix };
-    let bench_range = KeyRange::prefix(bench_prefix.as_bytes());
-
-    for range in [
-        KeyRange::between(&[], &bench_range.start),
-        KeyRange::between(&bench_range.end, &[]),
-    ] {
-        let request = client.request(RangeRequest {
-            key: range.start,
-            range_end: range.end,
-            count_only: true,
-            ..RangeRequest::default()
-        });
-        let response = client.kv.clone().range(request).await;
-        let is_known_empty = response.is_ok_and(|response| response.get_ref().count == 0);
-        if !is_known_empty {
-            return true;
-        }
-    }
-    false
+async fn has_other_keys(dialer: &Dialer) -> bool {
+    let all_keys = [KeyRange::prefix(b"")];
+    !matches!(find_other_key(dialer, &all_keys).await, Ok(None))
 }

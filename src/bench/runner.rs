@@ -1,8 +1,9 @@
 //! Executes one run against one server: prepares it, starts the workers together and merges their
 //! records.
 
+use super::area::Area;
 use super::args::Target;
-use super::cleanup::Cleanup;
+use super::claim::Claim;
 use super::fdb_baseline::Cluster;
 use super::plan::{Limit, Plan, Workload};
 use super::prefill;
@@ -64,8 +65,8 @@ enum Kind {
         client: Box<Client>,
         // Dropping this stops the no-op server.
         noop: Option<Box<Noop>>,
-        /// Deletes the run's keys afterwards, with `--cleanup`.
-        cleanup: Option<Cleanup>,
+        /// The claim whose keys are deleted afterwards, with `--cleanup`.
+        cleanup: Option<Claim>,
     },
     /// FoundationDB directly, without a server.
     Raw(Arc<Cluster>),
@@ -96,12 +97,17 @@ impl Prepared {
             None => server.pids.clone(),
         };
 
+        let writes = plan.least_written_bytes().is_some();
+        let area = Area::numbered(&plan.data.keys);
         let kind = if server.is_fdb_baseline() {
             let is_first_in_batch = server.target == Some(Target::FdbFirstInBatch);
             let cluster = Cluster::open(&servers.fdb, is_first_in_batch).await?;
             Kind::Raw(Arc::new(cluster))
         } else if server.is_shard() {
             let client = ShardClient::with_args(server.client.clone(), None)?;
+            if writes {
+                super::shard::claim(&client, &area).await?;
+            }
             Kind::Shard {
                 dialer: Arc::new(Dialer::new(&server.client)?),
                 client,
@@ -114,8 +120,9 @@ impl Prepared {
             };
             let dialer = Arc::new(dialer?);
             let client = Box::new(dialer.connect().await?);
-            let cleanup = if servers.cleanup && noop.is_none() {
-                Some(Cleanup::begin(&client, plan.data.keys.clone()).await?)
+            let cleanup = if writes && noop.is_none() {
+                let claim = Claim::take(&dialer, &client, area).await?;
+                servers.cleanup.then_some(claim)
             } else {
                 None
             };
@@ -175,7 +182,11 @@ impl Prepared {
                 ..
             } => {
                 // Reconnect, because the token may have expired during the run.
-                let deleted = async { cleanup.finish(&dialer.connect_again(&client).await?).await };
+                let deleted = async {
+                    cleanup
+                        .clean_up(&dialer.connect_again(&client).await?)
+                        .await
+                };
                 deleted.await.context("cannot delete the benchmark's keys")
             }
             Kind::Server { .. } | Kind::Shard { .. } => Ok(()),

@@ -1,5 +1,6 @@
 //! The `put` and `get` workloads on the data plane of the sharded service.
 
+use super::area::Area;
 use super::keys::Values;
 use super::plan::Data;
 use super::stop::Stop;
@@ -7,9 +8,9 @@ use super::unary::Kv;
 use super::workload::{ClientSlot, Picker, Session};
 use crate::client::sharded::ShardClient;
 use crate::error::Interrupted;
-use crate::pb::kvtool::data::v1::{GetRequest, Pair, PutRequest, RequestId};
+use crate::pb::kvtool::data::v1::{GetRequest, Pair, PutRequest, RequestId, ScanRequest};
 use crate::shard::ClientId;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
@@ -99,6 +100,29 @@ impl Session for ShardGetSession {
         }
         Ok(0)
     }
+}
+
+/// Marks `area` unless an earlier run has, as a [`Claim`](super::claim::Claim) does in a keyspace.
+pub async fn claim(client: &ShardClient, area: &Area) -> Result<()> {
+    if client.get(area.marker()).await?.is_some() {
+        return Ok(());
+    }
+
+    let range = area.range();
+    let mut scan = client.scan(ScanRequest {
+        start: range.start,
+        end: range.end,
+        ..ScanRequest::default()
+    });
+    while let Some(pairs) = scan.page().await? {
+        if let Some(pair) = pairs.iter().find(|pair| area.contains(&pair.key)) {
+            bail!(area.occupied_by(&pair.key));
+        }
+    }
+
+    client.put(area.marker(), "").await?;
+    client.close().await;
+    Ok(())
 }
 
 /// Writes `puts` values, cycling through the keys in order.

@@ -175,7 +175,7 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
         assert!(done && output.contains("\"error_count\": 0"), "{output}");
     }
     assert_eq!(
-        keys("kvtool/shard/d/bench/", "kvtool/shard/d/bench0").await,
+        keys("kvtool/shard/d/bench/0", "kvtool/shard/d/bench0").await,
         20
     );
 

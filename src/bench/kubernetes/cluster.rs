@@ -3,18 +3,19 @@
 use super::KubernetesArgs;
 use super::mix::{Resource, Size};
 use super::objects::Objects;
+use crate::bench::area::Area;
+use crate::bench::claim::Claim;
+use crate::bench::compactor;
 use crate::bench::stop::Stop;
 use crate::client::endpoint::ClientArgs;
-use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer, tenant};
 use crate::error::{Error, UsageError};
 use crate::output::progress;
-use crate::pb::etcdserverpb::DeleteRangeRequest;
 use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
 use crate::pb::kvtool::control::v1::{CreateRequest, DeleteRequest};
 use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -27,6 +28,7 @@ pub struct Cluster {
     pub objects: Objects,
     /// The name of the instance, if this run has created it.
     created: Option<String>,
+    claim: OnceCell<Claim>,
 }
 
 /// The clusters of one server.
@@ -49,6 +51,7 @@ impl Clusters {
                 dialer: Arc::new(dialer),
                 objects: objects.clone(),
                 created,
+                claim: OnceCell::new(),
             }));
         };
 
@@ -103,6 +106,22 @@ impl Clusters {
         Ok(())
     }
 
+    /// Fails if the run would overwrite other keys of a cluster, or compact their history.
+    pub async fn claim(&self, args: &KubernetesArgs) -> Result<()> {
+        let claim_cluster = async |cluster: &Rc<Cluster>| {
+            let dialer = &cluster.dialer;
+            if !args.compact_interval.is_zero() {
+                compactor::check_store(dialer).await?;
+            }
+            let area = Area::kubernetes(args.prefix());
+            let claim = Claim::take(dialer, &dialer.connect().await?, area).await?;
+            cluster.claim.get_or_init(|| claim);
+            anyhow::Ok(())
+        };
+        let claiming = stream::iter(&self.0).map(&claim_cluster);
+        claiming.buffer_unordered(AT_ONCE).try_collect().await
+    }
+
     /// Returns the number of nodes that have been written to each cluster.
     pub fn nodes(&self) -> u64 {
         self.0.last().map_or(0, |cluster| cluster.objects.nodes())
@@ -134,7 +153,7 @@ impl Clusters {
     }
 
     /// Deletes the instances that this run has created, and its keys in the others.
-    pub async fn delete(&self, args: &KubernetesArgs, operator: &Client) -> Result<()> {
+    pub async fn delete(&self, operator: &Client) -> Result<()> {
         let bar = progress::counted("deleting", "clusters");
         for (done, cluster) in (0..).zip(&self.0) {
             progress::advance(&bar, done, self.0.len() as u64);
@@ -143,18 +162,9 @@ impl Clusters {
                 let mut instances = InstancesClient::new(operator.transport.clone());
                 let deleted = instances.delete(request).await;
                 deleted.with_context(|| format!("cannot delete the instance {name}"))?;
-                continue;
+            } else if let Some(claim) = cluster.claim.get() {
+                claim.clean_up(&cluster.dialer.connect().await?).await?;
             }
-
-            let client = cluster.dialer.connect().await?;
-            let mut kv = client.kv.clone();
-            let range = KeyRange::prefix(args.prefix().as_bytes());
-            let deleting = kv.delete_range(DeleteRangeRequest {
-                key: range.start,
-                range_end: range.end,
-                prev_kv: false,
-            });
-            progress::waiting("deleting the keys".to_owned(), &client, deleting).await?;
         }
         Ok(())
     }

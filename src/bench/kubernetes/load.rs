@@ -14,14 +14,15 @@ use super::cluster::{AT_ONCE, Cluster, Clusters};
 use super::mix::{MIX, Resource, Size};
 use super::objects::SCATTER;
 use super::operations::Operations;
-use crate::bench::compactor::compact_forever;
+use crate::bench::area::Area;
+use crate::bench::compactor::Compactor;
 use crate::bench::pacing::{Gate, Ticket};
 use crate::bench::plan::Limit;
 use crate::bench::record::Record;
 use crate::bench::stop::Stop;
 use crate::bench::timeouts::Timeouts;
-use crate::client::errors::status_message;
-use crate::client::{Client, is_compacted};
+use crate::client::errors::{error_message, status_message};
+use crate::client::is_compacted;
 use crate::output::progress;
 use anyhow::Result;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -76,13 +77,18 @@ struct Step {
     compactions: Cell<u64>,
 }
 
-/// Connects the API servers of cluster `cluster_number`, and a client for its compactions.
+/// Connects the API servers of cluster `cluster_number`, and its compactor.
 async fn connect(
     args: &KubernetesArgs,
     cluster: Rc<Cluster>,
     cluster_number: u64,
-) -> Result<(Running, Vec<Watcher>, Client)> {
-    let compactor = cluster.dialer.connect().await?;
+) -> Result<(Running, Vec<Watcher>, Option<Compactor>)> {
+    let mut compactor = None;
+    if !args.compact_interval.is_zero() {
+        let area = Area::kubernetes(args.prefix());
+        compactor = Some(Compactor::connect(cluster.dialer.clone(), &area).await?);
+    }
+
     let mut api_servers = Vec::new();
     let mut all_watchers = Vec::new();
     // An API server's number selects the members that it watches. Counting from the cluster's
@@ -100,11 +106,11 @@ async fn connect(
     Ok((running, all_watchers, compactor))
 }
 
-/// The clusters, each with its watchers and its client for compactions.
+/// The clusters, each with its watchers and its compactor.
 pub struct Connected {
     clusters: Vec<Running>,
     watchers: Vec<Vec<Watcher>>,
-    compactors: Vec<Client>,
+    compactors: Vec<Option<Compactor>>,
 }
 
 /// Opens all connections of a step on the current [`LocalSet`](tokio::task::LocalSet).
@@ -211,17 +217,16 @@ impl Step {
         self: &Rc<Self>,
         args: &KubernetesArgs,
         watchers: Vec<Vec<Watcher>>,
-        compactors: Vec<Client>,
+        compactors: Vec<Option<Compactor>>,
     ) -> JoinSet<()> {
         let mut tasks = JoinSet::new();
         for (number, (watchers, compactor)) in watchers.into_iter().zip(compactors).enumerate() {
             for watcher in watchers {
                 tasks.spawn_local(self.clone().watch(number, watcher));
             }
-            if !args.compact_interval.is_zero() {
-                let prefix = args.prefix();
+            if let Some(compactor) = compactor {
                 let interval = args.compact_interval;
-                tasks.spawn_local(self.clone().compact(number, compactor, prefix, interval));
+                tasks.spawn_local(self.clone().compact(number, compactor, interval));
             }
         }
 
@@ -277,23 +282,11 @@ impl Step {
     }
 
     /// Compacts one cluster. The first compactions of the clusters are spread over an interval.
-    async fn compact(
-        self: Rc<Self>,
-        number: usize,
-        client: Client,
-        prefix: String,
-        interval: Duration,
-    ) {
+    async fn compact(self: Rc<Self>, number: usize, compactor: Compactor, interval: Duration) {
         let first_delay = interval.mul_f64((number + 1) as f64 / self.size.clusters as f64);
-        let compacting = compact_forever(
-            client,
-            prefix.into(),
-            first_delay,
-            interval,
-            &self.compactions,
-        );
-        let Err(status) = compacting.await;
-        let reason = status_message(&status);
+        let compacting = compactor.forever(first_delay, interval, &self.compactions);
+        let Err(error) = compacting.await;
+        let reason = error_message(&error);
         self.operations.failed(format!("cannot compact: {reason}"));
     }
 

@@ -80,7 +80,7 @@ pub struct KubernetesArgs {
     /// Duration of the run, or of each step of a search
     #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
     duration: Duration,
-    /// Compact the history of ALL keys this often (0 to disable)
+    /// Compact the history this often (0 for a server with other keys)
     ///
     /// Each compaction keeps the history of one interval, and the interval restarts with each step.
     /// kube-apiserver compacts every 5 minutes.
@@ -118,7 +118,7 @@ pub struct KubernetesArgs {
     /// Writing starts at the first object that is missing, such as a pod that was replaced.
     #[arg(long)]
     reuse: bool,
-    /// Delete all keys under PREFIXkubernetes/, and the instances that this run created, afterwards
+    /// Delete the keys that this run wrote, and the instances that it created, afterwards
     #[arg(long)]
     cleanup: bool,
     /// Fail if more than this percentage of operations fails
@@ -203,12 +203,7 @@ pub async fn run(args: KubernetesArgs, guard: &QuotaGuard) -> Result<()> {
         clusters: 1,
     };
     guard
-        .protect(
-            &servers.all,
-            &args.prefix,
-            size_to_write.live_bytes(),
-            &stop,
-        )
+        .protect(&servers.all, size_to_write.live_bytes(), &stop)
         .await?;
 
     // The generator and its connections share one thread, which leaves the most CPU time to a
@@ -249,6 +244,7 @@ async fn measure_all(
         let mut clusters = Clusters::default();
         let measuring = async {
             clusters.create(args, &meter.side.client, stop).await?;
+            clusters.claim(args).await?;
             measure(args, &thresholds, meter, &clusters, &mut server, stop).await
         };
         outcome = outcome.and(measuring.await);
@@ -256,7 +252,7 @@ async fn measure_all(
         thresholds = Thresholds::default();
 
         if args.cleanup {
-            let deleted = async { clusters.delete(args, &meter.connect().await?).await }.await;
+            let deleted = async { clusters.delete(&meter.connect().await?).await }.await;
             outcome = outcome.and(deleted.context("cannot delete the benchmark's keys"));
         }
         if !server.steps.is_empty() {

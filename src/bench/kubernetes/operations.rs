@@ -12,7 +12,6 @@ use super::objects::Objects;
 use super::traffic::Version;
 use crate::bench::record::Record;
 use crate::client::errors::status_message;
-use crate::output::progress;
 use std::cell::{Cell, RefCell};
 use std::time::{Duration, Instant};
 use tonic::Status;
@@ -229,10 +228,10 @@ impl Operations {
             // A pod that is being replaced exists under two keys, so a few extra pods are normal.
             // More than a tenth suggests that an earlier run has left its pods under the prefix.
             if listed > expected + expected.div_ceil(10) {
-                progress::note(format!(
-                    "a whole list had {listed} pods instead of {expected}; use another --prefix \
+                return Err(Status::failed_precondition(format!(
+                    "a whole list had {listed} pods instead of {expected}: use another --prefix \
                      to leave out those of earlier runs"
-                ));
+                )));
             }
             self.done(WHOLE_LIST, due);
         }

@@ -2,6 +2,8 @@
 
 use super::{
     super::{
+        area::Area,
+        claim::Claim,
         keys::Keys,
         plan::Data,
         prefill,
@@ -11,11 +13,9 @@ use super::{
     ObjectKind, Plan,
 };
 use crate::client::endpoint::Endpoint;
-use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer};
 use crate::pb::etcdserverpb::{
-    DeleteRangeRequest, LeaseGrantRequest, LeaseRevokeRequest, PutRequest, RangeRequest,
-    WatchRequest,
+    LeaseGrantRequest, LeaseRevokeRequest, PutRequest, RangeRequest, WatchRequest,
 };
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -48,11 +48,11 @@ pub struct Fixture<'a> {
     idle: Vec<Client>,
     watches: Vec<WatchStream>,
     leases: Vec<i64>,
+    claims: Vec<Claim>,
 }
 
 impl<'a> Fixture<'a> {
-    /// Connects and deletes any keys left by an earlier run.
-    pub async fn connect_and_clear(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
+    pub async fn connect(dialer: &'a Dialer, plan: &'a Plan) -> Result<Self> {
         let connections = plan.streams.div_ceil(STREAMS_PER_CONNECTION).max(1);
         let first_client = dialer.connect().await?;
         // Only one process is measured, so all connections go to the endpoint that has responded.
@@ -64,7 +64,7 @@ impl<'a> Fixture<'a> {
         let mut clients = more.await?;
         clients.push(first_client);
 
-        let mut fixture = Self {
+        Ok(Self {
             plan,
             dialer,
             endpoints,
@@ -72,14 +72,25 @@ impl<'a> Fixture<'a> {
             idle: Vec::new(),
             watches: Vec::new(),
             leases: Vec::new(),
-        };
-        fixture.clear().await?;
-        Ok(fixture)
+            claims: Vec::new(),
+        })
+    }
+
+    /// Fails if the run would overwrite other keys.
+    pub async fn claim(&mut self) -> Result<()> {
+        let plan = self.plan;
+        let written = plan.keys.iter().chain(&plan.leased).map(|data| &*data.keys);
+        let areas = Vec::from_iter(written.chain([&plan.warm_up]).map(Area::numbered));
+        for area in areas {
+            let claim = Claim::take(self.dialer, self.client(), area).await?;
+            self.claims.push(claim);
+        }
+        Ok(())
     }
 
     /// Warms up the active connections and the server's write path.
     pub async fn warm_up(&self) -> Result<()> {
-        let key = Bytes::from(format!("{}warm-up", self.plan.prefix));
+        let key = self.plan.warm_up.key(0);
         let value = Bytes::from(vec![0; 16]);
         let puts = self.clients.iter().cycle().take(WARM_UP_PUTS as usize);
         let puts = puts.map(|client| self.put(client, key.clone(), value.clone(), 0));
@@ -136,36 +147,11 @@ impl<'a> Fixture<'a> {
         let revokes = std::mem::take(&mut self.leases);
         let revokes = revokes.into_iter().zip(self.clients.iter().cycle());
         run_all(revokes.map(|(id, client)| self.revoke(client, id))).await?;
-        while self.delete_page().await? {}
+        for claim in &self.claims {
+            let deleted = claim.clean_up(self.client()).await;
+            deleted.context("cannot delete the keys")?;
+        }
         Ok(())
-    }
-
-    /// Deletes one page of keys, and returns `false` if none were left. A store may be unable to
-    /// delete them all in one transaction.
-    async fn delete_page(&self) -> Result<bool> {
-        let client = self.client();
-        let prefix = self.plan.prefix.as_bytes();
-        let request = client.request(RangeRequest {
-            key: Bytes::copy_from_slice(prefix),
-            range_end: KeyRange::prefix(prefix).end,
-            limit: PAGE_KEYS,
-            keys_only: true,
-            ..RangeRequest::default()
-        });
-        let page = client.kv.clone().range(request).await;
-        let page = page.context("cannot list the keys")?.into_inner().kvs;
-        let (Some(first), Some(last)) = (page.first(), page.last()) else {
-            return Ok(false);
-        };
-
-        let request = client.request(DeleteRangeRequest {
-            key: first.key.clone(),
-            range_end: successor(&last.key),
-            ..DeleteRangeRequest::default()
-        });
-        let deleted = client.kv.clone().delete_range(request).await;
-        deleted.context("cannot delete the keys")?;
-        Ok(true)
     }
 
     fn client(&self) -> &Client {
@@ -186,7 +172,7 @@ impl<'a> Fixture<'a> {
         self.idle = idle.await?;
 
         let request = || RangeRequest {
-            key: Bytes::copy_from_slice(self.plan.prefix.as_bytes()),
+            key: self.plan.warm_up.prefix(),
             ..RangeRequest::default()
         };
         let reads = self.idle.iter().map(|client| async {

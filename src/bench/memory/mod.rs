@@ -13,6 +13,7 @@ mod report;
 mod steady;
 
 use super::args::{DataArgs, ServerArgs};
+use super::keys::Keys;
 use super::machine::Machine;
 use super::plan::{CONNECTIONS_MAX, Data, WATCHERS_MAX, bounded};
 use super::process::Usage;
@@ -65,7 +66,7 @@ pub struct MemoryArgs {
     /// Key size in bytes, including the prefix
     #[arg(long, value_name = "BYTES", default_value_t = 32, value_parser = size::parse::<usize>)]
     key_size: usize,
-    /// Prefix of all keys; existing keys under it are deleted
+    /// Prefix of all keys
     #[arg(long, value_name = "TEXT", default_value = "bench/memory/")]
     prefix: String,
     /// Time that memory use must stay stable before it is read
@@ -104,11 +105,12 @@ pub struct Plan {
     leased: Option<Data>,
     /// Keys that are watched but never written, one per watcher.
     watched: Option<Data>,
+    /// One key, which is written before the first reading.
+    warm_up: Keys,
     watchers: u64,
     streams: u64,
     connections: usize,
     leases: u64,
-    prefix: String,
     steady: Duration,
     servers: Vec<ServerProcess>,
 }
@@ -202,12 +204,8 @@ impl Plan {
         if args.steady.is_zero() {
             return Err(UsageError::new("--steady must be more than 0"));
         }
-        if args.prefix.is_empty() {
-            return Err(UsageError::new(
-                "--prefix must not be empty: everything under it is deleted",
-            ));
-        }
 
+        let warm_up = format!("{}warm-up/", args.prefix);
         Ok(Self {
             keys: data(args, "keys/", args.keys)?,
             leased: data(args, "leased/", args.leases)?,
@@ -216,7 +214,7 @@ impl Plan {
             streams: args.streams,
             connections: args.conns,
             leases: args.leases,
-            prefix: args.prefix.clone(),
+            warm_up: Keys::new(&warm_up, warm_up.len() + 1, 1),
             steady: args.steady,
             servers: servers(args)?,
         })
@@ -274,7 +272,7 @@ pub async fn run(args: &MemoryArgs, guard: &QuotaGuard) -> Result<()> {
     let stop = stop_on_signals()?;
     let sides = plan.servers.iter().map(|process| &process.server);
     let bytes = args.keys.saturating_mul(args.value_size as u64);
-    guard.protect(sides, &args.prefix, bytes, &stop).await?;
+    guard.protect(sides, bytes, &stop).await?;
 
     let mut servers = Vec::new();
     let mut outcome = Ok(());
@@ -311,7 +309,7 @@ async fn measure(
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
     let dialer = Dialer::new(&server.client)?;
-    let mut fixture = Fixture::connect_and_clear(&dialer, plan).await?;
+    let mut fixture = Fixture::connect(&dialer, plan).await?;
     let filled = measure_each_kind(plan, &mut fixture, &server.name, pid, stop, report).await;
     // Prefer the measurement error, since a cleanup error may only be its consequence.
     let cleared = fixture.clear().await;
@@ -339,6 +337,7 @@ async fn measure_each_kind(
     stop: &Stop,
     report: &mut Option<ServerReport>,
 ) -> Result<()> {
+    fixture.claim().await?;
     fixture.warm_up().await?;
     let mut before = steady_memory(plan, pid, stop).await?;
     let report = report.insert(ServerReport {

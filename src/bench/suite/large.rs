@@ -6,7 +6,8 @@
 use super::super::prefill;
 use super::rows::{Row, Setup};
 use super::{AllArgs, RowResult};
-use crate::bench::compactor::compact_during;
+use crate::bench::area::Area;
+use crate::bench::compactor::Compactor;
 use crate::bench::compare::{Comparison, alternate};
 use crate::bench::keys::Keys;
 use crate::bench::plan::{Limit, Plan, Workload};
@@ -16,6 +17,7 @@ use crate::bench::runner::{Measured, Prepared};
 use crate::bench::stop::Stop;
 use crate::bench::storage::{Meter, Reading, Storage};
 use crate::bench::target::BenchServers;
+use crate::client::Dialer;
 use anyhow::{Context, Result};
 use std::sync::Arc;
 use std::time::Duration;
@@ -171,12 +173,19 @@ impl<'a> LargeRows<'a> {
             }
             let name = &meter.side.name;
             let interval = self.args.compact_interval;
+            let mut compactor = None;
+            if !interval.is_zero() {
+                let dialer = Arc::new(Dialer::new(&meter.side.client)?);
+                compactor =
+                    Some(Compactor::connect(dialer, &Area::numbered(&plan.data.keys)).await?);
+            }
             let before = meter.settle_and_read(self.stop).await?;
-            let client = meter.connect().await?;
-            let key = plan.data.keys.prefix();
 
             let running = server.run(plan, name, self.stop);
-            let (measured, compacted) = compact_during(client, key, interval, running).await;
+            let (measured, compacted) = match compactor {
+                Some(compactor) => compactor.during(interval, running).await,
+                None => (running.await, Ok(())),
+            };
             self.settle_and_report(meter, plan, measured?, &before, runs)
                 .await?;
             compacted.with_context(|| format!("cannot compact {name}"))?;

@@ -18,7 +18,8 @@ use super::report::time;
 use super::stop::Stop;
 use super::storage::{Storage, StorageArgs};
 use super::target::{BenchServers, ask_password};
-use super::{check_interrupted, compare, stop_on_signals};
+use super::{check_interrupted, compactor, compare, stop_on_signals};
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::output::{OutputArgs, bytes, or_dash, round};
@@ -73,7 +74,7 @@ pub struct AllArgs {
     /// Duration of large-steady
     #[arg(long, value_name = "DURATION", default_value = "80s", value_parser = duration::parse)]
     steady_duration: Duration,
-    /// Compact the history of ALL keys this often in large-steady
+    /// Compact the history this often in large-steady
     ///
     /// Each compaction keeps the history of one interval. 0 disables compaction.
     #[arg(long, value_name = "DURATION", default_value = "15s", value_parser = duration::parse)]
@@ -147,9 +148,14 @@ pub async fn run(args: &AllArgs, guard: &QuotaGuard) -> Result<()> {
         .chain(&large)
         .map(|(_, plan)| plan.least_written_bytes());
     let bytes = written.max().flatten().unwrap_or_default();
-    guard
-        .protect(&sides.all, &args.prefix, bytes, &stop)
-        .await?;
+    guard.protect(&sides.all, bytes, &stop).await?;
+
+    let has_steady_row = large.iter().any(|(row, _)| row.setup == Setup::Compact);
+    if has_steady_row && !args.compact_interval.is_zero() {
+        for meter in &meters {
+            compactor::check_store(&Dialer::new(&meter.side.client)?).await?;
+        }
+    }
 
     let mut results = Vec::new();
     let mut outcome = run_small(args, &sides, &small, &stop, &mut results).await;

@@ -2,6 +2,7 @@
 //! Performance is not asserted.
 #![allow(clippy::unwrap_used)]
 
+mod other_keys;
 mod traffic;
 mod verdicts;
 
@@ -483,7 +484,7 @@ fn cleanup_deletes_only_the_keys_that_were_written() {
     let endpoint = format!("--endpoints={}", server.endpoint());
     // These keys are in the same range as those of the later runs.
     json(&format!("put {SMALL} --key-size 20 {endpoint}"));
-    json(&format!("put {SMALL} --prefix bench/7 {endpoint}"));
+    json(&format!("put {SMALL} --prefix bench/7/ {endpoint}"));
     let before = dumped("", &endpoint);
     assert!(!before.is_empty());
     for workload in [
@@ -604,7 +605,7 @@ async fn large_rows_share_one_fill_and_report_storage() {
             "{storage}"
         );
     }
-    assert_eq!(count(&server, "bench/large/", 0).await, Some(301));
+    assert_eq!(count(&server, "bench/large/0", 0).await, Some(301));
     assert_eq!(count(&server, "bench/large/", 2).await, None);
 }
 
@@ -617,7 +618,7 @@ async fn large_read_row_writes_its_keys_and_cleans_up() {
     ));
     assert!(output.status.success(), "{}", text(&output.stderr));
     assert!(text(&output.stdout).contains("anonymous memory"));
-    assert_eq!(count(&server, "bench/large/", 2).await, Some(60));
+    assert_eq!(count(&server, "bench/large/0", 3).await, Some(60));
     assert_eq!(count(&server, "bench/large/", 0).await, Some(0));
 }
 
@@ -646,7 +647,8 @@ async fn check_kubernetes(program: &Program) {
         "{step}"
     );
     assert!(number(&step["storage"]["disk_bytes"]) > 0.0, "{step}");
-    let keys = Some(300 * 4 + operations("event") as i64);
+    // One more key is the marker.
+    let keys = Some(1 + 300 * 4 + operations("event") as i64);
     assert_eq!(count(&server, "bench/kubernetes/", 0).await, keys);
     assert_eq!(count(&server, "", 0).await, keys);
     assert_eq!(count(&server, "", 2).await, None);
@@ -688,8 +690,8 @@ async fn kubernetes_search_grows_or_shrinks_and_cleans_up() {
     };
     assert_eq!(search("1m", 0), (vec![4, 6, 8], Some(8)));
     assert_eq!(search("1ns", 1), (vec![4, 2, 1], None));
-    assert_eq!(count(&server, "", 0).await, Some(50));
-    assert_eq!(count(&server, "", 2).await, Some(50));
+    assert_eq!(count(&server, "", 0).await, Some(51));
+    assert_eq!(count(&server, "", 3).await, Some(51));
 }
 
 const RESOURCES: [&str; 8] = [
@@ -914,7 +916,6 @@ fn invalid_flags_print_an_error_and_exit_with_2() {
             "--pid a=4294967295: cannot inspect process",
         ),
         ("memory --steady 0s", "--steady must be more than 0"),
-        ("memory --prefix=", "--prefix must not be empty"),
         ("memory --conns 10001", "--conns must be from 1 to 10000"),
         ("memory --key-size 20", "--key-size 20 is too small"),
         ("fly", "unrecognized subcommand"),

@@ -129,16 +129,24 @@ async fn updates_follow_a_creation_and_conflicts_are_retried() {
 async fn whole_lists_are_paged_or_streamed() {
     let data = tempfile::tempdir().unwrap();
     let (server, flags) = metered(&Program::Kvtool, data.path());
-    for (version, streams) in [("1.36", 0.0), ("1.37", 2.0)] {
+    // Every run also lists keys before it starts, and the first one lists more.
+    run(&format!(
+        "--kubernetes-version 1.36 --duration 100ms {flags}"
+    ));
+    let mut streams = Vec::new();
+    for version in ["1.36", "1.37"] {
+        let before = calls(&server, "RangeStream").await;
         let step = run(&format!(
             "--kubernetes-version {version} --whole-lists 2 --only pod-update --clients 1 {flags}"
         ));
         assert_eq!(operations(&step, "whole-list"), 2.0);
         assert!(operations(&step, "pod-update") > 0.0);
-        assert_eq!(calls(&server, "RangeStream").await, streams);
+        streams.push(calls(&server, "RangeStream").await - before);
     }
+    assert_eq!(streams[1], streams[0] + 2.0);
+    let before = calls(&server, "RangeStream").await;
     run(&format!("--list-interval 1ms --duration 1s {flags}"));
-    assert!(calls(&server, "RangeStream").await > 2.0);
+    assert!(calls(&server, "RangeStream").await > before + streams[0]);
     let overtaken = bench(&format!(
         "{TEN_PODS} --whole-lists 1000 --only pod-update --clients 1 --compact-interval 1ms {flags}"
     ));
@@ -152,18 +160,20 @@ async fn reuse_writes_only_missing_objects_and_knows_their_revisions() {
     let (server, flags) = metered(&Program::Kvtool, data.path());
     let flags = format!("--reuse --only pod-update --rate 20 --duration 250ms {flags}");
     run(&flags);
-    assert_eq!(count(&server, "", 0).await, Some(14));
+    assert_eq!(count(&server, "", 0).await, Some(15));
     let before = calls(&server, "Txn").await;
     run(&flags);
     assert_eq!(calls(&server, "Txn").await, before + 5.0);
 }
 
 #[test]
-fn whole_list_with_pods_of_a_larger_run_is_noted() {
+fn whole_list_with_pods_of_a_larger_run_fails() {
     let data = tempfile::tempdir().unwrap();
     let (_server, flags) = metered(&Program::Kvtool, data.path());
     let flags = format!("--only pod-update --whole-lists 1 {flags}");
     run(&flags);
-    let stderr = text(&bench(&format!("kubernetes --nodes 1 --pods-per-node 5 {flags}")).stderr);
+    let output = bench(&format!("kubernetes --nodes 1 --pods-per-node 5 {flags}"));
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{stderr}");
     assert!(stderr.contains("10 pods instead of 5"), "{stderr}");
 }

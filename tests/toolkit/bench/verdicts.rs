@@ -105,7 +105,7 @@ fn repeated_signal_costs_neither_the_report_nor_the_cleanup() {
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    block_until("the first put", || !dumped("bench/", &endpoint).is_empty());
+    block_until("the first put", || !dumped("bench/0", &endpoint).is_empty());
 
     // The run cannot clean up while the server is stopped, so it gets all the signals.
     server.signal("STOP");
