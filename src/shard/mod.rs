@@ -144,6 +144,13 @@ pub enum Error {
          flags>`, or restart this process if all groups were restored too"
     )]
     PutBack,
+    /// The master is a copy of the one that runs at these URLs.
+    #[error(
+        "the given cluster is a copy of the master at {}, and lists the live groups: use that \
+         master, or stop it for good if the copy is to replace it",
+        .0.escape_debug()
+    )]
+    CopyOfMaster(String),
     /// Another process took over or canceled the change.
     #[error("another process took over or canceled this change: see `kvtool shard list`")]
     Overtaken,
@@ -229,7 +236,7 @@ impl From<Error> for crate::error::Error {
             | Error::NoSuchGroup(_)
             | Error::NoSuchPartition(_)
             | Error::NoSuchConfiguration(_) => Code::NotFound,
-            Error::Refused(_) => Code::FailedPrecondition,
+            Error::Refused(_) | Error::CopyOfMaster(_) => Code::FailedPrecondition,
             Error::SeveralPartitions => Code::InvalidArgument,
             Error::Busy(_) | Error::Unavailable { .. } => Code::Unavailable,
             Error::Unknown { .. } => Code::DeadlineExceeded,

@@ -8,6 +8,7 @@ mod backup;
 mod control;
 mod demo;
 mod health;
+mod keys;
 mod limits;
 mod model;
 mod nodes;
@@ -15,6 +16,7 @@ mod pipeline;
 mod recovery;
 mod reports;
 mod rest;
+mod safeguards;
 mod toolkit;
 
 use crate::recovery::snapshots::run;

@@ -114,7 +114,7 @@ async fn copy_of_the_master_changes_nothing_until_it_replaces_the_master() {
     let layout = service.layout();
     let url = copy.endpoint();
     let group = service.nodes["b"].endpoint();
-    let commands: [&[&str]; 10] = [
+    let commands: [&[&str]; 14] = [
         &["shard", "move", "1", "b"],
         &["shard", "split", "c"],
         &["shard", "join", "b", &group, "--force"],
@@ -123,6 +123,10 @@ async fn copy_of_the_master_changes_nothing_until_it_replaces_the_master() {
         &["shard", "rebuild"],
         &["shard", "restore", &file],
         &["shard", "remove", "apple"],
+        &["shard", "serve", "--listen-url", "http://127.0.0.1:0"],
+        &["compact", "--keep-last=0"],
+        &["defrag"],
+        &["alarm", "disarm"],
         &["put", "apple", "new"],
         &["del", "a", "--from-key"],
     ];

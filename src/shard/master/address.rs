@@ -15,7 +15,6 @@ use crate::shard::{Error, Result};
 use bytes::Bytes;
 use std::net::IpAddr;
 use tokio::time::timeout;
-use tonic::Code;
 use tonic::codegen::http::Uri;
 
 /// The key of the URLs at which the master is used.
@@ -66,13 +65,7 @@ impl<K: Keyspace> Router<K> {
             // An error proves nothing: these URLs may be out of reach from this machine.
             let asking = timeout(PROBE_TIMEOUT, self.is_other_master(&known, &urls));
             if let Ok(Ok(true)) = asking.await {
-                let problem = format!(
-                    "it is a copy of the master at {}, and lists the live groups: use that master, \
-                     or stop it for good if this one is to replace it",
-                    urls.join(",").escape_debug()
-                );
-                let subject = "the cluster that was given as the master";
-                return Err(Error::rejected(subject, Code::FailedPrecondition, problem));
+                return Err(Error::CopyOfMaster(urls.join(",")));
             }
         }
         Ok(())

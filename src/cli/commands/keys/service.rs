@@ -2,15 +2,15 @@
 //! for `shard get` and its siblings. Requests go to the groups directly, so no pipeline applies.
 
 use crate::client::shard::Remote;
-use crate::client::{Client, Dialer};
+use crate::client::{Client, Dialer, is_denied};
 use crate::error::{Error, UsageError};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
 use crate::shard::{self, CONFIGURATION_KEY, Router};
+use crate::upstream::is_unsupported;
 use anyhow::Result;
 use bytes::Bytes;
 use clap::Args;
-use tonic::Code;
 
 /// Chooses between the keys of a service and those of its master.
 #[derive(Debug, Args)]
@@ -41,11 +41,7 @@ impl KeyspaceArgs {
             Ok(response) => response.kvs,
             // A user who may not read the configuration cannot reach the service, and a server
             // that lacks such reads, like an old kine, cannot be a master.
-            Err(status)
-                if matches!(status.code(), Code::PermissionDenied | Code::Unimplemented) =>
-            {
-                return Ok(None);
-            }
+            Err(status) if is_denied(&status) || is_unsupported(&status) => return Ok(None),
             Err(status) => return Err(status.into()),
         };
         if !found.iter().any(|kv| kv.key == CONFIGURATION_KEY) {
