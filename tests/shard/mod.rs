@@ -7,6 +7,7 @@ mod access;
 mod backup;
 mod control;
 mod demo;
+mod dumps;
 mod health;
 mod keys;
 mod limits;

@@ -58,7 +58,7 @@ impl Setup {
 /// Returns what `kvtool dump` prints for the keyspace of a server.
 fn dump(server: &Server, selection: &[&str]) -> String {
     let url = server.endpoint();
-    let args = [&["dump", "--endpoints", &url], selection].concat();
+    let args = [&["dump", "--own-keyspace", "--endpoints", &url], selection].concat();
     let (done, output) = run(support::KVTOOL, &args);
     assert!(done, "{output}");
     output

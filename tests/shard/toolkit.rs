@@ -160,7 +160,7 @@ async fn compact_covers_the_master_and_goes_on_after_a_group_that_is_down() {
     assert_eq!(compacted["groups"][1]["outcome"], "compacted");
 
     let group = service.nodes["b"].endpoint();
-    let output = kvtool(&["dump", "--rev=2", "--endpoints", &group]);
+    let output = kvtool(&["dump", "--own-keyspace", "--rev=2", "--endpoints", &group]);
     assert_fails(&output, 4, "compacted");
     let output = kvtool(&[
         "compact",
@@ -184,7 +184,11 @@ async fn compact_spares_another_cluster_at_the_url_of_a_group() {
 
     let output = service.run(&["compact", "--all-groups", "--keep-last=1"]);
     assert_fails(&output, 3, "is not a server of this group");
-    assert!(on_other(&["dump", "--rev=2"]).status.success());
+    assert!(
+        on_other(&["dump", "--own-keyspace", "--rev=2"])
+            .status
+            .success()
+    );
 }
 
 #[tokio::test]

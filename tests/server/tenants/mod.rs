@@ -4,6 +4,7 @@
 
 mod compression;
 mod coverage;
+mod dumps;
 #[cfg(feature = "backup")]
 mod generations;
 mod kamaji;

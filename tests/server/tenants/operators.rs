@@ -113,7 +113,7 @@ async fn operator_uses_any_instance_and_learns_what_is_left_out() {
                 .0
                 .contains(SECRET)
         );
-        assert_eq!(site.operate(&["dump"], 0).0, "");
+        assert_eq!(site.operate(&["dump", "--own-keyspace"], 0).0, "");
         // The operator's connection has not opened the instance to the tenant's anonymous clients.
         site.client("one")
             .await

@@ -128,13 +128,13 @@ async fn a_load_that_controllers_would_undo_writes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_selection_without_keys_gets_a_warning_with_its_cause() {
+async fn a_selection_without_keys_fails_with_its_cause() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
-    let warns = |keyspace: &Keyspace, args: &[&str], cause: &str| {
-        let (_, warning) = keyspace.warned(args);
-        assert!(warning.contains(cause), "{args:?}: {warning}");
+    let fails = |keyspace: &Keyspace, args: &[&str], cause: &str| {
+        let (code, _, error) = keyspace.fail(args);
+        assert!(code > 1 && error.contains(cause), "{args:?}: {error}");
     };
-    warns(
+    fails(
         &keyspace,
         &["dump", "--namespace=shop"],
         "no namespace at all",
@@ -144,28 +144,19 @@ async fn a_selection_without_keys_gets_a_warning_with_its_cause() {
             .put(&format!("/k8s/prod/namespaces/{name}"), "")
             .await;
     }
-    warns(
-        &keyspace,
-        &["dump", "--namespace=shop"],
-        "--etcd-prefix /k8s/prod",
-    );
     let typo = ["--namespace=shopp", "--etcd-prefix=/k8s/prod/"];
-    warns(&keyspace, &["dump", typo[0], typo[1]], "names are shop,");
-    warns(
+    fails(&keyspace, &["dump", typo[0], typo[1]], "names are shop,");
+    fails(
         &keyspace,
         &["diff", "@2", typo[0], typo[1]],
         "names are shop,",
     );
-    warns(&keyspace, &["load"], "no records");
+
     let path = dump(&keyspace, &[("a".to_owned(), String::new())]);
-    let (code, _, error) = keyspace.fail(&["load", &path, "--rewrite-prefix=/b=/c"]);
-    assert!(code == 2 && error.contains("no key begins"), "{error}");
-    assert!(!keyspace.run(&["dump", "--prefix=a"]).contains("key"));
-    warns(
-        &keyspace,
-        &["load", &path, "--rewrite-prefix=/b=/c", "--force"],
-        "no key is renamed",
-    );
+    let load = ["load", &path, "--rewrite-prefix=/b=/c", "--force"];
+    fails(&keyspace, &load[..3], "no key begins");
+    fails(&keyspace, &load, "no key begins");
+    assert_eq!(keyspace.run(&["dump", "--prefix=a"]), "");
 
     let (_, text, _) = keyspace.fail(&["diff", "@2", "--namespace=shop", typo[1]]);
     assert!(
