@@ -163,16 +163,21 @@ pub(crate) async fn serve_gateway(
     limits: Limits,
 ) -> Result<()> {
     let remote = Remote::new(master.clone())?;
-    if let Err(error) = remote.client().await {
+    let connected = remote.client().await;
+    let router = Router::new(remote);
+    if let Err(error) = connected {
         let status = error.downcast_ref::<Status>();
         if status.is_some_and(|status| !is_transient(status)) {
             return Err(error);
         }
         let error = error_message(&error);
         tracing::warn!(error, "cannot reach the shard master yet; retrying");
+    } else if let Ok(Err(error @ crate::shard::Error::CopyOfMaster(_))) =
+        timeout(MASTER_TIMEOUT, router.fail_if_master_is_copy()).await
+    {
+        return Err(crate::error::Error::from(error).into());
     }
 
-    let router = Router::new(remote);
     let signals = Signals::listen()?;
     let urls = [url];
     let control = bind(settings.control_url.as_slice(), &settings).await?;

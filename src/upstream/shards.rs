@@ -46,6 +46,11 @@ impl Service {
         })
     }
 
+    /// Fails if the master is a copy, through which a command must not change the live groups.
+    pub(crate) async fn fail_if_master_is_copy(&self) -> Result<(), Error> {
+        Ok(self.router.fail_if_master_is_copy().await?)
+    }
+
     /// Fails unless `client` is connected to the group `name`. Its URL may have passed to a server of
     /// another cluster since it was listed.
     pub(crate) async fn require_group(&self, client: &Client, name: &str) -> Result<()> {

@@ -88,6 +88,9 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
         Scope::Keyspace | Scope::Group(_) => run_on(&client, None).await?.1,
         Scope::Service => {
             let service = Service::connect(&common.client).await?;
+            if matches!(args.action, Action::Disarm { .. }) {
+                service.fail_if_master_is_copy().await?;
+            }
             let run_on_cluster = async |cluster: all_groups::Cluster| {
                 let client = Client::connect(&cluster.client).await?;
                 if let Some(name) = &cluster.group {

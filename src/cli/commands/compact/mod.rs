@@ -212,6 +212,7 @@ pub(crate) async fn run(args: CompactArgs) -> Result<()> {
 
 async fn run_on_service(args: &CompactArgs) -> Result<()> {
     let service = Service::connect(&args.client).await?;
+    service.fail_if_master_is_copy().await?;
     let compact_one = async |cluster: Cluster| {
         let dialer = Dialer::new(&cluster.client)?;
         let client = dialer.connect().await?;

@@ -109,6 +109,7 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     }
 
     let service = Service::connect(client).await?;
+    service.fail_if_master_is_copy().await?;
     let defragment_one = async |cluster: all_groups::Cluster| {
         let dialer = Dialer::new(&cluster.client)?;
         if let Some(name) = &cluster.group {

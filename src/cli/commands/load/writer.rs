@@ -199,7 +199,11 @@ impl Writer {
         };
         let service = match scope {
             Scope::Keyspace => None,
-            Scope::Service => Some(Service(Router::new(Remote::with_login_of(&dialer)?))),
+            Scope::Service => {
+                let router = Router::new(Remote::with_login_of(&dialer)?);
+                router.fail_if_master_is_copy().await.map_err(Error::from)?;
+                Some(Service(router))
+            }
             Scope::Tenants => bail!(UsageError::new(
                 "the server has tenants: choose one with --tenant, or add --own-keyspace for the \
                  operators' instance"
