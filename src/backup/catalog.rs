@@ -15,9 +15,8 @@ use super::archive::{BASES, INDEX, LOG, MERGED, Span, number_of, path};
 use super::error::BackupError;
 use super::log::{REQUESTS_AT_ONCE, gaps, missing};
 use super::segment::{Base, Header};
-use super::{Archive, ArchiveError};
+use super::{Archive, ArchiveError, Target};
 use crate::error::UsageError;
-use crate::upstream::tenants::MANIFEST;
 use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, HashSet};
 use std::pin::pin;
@@ -132,14 +131,8 @@ impl Catalog {
             return Err(ArchiveError::Missing(format!("{BASES}/")).into());
         }
 
-        let problem = if archive.has(&MANIFEST.into()).await? {
-            "holds the archives of tenants: choose one with --tenant"
-        } else if archive.has_service().await? {
-            "holds the archives of a sharded service: `kvtool backup restore` writes all its keys, \
-             and /groups/NAME after the URL selects one group"
-        } else {
-            "holds no backup: check the URL, or start one with `kvtool backup run`"
-        };
+        archive.refuse_part(Target::Latest).await?;
+        let problem = "holds no backup: check the URL, or start one with `kvtool backup run`";
         Err(UsageError::new(format!("{} {problem}", archive.url)).into())
     }
 

@@ -30,6 +30,19 @@ impl Archive {
         })
     }
 
+    /// Fails unless the log at the top has all that the archive stands for at `target`. That of a
+    /// master lacks the keys of its service.
+    pub(crate) async fn refuse_part(&self, target: Target) -> Result<(), BackupError> {
+        if self.has_service().await? {
+            Err(UsageError::new(format!(
+                "{} holds the archives of a sharded service: `kvtool backup restore` writes all \
+                 its keys, and /groups/NAME after the URL selects one group",
+                self.url
+            )))?;
+        }
+        self.refuse_superseded(target).await
+    }
+
     /// Fails if `target` is the latest state, but the log at the top has ended when the source got
     /// tenants. The server's own instance has continued in an archive below it.
     pub(crate) async fn refuse_superseded(&self, target: Target) -> Result<(), BackupError> {

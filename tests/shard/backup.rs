@@ -480,6 +480,11 @@ async fn backup_of_a_master_takes_in_its_first_group_and_keeps_its_own_keys() {
     report(&kvtool(&[&restore[..], &[&own, "--own-keyspace"]].concat()));
     let keys = kvtool(&["dump", "--snapshot", &own, "--prefix=own-key"]);
     assert!(!keys.stdout.is_empty());
+    assert_fails(
+        &kvtool(&["dump", "--backup", &archive]),
+        2,
+        "sharded service",
+    );
 }
 
 #[tokio::test]
