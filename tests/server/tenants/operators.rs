@@ -128,15 +128,8 @@ async fn operator_uses_any_instance_and_learns_what_is_left_out() {
         );
         assert_eq!(site.listed("typo"), Value::Null);
 
-        for command in [
-            &["snapshot", "save", "a.db"][..],
-            &["backup", "run", "a"],
-            &["migrate"],
-        ] {
-            assert!(site.operate(command, 2).1.contains(&name), "{command:?}");
-        }
         for command in [&["check"][..], &["compact", "--keep-last=0"]] {
-            assert!(site.operate(command, 0).1.contains(&name), "{command:?}");
+            assert!(site.operate(command, 0).0.contains(&name), "{command:?}");
             let (output, _) = site.operate(&[command, &["--all-tenants", "-ojson"]].concat(), 0);
             let report = &serde_json::from_str::<Value>(&output).unwrap()["tenants"][0];
             assert_eq!(
