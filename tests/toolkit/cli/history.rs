@@ -1,10 +1,9 @@
 //! Tests that a history is complete behind etcd's gRPC proxy, and on an etcd that reports its
 //! progress too early. The same holds for the keys in a directory of etcd.
 
-use super::{Keyspace, failed, kvtool, lines, piped, programs, succeeded};
+use super::{Keyspace, failed, kvtool, lines, path_in, piped, programs, succeeded};
 use crate::support;
 use crate::support::client::Client;
-use crate::support::keyspace::put;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::wait::block_until;
 use kvtool::pb::authpb::{Permission, permission};
@@ -102,14 +101,13 @@ async fn user_without_the_root_role_gets_the_history_of_a_deleted_key() {
     let older = names.filter_map(|name| Etcd::at(Path::new(name)));
     for program in older.map(Program::Etcd).chain(programs("a user's history")) {
         let mut keyspace = Keyspace::new(&program).await;
-        // etcd needs longer to read this history than to report its progress.
-        let writers = (0..50).map(async |writer| {
-            for number in 0..3000 / 50 {
-                let key = format!("/other/{writer}/{number}");
-                put(&keyspace.client, key, vec![b'v'; 40_000]).await;
-            }
-        });
-        futures_util::future::join_all(writers).await;
+        // An old etcd needs longer to read this history than to report its progress.
+        if matches!(&program, Program::Etcd(etcd) if etcd.version < (3, 6)) {
+            let record = |number| format!("{{\"key\":\"/other/{number}\",\"value\":\"v\"}}\n");
+            let dump = path_in(&keyspace.data, "dump");
+            std::fs::write(&dump, String::from_iter((0..150_000).map(record))).unwrap();
+            keyspace.run(&["load", &dump]);
+        }
         keyspace.put("/app/color", "red").await;
         keyspace.delete("/app/color").await;
         keyspace.put("/other/last", "").await;
