@@ -54,7 +54,7 @@ impl Archived {
         let Self { url, target, args } = self;
         let archive =
             Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref());
-        archive.refuse_superseded(*target).await?;
+        archive.refuse_part(*target).await?;
         let identities = args.identities.load()?;
 
         let file = TemporaryFile::new(Path::new(""))?.file;
