@@ -121,8 +121,8 @@ enum BenchCommand {
     /// Run the standard suite and check its performance goals
     ///
     /// The large rows run only if --only names them. They write gigabytes, so start etcd with
-    /// --quota-backend-bytes=17179869184. large-steady compacts the server, which therefore must have
-    /// no other keys.
+    /// --quota-backend-bytes=17179869184. large-steady compacts the server, which therefore must
+    /// have no other keys.
     #[command(after_help = "\
 Examples:
   kvtool bench all --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
@@ -146,8 +146,8 @@ Fields of storage, for each server of a large row:
     /// write until its event arrives. With --max-p99, it searches for the largest cluster that the
     /// server can hold.
     ///
-    /// The benchmark compacts the server, so it refuses one with other keys unless --compact-interval
-    /// is 0. Start etcd with --quota-backend-bytes=17179869184.
+    /// The benchmark compacts the server, so it refuses one with other keys unless
+    /// --compact-interval is 0. Start etcd with --quota-backend-bytes=17179869184.
     #[command(after_help = kubernetes::AFTER_HELP, after_long_help = kubernetes::after_long_help())]
     Kubernetes(Box<kubernetes::KubernetesArgs>),
     /// Measure memory per key, watcher, connection and lease

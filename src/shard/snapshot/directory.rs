@@ -345,7 +345,7 @@ fn read_manifest(directory: &Path) -> Result<Configuration> {
     if !path.is_file() {
         let problem = format!(
             "it has no {MANIFEST}: give a directory that `kvtool snapshot save` or `kvtool backup \
-             restore` has written with --all-groups"
+             restore` has written for a sharded service"
         );
         return Err(Error::rejected(
             directory.display(),

@@ -5,7 +5,7 @@ for node in a:2401 b:2402; do
         --listen-client-urls "http://127.0.0.1:${node#*:}" --shard-master 127.0.0.1:2379
 done
 eventually sh -c 'kvtool shard list | grep -c http:// | grep -qx 2'
-eventually kvtool status --all-groups --check
+eventually kvtool status --check
 kvtool shard put greeting hello
 kvtool shard put zebra stripes
 kvtool shard split m
@@ -15,7 +15,7 @@ block "Operating a sharded service" '"key":"greeting"'
 block "Monitor the service" "configuration"
 block "Save a snapshot" "2 keys in 2 partitions"
 terminal "Back up continuously"
-eventually kvtool backup list archive --all-groups
+eventually kvtool backup list archive
 block "Back up continuously" "last complete point"
 
 block "Restore the whole service" "2 keys in 2 partitions"
