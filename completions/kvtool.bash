@@ -774,7 +774,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__alarm__subcmd__disarm)
-            opts="-w -o -h -V --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --force --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -919,7 +919,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__alarm__subcmd__list)
-            opts="-w -o -h -V --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1120,7 +1120,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__list)
-            opts="-w -o -h -V --instance-credentials --all-groups --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --own-keyspace --all-groups --all-tenants --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1150,7 +1150,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__prune)
-            opts="-w -o -h -V --instance-credentials --retention --keep --expire-timeline --dry-run --all-groups --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --retention --keep --expire-timeline --dry-run --own-keyspace --all-groups --all-tenants --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1192,7 +1192,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__restore)
-            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --dry-run --all-groups --identity --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --to-time --to-revision --timeline --dry-run --own-keyspace --all-groups --all-tenants --identity --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1249,7 +1249,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__run)
-            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --retention --keep --new-cluster-id --take-over --listen-metrics --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --recipient --recipients-file --interval --base-interval --retention --keep --new-cluster-id --take-over --listen-metrics --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1385,7 +1385,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__backup__subcmd__verify)
-            opts="-w -o -h -V --instance-credentials --identity --all-tenants --all-groups --output --tenant --help --version"
+            opts="-w -o -h -V --instance-credentials --identity --timeline --own-keyspace --all-groups --all-tenants --output --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1404,6 +1404,10 @@ _kvtool() {
                     if [[ "${BASH_VERSINFO[0]}" -ge 4 ]]; then
                         compopt -o filenames
                     fi
+                    return 0
+                    ;;
+                --timeline)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -4946,7 +4950,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__check)
-            opts="-w -o -h -V --revision --rev --skip-hash-check --all-tenants --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --revision --rev --skip-hash-check --own-keyspace --all-groups --all-tenants --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5208,7 +5212,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__compact)
-            opts="-w -o -h -V --rev --revision --keep-last --older-than --bump-revision --state --no-wait --defrag --dry-run --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --rev --revision --keep-last --older-than --bump-revision --state --no-wait --defrag --dry-run --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5335,7 +5339,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__defrag)
-            opts="-w -o -h -V --dry-run --min-gain --force --cluster --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --dry-run --min-gain --force --cluster --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5428,7 +5432,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__del)
-            opts="-w -o -h -V --prefix --from-key --range --dry-run --rate --prev-kv --force --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --range --dry-run --rate --prev-kv --force --own-keyspace --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5540,7 +5544,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__diff)
-            opts="-w -o -h -V --prefix --namespace --etcd-prefix --revision --rev --keys-only --input-format --skip-hash-check --show-secrets --show-managed-fields --encryption-config --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --namespace --etcd-prefix --revision --rev --keys-only --input-format --skip-hash-check --own-keyspace --show-secrets --show-managed-fields --encryption-config --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6111,7 +6115,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__dump)
-            opts="-w -o -h -V --prefix --from --to --namespace --etcd-prefix --revision --rev --history --decode --show-secrets --show-managed-fields --encryption-config --keys-only --limit --page-size --format --output --encoding --skip-hash-check --all-groups --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from --to --namespace --etcd-prefix --revision --rev --history --decode --show-secrets --show-managed-fields --encryption-config --keys-only --limit --page-size --format --output --encoding --skip-hash-check --own-keyspace --all-groups --all-tenants --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6551,7 +6555,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__get)
-            opts="-w -o -h -V --prefix --from-key --revision --rev --limit --keys-only --print-value-only --count-only --consistency --sort-by --order --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --revision --rev --limit --keys-only --print-value-only --count-only --consistency --sort-by --order --own-keyspace --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7901,7 +7905,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__inspect__subcmd__keyspace)
-            opts="-w -o -h -V --prefix --revision --rev --kubernetes --etcd-prefix --depth --separator --top --groups --sort --versions --growth --html --all-groups --output --raw --all-instances --count --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --revision --rev --kubernetes --etcd-prefix --depth --separator --top --groups --sort --versions --growth --html --own-keyspace --all-groups --all-tenants --output --raw --all-instances --count --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9158,7 +9162,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__load)
-            opts="-w -o -h -V --input-format --overwrite --skip-existing --rewrite-prefix --no-leases --dry-run --force --encryption-config --batch-size --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --input-format --overwrite --skip-existing --rewrite-prefix --no-leases --dry-run --force --encryption-config --batch-size --own-keyspace --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9839,7 +9843,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__migrate)
-            opts="-w -o -h -V --follow --until-quiet --dry-run --skip-hash-check --anew --all-tenants --output --store --data-dir --instance --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --follow --until-quiet --dry-run --skip-hash-check --anew --allow-incomplete --own-keyspace --all-tenants --output --store --data-dir --instance --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --all-groups --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10234,7 +10238,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__put)
-            opts="-w -o -h -V --lease --prev-kv --ignore-value --ignore-lease --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --lease --prev-kv --ignore-value --ignore-lease --own-keyspace --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10435,7 +10439,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__serve)
-            opts="-w -o -h -V --name --data-dir --store --instance --compress-values --unsafe-no-fsync --instance-from --instance-from-change --instances-operators --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --root-password-file --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --shutdown-wait --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --leader-priority --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-datacenter-id --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --watch-extra-progress-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
+            opts="-w -o -h -V --name --data-dir --store --instance --compress-values --unsafe-no-fsync --instance-from --instance-from-change --instances-operators --instances-ca-rotations --instances-create --instances-max --instances-size --instances-requests --instances-write-bytes --listen-client-urls --listen-client-http-urls --listen-metrics-urls --listen-control-urls --enable-grpc-gateway --cors --host-whitelist --advertise-client-urls --forward-writes --grpc-keepalive-interval --grpc-keepalive-timeout --cert-file --key-file --trusted-ca-file --client-cert-auth --client-crl-file --client-cert-allowed-hostname --client-cert-allowed-cn --auto-tls --self-signed-cert-validity --tls-min-version --tls-max-version --cipher-suites --root-password-file --auth-token --auth-token-ttl --bcrypt-cost --listen-peer-urls --initial-advertise-peer-urls --initial-cluster --initial-cluster-state --initial-cluster-token --cluster-size --shutdown-wait --restore-from --restore-at --restore-identity --restore-instance-credentials --heartbeat-interval --election-timeout --leader-priority --set-member-localaddr --strict-reconfig-check --max-learners --corrupt-check-time --compact-hash-check-enabled --compact-hash-check-time --initial-corrupt-check --auto-repair --follow --follow-proxy --follow-own-keyspace --follow-cacert --follow-cert --follow-key --follow-user --follow-password-file --peer-cert-file --peer-key-file --peer-client-cert-file --peer-client-key-file --peer-trusted-ca-file --peer-auto-tls --peer-client-cert-auth --peer-crl-file --peer-cert-allowed-cn --peer-cert-allowed-hostname --peer-skip-client-san-verification --peer-allow-unauthenticated --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --fdb-auto-throttle --fdb-datacenter-id --fdb-create-instances --shard-group --shard-master --shard-cacert --shard-cert --shard-key --shard-user --shard-password-file --shard-auth-file --shard-allowed-hosts --shard-pipeline --shard-control-url --shard-snapshot-dir --max-request-bytes --max-txn-ops --quota-backend-bytes --max-memory --cache-bytes --cache-dir --cache-dir-bytes --max-concurrent-streams --auto-compaction-mode --auto-compaction-retention --watch-progress-notify-interval --watch-extra-progress-interval --log-level --warning-unary-request-duration --log-format --log-outputs --audit-log --etcd-version --config-file --endpoint --print-config --output --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -10477,6 +10481,10 @@ _kvtool() {
                     return 0
                     ;;
                 --instances-operators)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --instances-ca-rotations)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -10770,6 +10778,10 @@ _kvtool() {
                     COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
+                --follow-own-keyspace)
+                    COMPREPLY=($(compgen -W "true false" -- "${cur}"))
+                    return 0
+                    ;;
                 --follow-cacert)
                     local oldifs
                     if [ -n "${IFS+x}" ]; then
@@ -10941,6 +10953,10 @@ _kvtool() {
                     return 0
                     ;;
                 --peer-skip-client-san-verification)
+                    COMPREPLY=($(compgen -W "true false" -- "${cur}"))
+                    return 0
+                    ;;
+                --peer-allow-unauthenticated)
                     COMPREPLY=($(compgen -W "true false" -- "${cur}"))
                     return 0
                     ;;
@@ -11487,7 +11503,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__balance)
-            opts="-w -o -h -V --split --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --split --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -12622,7 +12638,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__rebuild)
-            opts="-w -o -h -V --dry-run --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --dry-run --force --without-auth --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13596,7 +13612,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__snapshot__subcmd__save)
-            opts="-w -o -h -V --data-dir --instance --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --data-dir --instance --as-is --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13722,7 +13738,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__status)
-            opts="-w -o -h -V --check --wait --cluster --all-groups --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --check --wait --cluster --own-keyspace --all-groups --all-tenants --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -13920,7 +13936,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__undelete)
-            opts="-n -w -o -h -V --namespace --revision --rev --dry-run --force --etcd-prefix --encryption-config --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-n -w -o -h -V --namespace --revision --rev --dry-run --force --etcd-prefix --encryption-config --own-keyspace --output --snapshot --data-dir --store --instance --backup --at --timeline --identity --instance-credentials --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -14209,7 +14225,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__watch)
-            opts="-w -o -h -V --prefix --from-key --revision --rev --prev-kv --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --prefix --from-key --revision --rev --prev-kv --own-keyspace --decode --hex --show-secrets --show-managed-fields --output --encryption-config --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -71,6 +71,7 @@ false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from -d 'Select each connection\'s instance by client certificate' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instance-from-change -d 'Change --instance-from for the whole cluster [default: 0]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-operators -d 'Names of the certificates that belong to operators' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-ca-rotations -d 'CAs that count as one, as OLD=NEW,...' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-create -d 'Create a tenant\'s instance on its first request [default: true]' -r -f -a "true\t''
 false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l instances-max -d 'Maximum number of open instances [default: 1024]' -r
@@ -140,6 +141,8 @@ false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow -d 'Be a standby of the etcd, kine or kvtool at these client URLs' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow-proxy -d 'Send writes to the source instead of refusing them [default: false]' -r -f -a "true\t''
 false\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow-own-keyspace -d 'Copy only the source\'s own keyspace [default: false]' -r -f -a "true\t''
+false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow-cacert -d 'CA bundle for verifying the source\'s certificates' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow-cert -d 'Client certificate for the source' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l follow-key -d 'Private key for --follow-cert' -r -F
@@ -158,6 +161,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-crl-file -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-cert-allowed-cn -d 'Common names allowed in peer certificates' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-cert-allowed-hostname -d 'Host names allowed in peer certificates' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-skip-client-san-verification -d 'Skip the peer certificate address check [default: false]' -r -f -a "true\t''
+false\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l peer-allow-unauthenticated -d 'Rely on the network to protect the peer port [default: false]' -r -f -a "true\t''
 false\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
@@ -267,7 +272,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l tenant -d 'Use 
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l no-keys -d 'Do not read or hash the keys and their history'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l wait -d 'Wait until all endpoints are healthy, for at most this long [default: 1m]' -r
@@ -291,9 +296,11 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l password-file -
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l check -d 'Exit with code 3 if an endpoint is unhealthy'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l cluster -d 'Query every member of the cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-groups -d 'Query the master at --endpoints and each group of its sharded service'
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand status" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand status" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l interval -d 'Time between samples' -r
@@ -322,7 +329,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l once -d 'Print one
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-watch -d 'Do not watch for writes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l no-discovery -d 'Show only --endpoints, not the other members of their cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand top" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand top" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l rev -l revision -d 'Revision to read [default: the current revision]' -r
@@ -360,11 +367,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l from-key -d 'Selec
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l keys-only -d 'Omit values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l print-value-only -d 'Omit keys'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l count-only -d 'Print only the number of keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l lease -d 'Attach the key to this lease, in hexadecimal' -r
@@ -390,11 +398,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l tenant -d 'Use thi
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l prev-kv -d 'Also print the previous version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l ignore-value -d 'Keep the current value'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l ignore-lease -d 'Keep the current lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l rate -d 'Delete at most this many keys per second' -r
@@ -419,15 +428,16 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l password-file -d '
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l from-key -d 'Select KEY and all keys after it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l range -d 'Delete up to RANGE_END without a warning and a pause'
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l range -d 'Confirm that all keys from KEY up to RANGE_END are meant'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l dry-run -d 'Count the keys, and delete nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prev-kv -d 'Also print the deleted keys and values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l force -d 'Allow an empty KEY, or over 100000 keys without --rate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l rev -l revision -d 'Revision to start at [default: the next revision]' -r
@@ -453,18 +463,19 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l tenant -d 'Use t
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l from-key -d 'Select KEY and all keys after it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l prev-kv -d 'Also print the previous version of each key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys that begin with TEXT, or with KEY [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l from -d 'Start of the range (inclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l to -d 'End of the range (exclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcd-prefix -d 'Read only the cluster whose kube-apiserver has this --etcd-prefix [default: any prefix]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l rev -l revision -d 'Revision to read [default: the current revision]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l decode -d 'Decode values' -r -f -a "kubernetes\t'Kubernetes objects, as kubectl shows them, with Secrets redacted'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
@@ -518,12 +529,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l tenant -d 'Use th
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l history -d 'List every retained version, including deletions'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l keys-only -d 'Omit values'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l keys-only -d 'Omit values and leases'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-groups -d 'Read the whole sharded service whose master is at --endpoints'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l input-format -d 'What the file contains [default: detected]' -r -f -a "dump\t'Records whose key and value are text, as from `kvtool dump`'
@@ -555,8 +568,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l skip-existing -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l no-leases -d 'Load all keys without leases, so that none expires'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l dry-run -d 'List the keys that would be written, and write nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l force -d 'Load Kubernetes objects even if controllers may delete them'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
@@ -605,14 +619,15 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l password-file
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l dry-run -d 'Find and check the object, and write nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l force -d 'Write the object even if Kubernetes may not keep it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l prefix -d 'Compare only keys with this prefix [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcd-prefix -d 'Read only the cluster whose kube-apiserver has this --etcd-prefix [default: any prefix]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l rev -l revision -d 'Revision of a side without @REVISION [default: its latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l input-format -d 'What a file of keys contains [default: detected]' -r -f -a "dump\t'Records whose key and value are text, as from `kvtool dump`'
 etcdctl\t'Records whose key and value are base64, as from `etcdctl get -w json`'
@@ -660,11 +675,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l password-file -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l keys-only -d 'List the keys that differ, without their values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l own-keyspace -d 'Compare only a server\'s own keyspace, and not its sharded service or its tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l rev -l revision -d 'Revision at which to compare members, and keys with history' -r
@@ -709,17 +725,19 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l skip-hash-check -d 'Accept a snapshot that lacks its hash'
-complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l revision -l rev -d 'Compact to this revision' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l keep-last -d 'Keep this many of the latest revisions' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l older-than -d 'Keep revisions newer than this duration' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l bump-revision -d 'Raise the revision by at least this number' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'State file for --older-than' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'Accepted for the scripts of earlier releases, which kept their samples in a file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -741,10 +759,11 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l tenant -d 'Use
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l no-wait -d 'Do not wait for the old versions to be deleted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l defrag -d 'Defragment every endpoint afterwards'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l dry-run -d 'Estimate the space freed, without compacting'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-groups -d 'Compact the master at --endpoints and each group of its sharded service'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l min-gain -d 'Skip members that would shrink by less than this or 1 MiB' -r
@@ -769,11 +788,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l tenant -d 'Use 
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l dry-run -d 'Show the plan, and change nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l force -d 'Skip unhealthy members, even if the cluster then pauses'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l cluster -d 'Accepted as in etcdctl, and always in effect'
+complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand defrag" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -s h -l help -d 'Print help'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -f -a "list" -d 'List the active alarms'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and not __fish_seen_subcommand_from list disarm help" -f -a "disarm" -d 'Clear all alarms, and list those that were cleared'
@@ -796,8 +818,11 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -819,8 +844,11 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l force -d 'Also clear the fence that `kvtool promote` has raised'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from disarm" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand alarm; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the active alarms'
@@ -837,7 +865,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l sort 
 bytes\t'Most live bytes first'
 keys\t'Most keys first'
 writes\t'Most writes first (observed with --growth, otherwise those of live keys)'
-versions\t'Most retained versions first (see --versions)'
+versions\t'Most retained versions first (implies --versions)'
 prefix\t'Alphabetically by prefix'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l growth -d 'Watch for this long and report write rates' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l html -d 'Also write a page with a zoomable treemap to this HTML file' -r -F
@@ -883,13 +911,15 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l passw
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l kubernetes -d 'Group by Kubernetes resource and namespace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l versions -d 'Also count and size retained versions and deletions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-groups -d 'Read the whole sharded service whose master is at --endpoints'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l raw -d 'Show the size of each subspace of the store'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l all-instances -d 'Show all instances (the default)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l count -d 'Count exactly instead of using FoundationDB\'s estimates'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and not __fish_seen_subcommand_from list create quota suspend resume restore delete help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -922,7 +952,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l size -d 'Size limit, such as 2GiB' -r
@@ -962,7 +992,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l if-not-exists -d 'Succeed and change nothing if the instance exists'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l size -d 'Size limit, such as 2GiB' -r
@@ -988,7 +1018,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1011,7 +1041,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1034,15 +1064,15 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l snapshot -d 'Snapshot file, or a directory of `snapshot save --all-tenants`' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l snapshot -d 'Snapshot file, or a directory with the snapshots of all tenants' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l backup -d 'Archive of `kvtool backup run`' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l at -d 'Time or revision in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l bump-revision -d 'Raise the revision by at least this number' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l bump-revision -d 'Raise the revision by at least this number, or keep it with 0' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1065,9 +1095,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l skip-hash-check -d 'Accept a snapshot file that has no integrity hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l replace -d 'Discard the data of an instance that has been written to'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l all-tenants -d 'Restore all tenants of the source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1091,7 +1121,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from help" -f -a "list" -d 'List all instances'
@@ -1129,7 +1159,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l peer-urls -d 'Peer URLs of the new member' -r
@@ -1153,7 +1183,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_su
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l learner -d 'Add it as a learner, which cannot vote until promoted'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1175,7 +1205,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from remove" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l peer-urls -d 'New peer URLs, which replace the old ones' -r
@@ -1198,7 +1228,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from update" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1220,7 +1250,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from promote" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand member; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the members'
@@ -1248,7 +1278,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand move-leader" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand force-new-cluster" -l data-dir -d 'Data directory of the surviving member' -r -F
@@ -1285,7 +1315,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l ten
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l dry-run -d 'Check the versions of the servers, but change nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand enable-compression" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1295,7 +1325,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_s
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -f -a "restore" -d 'Restore a snapshot to a new keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and not __fish_seen_subcommand_from save status restore help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l data-dir -d 'Read the data directory of a stopped kvtool' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l instance -d 'Instance to read in --data-dir [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l instance -d 'Read only this instance in --data-dir' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1314,10 +1344,12 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l tenant -d 'Use this instance of a server that has tenants' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-groups -d 'Save all keys of the sharded service whose master is at --endpoints'
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l as-is -d 'Save what this server has, even if it may lack the latest writes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1325,7 +1357,7 @@ json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l bump-revision -d 'Raise the revision by at least this number' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l bump-revision -d 'Raise the revision by at least this number, or keep it with 0' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -1351,7 +1383,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l initial-advertise-peer-urls -d 'Peer URLs of this member [default: http://localhost:2380]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l initial-cluster-token -d 'Unique token for the new cluster [default: etcd-cluster]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l skip-hash-check -d 'Accept a file that has no integrity hash'
-complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l mark-compacted -d 'Mark all earlier revisions as compacted'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l mark-compacted -d 'Mark all earlier revisions as compacted, even with --bump-revision 0'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "save" -d 'Save a snapshot of a server or of its data directory'
@@ -1393,10 +1425,11 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-groups -d 'Back up the whole sharded service whose master is at --endpoints'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from run" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l to-time -d 'Restore the state at this time' -r
@@ -1409,7 +1442,9 @@ yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l dry-run -d 'List the base and the segments that the restore needs, and write nothing'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l all-groups -d 'Restore a sharded service, from an archive of `backup run --all-groups`'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1417,17 +1452,21 @@ json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l all-groups -d 'List each group of a sharded service, and the last complete point'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l timeline -d 'Accept that the source\'s revision went back, because this timeline has the right data' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-tenants -d 'Verify the archive of each instance that `backup run --all-tenants` has recorded'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-groups -d 'Verify each group of a sharded service, and that it has the last complete point'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from verify" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l keep -l retention -d 'How far back restores must still reach' -r
@@ -1438,7 +1477,9 @@ yaml\t'One YAML document'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l tenant -d 'Use the archive of this instance' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l dry-run -d 'Show what would be deleted and merged'
-complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l all-groups -d 'Prune each group of a sharded service'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l all-groups -d 'Cover a sharded service, and fail for any other source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from prune" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand backup; and __fish_seen_subcommand_from help" -f -a "run" -d 'Keep an archive up to date with a running server'
@@ -1487,9 +1528,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l follow -d 'Sta
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l dry-run -d 'Check both sides and show what would be copied'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l skip-hash-check -d 'Do not compare both sides after copying'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l anew -d 'Start over if the needed history was compacted'
-complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l all-tenants -d 'Cover all instances of a server that has tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l allow-incomplete -d 'Succeed although the source cannot give all its data'
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l own-keyspace -d 'Cover only the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand migrate" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l bump-revision -d 'With --force, raise the revision by at least this number' -r
@@ -1521,7 +1565,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-unfenced
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-unhealthy -d 'Switch although a member of either side is unhealthy'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l allow-direct-clients -d 'Switch although clients renew leases on the source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand promote" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1545,7 +1589,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l tenant -d 'Use 
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l dry-run -d 'Show both sides, but replace nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1592,7 +1636,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l exact -d 'Read all keys instead of extrapolating sizes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1616,7 +1660,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l force -d 'Replace a group whose keyspace is lost'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l rebalance -d 'Then spread the data evenly, as `balance --split` does'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1638,7 +1682,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from leave" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1660,7 +1704,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1682,8 +1726,9 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l split -d 'Even out bytes instead of partition counts, splitting as needed'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l force -d 'Allow splits of partitions from release 0.8.0 or earlier'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1705,7 +1750,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1727,7 +1772,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from merge" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l id -d 'ID of the new partition [default: chosen automatically]' -r
@@ -1750,7 +1795,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from add-partition" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1772,7 +1817,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove-partition" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1794,7 +1839,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from snapshot" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1815,11 +1860,11 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l tenant -d 'Use this instance of a server that has tenants' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l all-groups -d 'Replace all keys of the service'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l all-groups -d 'Fail unless FILE is such a directory'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l force -d 'Accept a snapshot of another sharded service'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l yes -d 'Do not ask before --all-groups takes the saved service itself back'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l yes -d 'Do not ask before a directory takes the saved service itself back'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1842,8 +1887,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l dry-run -d 'Print the configuration that was found, and do not store it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l force -d 'Go on without the groups that do not respond'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l without-auth -d 'Accept a master without authentication, although a group has it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from rebuild" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1865,7 +1911,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from resume" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1887,7 +1933,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from cancel" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -1909,7 +1955,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -1928,7 +1974,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from put" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -1947,7 +1993,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from append" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l endpoints -d 'Server endpoints, tried in order' -r
@@ -1966,7 +2012,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l listen-url -d 'URL to listen on' -r
@@ -1994,7 +2040,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from demo" -l rounds -d 'Number of moves, each with a kill' -r
@@ -2106,7 +2152,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from put" -s V -l version -d 'Print version'
@@ -2175,7 +2221,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from txn-put" -s V -l version -d 'Print version'
@@ -2244,7 +2290,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
@@ -2316,7 +2362,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from range" -s V -l version -d 'Print version'
@@ -2386,7 +2432,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from page" -s V -l version -d 'Print version'
@@ -2459,7 +2505,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from watch" -s V -l version -d 'Print version'
@@ -2528,7 +2574,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from catch-up" -s V -l version -d 'Print version'
@@ -2598,7 +2644,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from mixed" -s V -l version -d 'Print version'
@@ -2667,7 +2713,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l prefill -d 'Write every key once before measuring'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from lease" -s V -l version -d 'Print version'
@@ -2679,7 +2725,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l list-keys -d 'Number of keys for large-fill-start and large-list' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l steady-keys -d 'Number of keys for large-steady' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l steady-duration -d 'Duration of large-steady' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l compact-interval -d 'Compact the history of ALL keys this often in large-steady' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l compact-interval -d 'Compact the history this often in large-steady' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l prefix -d 'Prefix of all keys; each row adds its own sub-prefix' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l html -d 'Also plot rates and latency percentiles in this HTML file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -2732,7 +2778,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l cleanup -d 'Delete the keys that the benchmark wrote'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from all" -s V -l version -d 'Print version'
@@ -2742,7 +2788,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l watches -d 'Number of watch streams per API server, of which three receive events' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l tenants -d 'Run this many clusters of --nodes each' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l duration -d 'Duration of the run, or of each step of a search' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l compact-interval -d 'Compact the history of ALL keys this often (0 to disable)' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l compact-interval -d 'Compact the history this often (0 for a server with other keys)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l event-ttl -d 'TTL of events in seconds, or a duration such as 10m' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l max-p99 -d 'Search for the largest number of nodes that holds this p99' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l precision -d 'End the search when its bounds are this close' -r
@@ -2788,9 +2834,9 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l reuse -d 'Use the objects of an earlier run instead of writing them again'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete all keys under PREFIXkubernetes/, and the instances that this run created, afterwards'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l cleanup -d 'Delete the keys that this run wrote, and the instances that it created, afterwards'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from kubernetes" -s V -l version -d 'Print version'
@@ -2801,7 +2847,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l leases -d 'Number of leases of each kind (0 to skip)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l value-size -d 'Value size in bytes' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l key-size -d 'Key size in bytes, including the prefix' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l prefix -d 'Prefix of all keys; existing keys under it are deleted' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l prefix -d 'Prefix of all keys' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l steady -d 'Time that memory use must stay stable before it is read' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -2825,7 +2871,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l etcdctl-env -d 'Also read etcdctl\'s ETCDCTL_* connection variables'
+complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -l ignore-quota -d 'Allow a load that fills a store with other data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from memory" -s V -l version -d 'Print version'
