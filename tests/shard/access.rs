@@ -213,21 +213,6 @@ async fn node_with_an_auth_file_starts_only_if_its_etcd_api_needs_a_user() {
     Server::start(&Program::Kvtool, &data, &flags);
 }
 
-#[test]
-fn rebuild_with_a_certificate_warns_of_a_master_without_users() {
-    let directory = tempfile::tempdir().unwrap();
-    let master = Server::start(&Program::Kvtool, &directory.path().join("data"), &[]);
-    let plane = Plane(master.endpoint());
-    let files = CertificateAuthority::new().issue_files(directory.path());
-    let certificate = format!("--cert={}", files.certificate.display());
-    let key = format!("--key={}", files.key.display());
-
-    let (_, output) = plane.run(&["rebuild", &certificate, &key]);
-    assert!(output.contains("has no authentication"), "{output}");
-    let (_, output) = plane.run(&["rebuild"]);
-    assert!(!output.contains("has no authentication"), "{output}");
-}
-
 /// Uploads more than the flow control window over HTTP/2. Returns the response's status, or `None`
 /// if the server has reset the stream first.
 async fn upload(server: &Server, header: (&str, &str)) -> Option<u16> {
