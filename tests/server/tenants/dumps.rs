@@ -41,6 +41,7 @@ async fn a_dump_has_all_tenants_and_a_load_keeps_them_apart() {
     site.operate(&["load", "all", "--tenant", &two], 0);
     assert_eq!(values(&site.operate(&["dump"], 0).0), expected);
 
+    site.operate(&["instance", "create", "unused"], 0);
     site.server = None;
     let (stored, _) = site.operate(&["dump", "--data-dir=../data"], 0);
     assert_eq!(values(&stored), expected);

@@ -7,8 +7,9 @@ use crate::client::tenant;
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::tenant::replace::original_of;
-use crate::source::store::Stored;
+use crate::source::store::{OpenStore, Stored};
 use crate::source::{HashCheck, Location, Source};
+use crate::store::StoreError;
 use crate::upstream::scope::Scope;
 use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
@@ -25,7 +26,7 @@ pub(super) struct Part {
 pub(super) struct Parts {
     pub(super) all: Vec<Part>,
     /// The store that the parts share, which must outlive their reads.
-    _store: Option<Source>,
+    _store: Option<OpenStore>,
 }
 
 impl Parts {
@@ -44,15 +45,16 @@ impl Parts {
             (Some(Scope::Tenants), Location::Server(client)) => {
                 return Self::of_tenants(client, location).await;
             }
-            (Some(Scope::Tenants), Location::Store(_, None)) => {
-                return Self::of_instances(Source::open(location, hash).await?).await;
+            (Some(Scope::Tenants), Location::Store(backend, None)) => {
+                return Self::of_instances(OpenStore::open(backend).await?, location).await;
             }
             (Some(Scope::Tenants), _) => bail!(UsageError::new(
                 "--all-tenants reads a server, or a store without --instance"
             )),
             // The instances in FoundationDB may belong to any number of clusters.
             (None, Location::Store(backend, None)) if backend.directory().is_some() => {
-                let mut parts = Self::of_instances(Source::open(location, hash).await?).await?;
+                let opened = OpenStore::open(backend).await?;
+                let mut parts = Self::of_instances(opened, location).await?;
                 if let [only] = &mut parts.all[..] {
                     only.tenant = None;
                 }
@@ -61,15 +63,11 @@ impl Parts {
             _ => Source::open(location, hash).await?,
         };
 
-        Ok(Self::of_one(source))
-    }
-
-    fn of_one(source: Source) -> Self {
         let tenant = None;
-        Self {
+        Ok(Self {
             all: vec![Part { tenant, source }],
             _store: None,
-        }
+        })
     }
 
     async fn of_tenants(client: &ClientArgs, location: &Location) -> Result<Self> {
@@ -87,26 +85,31 @@ impl Parts {
         Ok(Self { all, _store: None })
     }
 
-    /// Opens each instance of the store that `source` reads.
-    async fn of_instances(source: Source) -> Result<Self> {
-        let Source::Store { stored, .. } = &source else {
-            return Ok(Self::of_one(source));
-        };
-        let store = &stored.reader.store;
+    /// Opens each instance of a store that has data.
+    async fn of_instances(opened: OpenStore, location: &Location) -> Result<Self> {
+        let store = &opened.store;
         let mut instances = store.instances().await.map_err(Error::from)?;
         // An instance that has an original is the unfinished replacement of that one.
         instances.retain(|(name, _)| original_of(name).is_none());
+        let copy = opened.copy();
+        let paths = copy.map(|copy| (copy.display().to_string(), location.to_string()));
 
         let mut all = Vec::new();
         for (name, prefix) in instances {
-            let reader = KeyspaceReader::open(store.clone(), prefix).await;
-            let cannot_read = || format!("cannot read the instance {}", some_of(&[&name]));
+            let has_data = KeyspaceReader::has_data(store, &prefix).await?;
+            let reader = match KeyspaceReader::open(store.clone(), prefix).await {
+                // This tenant has never connected. An unfinished restore gives another error.
+                Err(Error::Store(StoreError::Fatal(_))) if !has_data => continue,
+                reader => reader,
+            };
+
+            let cannot_read = || format!("cannot read {} in {location}", some_of(&[&name]));
             let instance = Stored {
-                name: stored.name.clone(),
+                name: location.to_string(),
                 reader: reader.with_context(cannot_read)?,
                 others: Vec::new(),
                 bytes: 0,
-                paths: stored.paths.clone(),
+                paths: paths.clone(),
             };
             all.push(Part {
                 tenant: Some(name),
@@ -116,9 +119,15 @@ impl Parts {
                 },
             });
         }
+
+        if all.is_empty() {
+            bail!(UsageError::new(format!(
+                "{location} has no instance with data: it is empty"
+            )));
+        }
         Ok(Self {
             all,
-            _store: Some(source),
+            _store: Some(opened),
         })
     }
 }
