@@ -51,6 +51,17 @@ impl Service {
         Ok(self.router.fail_if_master_is_copy().await?)
     }
 
+    /// Returns whether the first group has finished joining the master at `args`.
+    #[cfg(feature = "backup")]
+    pub(crate) async fn has_groups(args: &ClientArgs) -> Result<bool> {
+        let router = Router::new(Remote::new(args.clone())?);
+        match router.newest_known().await {
+            Ok(_) => Ok(true),
+            Err(shard::Error::NoGroups) => Ok(false),
+            Err(error) => Err(Error::from(error).into()),
+        }
+    }
+
     /// Fails unless `client` is connected to the group `name`. Its URL may have passed to a server of
     /// another cluster since it was listed.
     pub(crate) async fn require_group(&self, client: &Client, name: &str) -> Result<()> {

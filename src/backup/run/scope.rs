@@ -102,6 +102,12 @@ impl Backup {
         };
         let scope = Box::pin(Scope::of(&self.dialer, &client)).await?;
         *connection = Some(client);
-        Ok(matches!(scope, Scope::Tenants | Scope::Service).then_some(scope))
+        let is_wider = match scope {
+            Scope::Tenants => true,
+            // A cluster becomes a master a moment before its first group has joined.
+            Scope::Service => Box::pin(Service::has_groups(&self.dialer.args)).await?,
+            Scope::Keyspace | Scope::Group(_) => false,
+        };
+        Ok(is_wider.then_some(scope))
     }
 }
