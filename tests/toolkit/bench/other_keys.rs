@@ -48,7 +48,7 @@ fn runs_leave_the_other_keys_under_their_prefix() {
 fn run_that_could_overwrite_a_key_is_refused() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(&Program::Kvtool, data.path(), &[]);
-    for name in ["0000007", "keys/01", "kubernetes/minions/node-00000000"] {
+    for name in ["0000007", "keys/0001", "kubernetes/minions/node-00000000"] {
         put(&server, &format!("/app/{name}"));
     }
 
@@ -59,7 +59,7 @@ fn run_that_could_overwrite_a_key_is_refused() {
         format!("get {SMALL} --key-size 12 --prefill"),
         format!("{KUBERNETES} --compact-interval 0 --cleanup"),
         format!(
-            "memory --keys 10 --key-size 12 --watchers 0 --streams 0 --leases 0 --name a --pid a={}",
+            "memory --keys 10 --key-size 14 --watchers 0 --streams 0 --leases 0 --name a --pid a={}",
             server.pid()
         ),
     ] {
@@ -84,8 +84,8 @@ async fn store_with_another_key_is_not_compacted() {
     assert_eq!(count(&server, "", 1).await, Some(0));
 }
 
-#[test]
-fn compactions_end_when_another_key_appears() {
+#[tokio::test]
+async fn compactions_end_when_another_key_appears() {
     let data = tempfile::tempdir().unwrap();
     let (server, flags) = metered(&Program::Kvtool, data.path());
     let endpoint = format!("--endpoints={}", server.endpoint());
@@ -98,17 +98,28 @@ fn compactions_end_when_another_key_appears() {
         "kubernetes",
         "--nodes=20",
         "--pods-per-node=1",
-        "--duration=5s",
+        "--duration=5m",
     ]);
     command
         .arg("--compact-interval=100ms")
         .args(flags.split(' '));
-    let run = command.stdout(Stdio::piped()).spawn().unwrap();
-    block_until("the first event", || {
-        !dumped("bench/kubernetes/events/", &endpoint).is_empty()
-    });
-    put(&server, "late");
+    let mut run = command.stdout(Stdio::null()).spawn().unwrap();
+    let events = || {
+        dumped("bench/kubernetes/events/", &endpoint)
+            .lines()
+            .count()
+    };
+    block_until("the first event", || events() > 0);
 
-    let report = text(&run.wait_with_output().unwrap().stdout);
-    assert!(report.contains("history of other keys"), "{report}");
+    put(&server, "late");
+    let late: serde_json::Value = serde_json::from_str(&dumped("late", &endpoint)).unwrap();
+    // Four events take two seconds, which is time for many compactions.
+    let wanted = events() + 4;
+    block_until("further events", || events() >= wanted);
+    run.kill().unwrap();
+    run.wait().unwrap();
+
+    let revision = late["mod_revision"].as_i64().unwrap();
+    assert_eq!(count(&server, "late", revision).await, Some(1));
+    assert_eq!(count(&server, "", 2).await, None);
 }
