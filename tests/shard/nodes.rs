@@ -188,7 +188,7 @@ async fn nodes_serve_their_own_keys_and_name_the_owner_of_others() {
     let (done, output) = crate::recovery::snapshots::run(support::KVTOOL, &args);
     assert!(done, "{output}");
     assert_eq!(
-        keys("kvtool/shard/d/first/", "kvtool/shard/d/first0").await,
+        keys("kvtool/shard/d/first/0", "kvtool/shard/d/first0").await,
         1
     );
 }

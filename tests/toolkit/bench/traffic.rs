@@ -110,7 +110,8 @@ async fn updates_follow_a_creation_and_conflicts_are_retried() {
     for version in ["1.37", "1.38"] {
         let data = tempfile::tempdir().unwrap();
         let (server, flags) = metered(&Program::Kvtool, data.path());
-        let flags = format!("--kubernetes-version {version} --duration 250ms {flags}");
+        let flags =
+            format!("--kubernetes-version {version} --duration 250ms --compact-interval 0 {flags}");
         // There are more clients than pods.
         let step = run(&format!("--only pod-update --clients 20 {flags}"));
         let updates = operations(&step, "pod-update");
