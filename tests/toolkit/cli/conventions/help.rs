@@ -27,7 +27,7 @@ fn only_the_full_help_of_a_benchmark_describes_its_load() {
     for (name, description) in [("kubernetes", "REQUESTS/S"), ("all", "incompressible")] {
         let summary = output_of(&format!("bench {name} --help"));
         assert!(!summary.contains(description), "{summary}");
-        assert!(summary.contains("COMPACTS"), "{summary}");
+        assert!(summary.contains("compacts the server"), "{summary}");
         assert!(output_of(&format!("help bench {name}")).contains(description));
     }
 }
