@@ -306,6 +306,7 @@ mod tests {
                 dialer: Dialer::new(&args).unwrap(),
                 args,
                 is_proxy: false,
+                is_own_keyspace_only: false,
             };
             let checked = fence_if_superseded(&options, &server.instance).await;
             checked.unwrap_err().downcast::<UsageError>().unwrap()
