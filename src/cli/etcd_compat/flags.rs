@@ -5,13 +5,14 @@ use crate::server::settings::defaults::{ALIASES, DEFAULTS};
 use crate::server::settings::spelling;
 
 /// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 22] = [
+const KVTOOL_ONLY: [&str; 23] = [
     "leader-priority",
     "compress-values",
     "watch-extra-progress-interval",
     "cluster-size",
     "shutdown-wait",
     "root-password-file",
+    "peer-allow-unauthenticated",
     "restore-",
     "follow",
     "audit-log",
