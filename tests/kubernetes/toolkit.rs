@@ -72,7 +72,8 @@ async fn a_deleted_namespace_comes_back_under_a_running_apiserver() {
         .await
         .expect(200);
     api.get(&paths[0]).await.expect(404);
-    assert_eq!(shell(&etcd, "$0 dump --namespace shop"), "");
+    let refusal = shell(&etcd, "! $0 dump --namespace shop 2>&1");
+    assert!(refusal.contains("no key belongs to"), "{refusal}");
 
     let mut watch = api.watch("/api/v1/namespaces/shop/pods?watch=true").await;
     let load = "$0 load";

@@ -57,7 +57,8 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
     let plain = fs::read(path.join("plain")).unwrap();
     let read = |name: &str| {
         let data = format!("--data-dir={name}.data");
-        [&["status", name][..], &["restore", name, &data]].map(|args| snapshot(path, args))
+        let restore = ["restore", name, &data, "--bump-revision=0"];
+        [&["status", name][..], &restore].map(|args| snapshot(path, args))
     };
     let expected = read("plain");
     assert!(expected.iter().all(|(code, _)| *code == Some(0)));

@@ -106,7 +106,9 @@ fn store_that_ignores_conditional_writes_is_refused() {
         archive_at(port),
         format!("--endpoints=127.0.0.1:{}", free_port()),
     );
-    let (code, _, errors) = archive.kvtool(&["backup", "run", &archive.url, &source]);
+    // Without the flag, the command would first ask the missing source what it stands for.
+    let run = ["backup", "run", &archive.url, &source, "--own-keyspace"];
+    let (code, _, errors) = archive.kvtool(&run);
     assert!(
         code == 2 && errors.contains("ignores conditional writes"),
         "{errors}"
