@@ -34,7 +34,9 @@ async fn present_future_and_restored_tenants_follow_the_cluster() {
         site.start();
         let restore = |tenant| {
             let name = site.name(tenant);
-            site.operate(&["instance", "restore", &name, "--snapshot=saved.db"], 0);
+            // The ratio is that of the latest revisions, which a bump would leave behind.
+            let source = ["--snapshot=saved.db", "--bump-revision=0"];
+            site.operate(&[&["instance", "restore", &name], &source[..]].concat(), 0);
         };
         for tenant in ["open", "created"] {
             assert_eq!(write(&site, tenant).await, (false, 1));

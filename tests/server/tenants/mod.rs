@@ -412,7 +412,8 @@ async fn tenant_limits_are_independent() {
             assert_eq!(site.listed("one")["alarms"][0], "NOSPACE");
             assert!(site.listed("two")["alarms"][0].is_null());
             let named = format!("the tenant {name} has the alarm NOSPACE");
-            assert!(site.operate(&["status", "--check"], 0).0.contains(&named));
+            assert!(site.operate(&["status", "--check"], 3).0.contains(&named));
+            site.operate(&["status", "--check", "--own-keyspace"], 0);
             assert!(
                 site.operate(&["top", "--interval=100ms"], 0)
                     .0
