@@ -65,13 +65,12 @@
 mod advice;
 #[cfg_attr(doc, doc(hidden))]
 pub mod api;
-#[cfg(feature = "backup")]
-mod backup;
 mod bench;
 #[cfg_attr(doc, doc(hidden))]
 pub mod bolt;
 pub mod cli;
 pub mod client;
+mod copy;
 pub mod error;
 mod files;
 #[doc(hidden)]
@@ -82,20 +81,22 @@ mod memory;
 #[cfg_attr(doc, doc(hidden))]
 pub mod mvcc;
 #[cfg_attr(doc, doc(hidden))]
+pub mod net;
+#[cfg_attr(doc, doc(hidden))]
 pub mod output;
 pub mod pb;
+#[cfg_attr(doc, doc(hidden))]
+pub mod peer;
 mod runtime;
 pub mod server;
 pub mod shard;
 mod source;
-mod standby;
 #[cfg_attr(doc, doc(hidden))]
 pub mod stats;
 #[cfg_attr(doc, doc(hidden))]
 pub mod store;
 #[cfg_attr(doc, doc(hidden))]
 pub mod units;
-mod upstream;
 
 #[cfg(test)]
 #[allow(dead_code)]

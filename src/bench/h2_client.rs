@@ -5,10 +5,10 @@
 //! the server.
 
 use super::unary::Kv;
-use crate::api::transport::dialer::error_chain;
-use crate::api::transport::write_buffer::{Call, PendingCalls, coalesce};
 use crate::client::endpoint::{CONNECTION_WINDOW_BYTES, Endpoint, STREAM_WINDOW_BYTES};
 use crate::client::{Dialer, MESSAGE_LIMIT_BYTES};
+use crate::net::transport::dialer::error_chain;
+use crate::net::transport::write_buffer::{Call, PendingCalls, coalesce};
 use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::lease_client::LeaseClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;

@@ -15,8 +15,8 @@ use super::timeouts::Timeouts;
 use super::watch::Fanout;
 use super::worker::{Destination, Event, Worker};
 use super::workload::Versions;
-use crate::client::sharded::ShardClient;
 use crate::client::{Client, Dialer};
+use crate::shard::client::ShardClient;
 use anyhow::{Context, Result};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::{

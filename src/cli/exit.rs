@@ -3,11 +3,11 @@
 use super::advice;
 use crate::client::errors::error_message;
 use crate::client::{ConnectError, is_too_many};
+use crate::copy::upstream::SourceError;
 use crate::error::retry::{broken_connection, timed_out};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 pub use crate::error::{Interrupted, UsageError};
 use crate::output::terminal;
-use crate::upstream::SourceError;
 use std::error::Error as StdError;
 use std::io::{self, Write};
 use std::process::ExitCode;
@@ -92,7 +92,7 @@ fn code_of(cause: &(dyn StdError + 'static)) -> Option<u8> {
         return Some(error.exit_code());
     }
     #[cfg(feature = "backup")]
-    if let Some(error) = cause.downcast_ref::<crate::backup::ArchiveError>() {
+    if let Some(error) = cause.downcast_ref::<crate::copy::backup::ArchiveError>() {
         return Some(error.exit_code());
     }
 

@@ -2,8 +2,8 @@
 
 use super::endpoint::ClientArgs;
 use super::errors::error_message;
-use super::sharded::default_args;
 use super::{Client, ConnectError, Dialer};
+use crate::shard::client::default_args;
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;

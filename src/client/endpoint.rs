@@ -3,12 +3,12 @@
 use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
 use crate::api::grpc::conventions::OWN_USER_AGENT;
-use crate::api::tls::{self, HTTP2};
-use crate::api::transport::dialer::{self, error_chain};
-use crate::api::transport::listener::ListenAddress;
-use crate::api::transport::progress::Meter;
-use crate::api::transport::watchdog::{NEVER, Watchdog};
 use crate::error::UsageError;
+use crate::net::tls::{self, HTTP2};
+use crate::net::transport::dialer::{self, error_chain};
+use crate::net::transport::listener::ListenAddress;
+use crate::net::transport::progress::Meter;
+use crate::net::transport::watchdog::{NEVER, Watchdog};
 use crate::units::duration;
 use anyhow::{Context, Result};
 use clap::Args;

@@ -3,8 +3,8 @@
 // `cli::compat` exports this function under its released path.
 pub use crate::error::retry::is_transient;
 
-use crate::api::transport::dialer::error_chain;
 use crate::error::retry::{broken_connection, timed_out};
+use crate::net::transport::dialer::error_chain;
 use std::error::Error as StdError;
 use tonic::{Code, Status};
 

@@ -1,6 +1,6 @@
 //! A URL that names a TCP address or a Unix socket.
 
-use crate::api::transport::listener::ListenAddress;
+use crate::net::transport::listener::ListenAddress;
 use axum::http::Uri;
 use std::fmt;
 use std::net::IpAddr;

@@ -1,7 +1,7 @@
 //! Fetches and parses a server's Prometheus metrics.
 
 use super::endpoint::Endpoint;
-use crate::api::tls::HTTP1;
+use crate::net::tls::HTTP1;
 use anyhow::{Context, Result, bail};
 use axum::body::{Body, to_bytes};
 use hyper::StatusCode;

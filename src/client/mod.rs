@@ -15,8 +15,6 @@
 // - `split`: finds servers that look like one cluster, but are separate ones.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
-// - `shard`: a shard keyspace accessed over gRPC.
-// - `sharded`: the client for the data plane of the sharded service.
 // - `tenant`: selects the instance of an operator's connections.
 // - `testing`: an in-process server with authentication enabled, for tests.
 
@@ -33,8 +31,6 @@ pub(crate) mod metrics;
 #[cfg_attr(doc, doc(hidden))]
 pub mod scan;
 mod server_kind;
-pub(crate) mod shard;
-pub mod sharded;
 pub(crate) mod split;
 pub(crate) mod survey;
 pub(crate) mod tenant;
@@ -43,14 +39,16 @@ pub(crate) mod testing;
 mod tls_files;
 pub(crate) mod watch;
 
+#[doc(inline)]
+pub use crate::shard::client as sharded;
 pub use builder::{ClientBuilder, DialError};
 pub(crate) use server_kind::ServerKind;
 
-use crate::api::origin::TENANT;
 use crate::error::Error;
 use crate::error::retry::is_transient;
 use crate::files::input::password;
 use crate::mvcc::auth::unconfirmed;
+use crate::net::origin::TENANT;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;

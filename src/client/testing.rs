@@ -2,12 +2,12 @@
 #![allow(clippy::unwrap_used)]
 
 use super::endpoint::ClientArgs;
-use crate::api::limits::Limits;
 use crate::api::metrics::Metrics;
 use crate::api::server::{self, Ports};
-use crate::api::transport::listener::Listener;
 use crate::mvcc::auth::{Change, Jwt, TokenOptions};
 use crate::mvcc::{Instance, Options, auth};
+use crate::net::limits::Limits;
+use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::{
     AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
     PutRequest,

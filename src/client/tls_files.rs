@@ -1,9 +1,9 @@
 //! The TLS files of a client, which are read again once they have changed.
 
-use crate::api::tls::{Encryption, Identity, TlsError, Trust, system_authorities};
-use crate::api::transport::dialer::error_chain;
 use crate::error::UsageError;
 use crate::files::pem::{self, Content};
+use crate::net::tls::{Encryption, Identity, TlsError, Trust, system_authorities};
+use crate::net::transport::dialer::error_chain;
 use parking_lot::Mutex;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};

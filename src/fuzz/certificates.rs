@@ -1,6 +1,6 @@
 //! The harness for certificate chains.
 
-use crate::api::tls::fuzzing;
+use crate::net::tls::fuzzing;
 
 /// Verifies a chain whose last certificate is the trusted one. Each certificate follows its length
 /// in two bytes.

@@ -3,9 +3,9 @@
 
 use crate::api::gateway::{json, routes};
 use crate::api::grpc::unary;
-use crate::api::transport::authority::{AuthorityRewriter, PREFACE};
-use crate::api::transport::framing::PREFIX_BYTES;
-use crate::api::transport::request_body::MessageSizes;
+use crate::net::transport::authority::{AuthorityRewriter, PREFACE};
+use crate::net::transport::framing::PREFIX_BYTES;
+use crate::net::transport::request_body::MessageSizes;
 use crate::pb::etcdserverpb::PutRequest;
 use bytes::Bytes;
 use futures_util::{FutureExt, TryStreamExt, stream};

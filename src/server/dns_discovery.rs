@@ -2,7 +2,7 @@
 
 use super::peer_urls;
 use super::settings::{ClusterConfig, HostUrl};
-use crate::api::dns;
+use crate::net::dns;
 use anyhow::{Context, Result, anyhow, bail};
 
 /// The domain whose SRV records list the peer URLs of a cluster.

@@ -3,10 +3,10 @@
 use super::serve_until;
 use super::serving::Host;
 use super::settings::{Layers, RawSettings, validate_strictly};
-use crate::api::transport::listener::Listener;
 use crate::client::Client;
-use crate::client::sharded::default_args;
 use crate::error::UsageError;
+use crate::net::transport::listener::Listener;
+use crate::shard::client::default_args;
 use clap::{Args, Command, FromArgMatches};
 use futures_util::FutureExt;
 use std::ffi::{OsStr, OsString};

@@ -1,11 +1,11 @@
 //! Binds listeners, and names their URLs.
 
 use super::settings::{HostUrl, Settings};
-use crate::api::tls::{self, Tls};
-use crate::api::transport::listener::Listener;
 use crate::error::UsageError;
 use crate::error::retry::Backoff;
 use crate::mvcc::Advertised;
+use crate::net::tls::{self, Tls};
+use crate::net::transport::listener::Listener;
 use anyhow::{Context, Result};
 use std::sync::Arc;
 use std::time::Duration;
@@ -99,7 +99,7 @@ where
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::transport::listener::connections;
+    use crate::net::transport::listener::connections;
 
     #[tokio::test]
     async fn port_is_bound_again_before_its_task_has_ended() {

@@ -13,11 +13,11 @@
 use super::listeners::texts;
 use super::peer_urls;
 use super::settings::{ClusterConfig, HostUrl, InitialMembers};
-use crate::api::raft::{Network, PeerPort, Traffic, describe};
-use crate::api::tls;
-use crate::api::transport::dialer::Dialer;
-use crate::api::transport::listener::Listener;
 use crate::error::{Error, UsageError};
+use crate::net::tls;
+use crate::net::transport::dialer::Dialer;
+use crate::net::transport::listener::Listener;
+use crate::peer::raft::{Network, PeerPort, Traffic, describe};
 use crate::store::local::BlockCache;
 use crate::store::raft::{
     Management, Member, Members, Options, Raft, already_started, cluster_id, member_id,

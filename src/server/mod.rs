@@ -69,8 +69,8 @@ pub(crate) use storage::open_store;
 
 use crate::api::server::{self, Ports};
 use crate::api::tenant::Access;
-use crate::api::transport::listener::Listener;
 use crate::error::Error;
+use crate::net::transport::listener::Listener;
 use crate::store::local::make_directory;
 use crate::store::{Store, StoreError, fdb};
 use anyhow::{Context, Result};

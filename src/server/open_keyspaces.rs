@@ -2,8 +2,8 @@
 //! authentication of the sharded service through the etcd API.
 
 use crate::client::endpoint::ClientArgs;
-use crate::client::shard::Remote;
 use crate::pb::etcdserverpb::RangeRequest;
+use crate::shard::remote::Remote;
 use crate::shard::{Fault, Keyspace, Router};
 use futures_util::future::join_all;
 use std::collections::HashMap;

@@ -8,8 +8,8 @@ use super::listeners::bind_all;
 use super::member;
 use super::settings::Settings;
 use crate::api::probes::forked_router;
-use crate::api::raft::report_fork;
 use crate::api::server::serve_refusals;
+use crate::peer::raft::report_fork;
 use crate::store::raft::Raft;
 use futures_util::future::FusedFuture;
 

@@ -2,9 +2,9 @@
 //!
 //! As in etcd, names are resolved only if the texts differ, and `localhost` is never resolved.
 
-use crate::api::transport::listener::ListenAddress;
-use crate::api::transport::resolve::resolve_blocking;
 use crate::client::host_url::HostUrl;
+use crate::net::transport::listener::ListenAddress;
+use crate::net::transport::resolve::resolve_blocking;
 use std::io;
 use std::net::IpAddr;
 use std::time::Duration;

@@ -31,11 +31,14 @@
 //
 // ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
+pub(crate) mod api;
 mod append_queues;
 mod backend;
 mod balance;
 mod changes;
 mod cleanup;
+#[doc(hidden)]
+pub mod client;
 mod config;
 mod full_group;
 mod group;
@@ -55,6 +58,7 @@ mod partitions;
 pub mod pipeline;
 mod read;
 mod rebuild;
+pub(crate) mod remote;
 mod replace;
 mod request;
 mod retry;

@@ -3,10 +3,10 @@
 #[cfg(feature = "backup")]
 use super::backup::{Archived, BackupArgs};
 use super::dump::Format;
-#[cfg(feature = "backup")]
-use crate::backup::{Archive, Target};
 use crate::client::endpoint::ClientArgs;
 use crate::client::tenant;
+#[cfg(feature = "backup")]
+use crate::copy::backup::{Archive, Target};
 use crate::error::UsageError;
 use crate::files::input::{self, STDIN};
 use crate::server::settings::{Backend, FdbArgs};

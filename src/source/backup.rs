@@ -1,13 +1,13 @@
 //! Reads a backup archive, by restoring one of its states to a temporary snapshot.
 
 use super::snapshot::Snapshot;
-use crate::backup::restore::restore;
-use crate::backup::{Archive, CredentialArgs, IdentityArgs, Target};
 use crate::client::tenant;
+use crate::copy::backup::restore::restore;
+use crate::copy::backup::{Archive, CredentialArgs, IdentityArgs, Target};
+use crate::copy::upstream::snapshot::database;
 use crate::files::input::TemporaryFile;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::output::progress;
-use crate::upstream::snapshot::database;
 use anyhow::Result;
 use clap::{Args, ValueHint};
 use std::path::Path;

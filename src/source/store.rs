@@ -1,6 +1,7 @@
 //! Reads an instance in a stopped server's data directory or in FoundationDB.
 
 use super::records::{Head, Query, Sink, Values};
+use crate::copy::upstream::tenants::some_of;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::lookup::check_revision;
 use crate::mvcc::reader::KeyspaceReader;
@@ -13,7 +14,6 @@ use crate::store::local::ETCD_DATABASE;
 use crate::store::local::scratch::Scratch;
 use crate::store::raft::directory::offline::open_copy;
 use crate::store::{Store, StoreError};
-use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use std::path::Path;

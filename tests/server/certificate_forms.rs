@@ -5,8 +5,8 @@
 use crate::support::ca::CertificateAuthority;
 use crate::support::server::{Server, free_port};
 use crate::support::{self, long, skip};
-use kvtool::api::tls::{Ciphers, Encryption, HTTP2, Identity, Options, Tls, Trust};
 use kvtool::mvcc::auth::{Jwt, TokenError};
+use kvtool::net::tls::{Ciphers, Encryption, HTTP2, Identity, Options, Tls, Trust};
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output};

@@ -4,15 +4,15 @@
 
 use crate::support::keyspace::put_request;
 use bytes::Bytes;
-use kvtool::api::limits::Limits;
 use kvtool::api::metrics::Metrics;
-use kvtool::api::origin::Origin;
 use kvtool::api::server;
 use kvtool::api::server::Ports;
 use kvtool::api::tenant::Tenancy;
-use kvtool::api::transport::listener::Listener;
 use kvtool::error::Error;
 use kvtool::mvcc::{Instance, Options};
+use kvtool::net::limits::Limits;
+use kvtool::net::origin::Origin;
+use kvtool::net::transport::listener::Listener;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
 use kvtool::pb::etcdserverpb::watch_client::WatchClient;
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;

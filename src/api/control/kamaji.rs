@@ -5,12 +5,12 @@
 //! calls the schema. The users and roles stay in the server's own instance.
 
 use super::Control;
-use crate::api::origin::HeldInstance;
 use crate::api::tenant::CertificateTenancy;
 use crate::error::{Error, Result};
 use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::{Instance, Overrides};
+use crate::net::origin::HeldInstance;
 use crate::pb::etcdserverpb::*;
 use crate::store::Consistency;
 use bytes::Bytes;

@@ -1,6 +1,6 @@
 use super::*;
-use crate::api::origin::Origin;
 use crate::mvcc::Options;
+use crate::net::origin::Origin;
 use crate::pb::kvtool::control::v1::instances_server::Instances;
 use crate::store::Store;
 use crate::store::memory::Memory;

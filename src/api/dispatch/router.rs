@@ -2,11 +2,12 @@
 
 use crate::api::etcd::kv;
 use crate::api::grpc::key_service::KeyService;
+use crate::api::grpc::range_body;
 use crate::api::grpc::unary::{KvHandler, Method};
-use crate::api::origin::Origin;
-use crate::api::transport::request_body::RequestBody;
-use crate::api::transport::unary_body::UnaryBody;
-use crate::api::transport::{ConnectionService, range_body};
+use crate::net::origin::Origin;
+use crate::net::transport::ConnectionService;
+use crate::net::transport::request_body::RequestBody;
+use crate::net::transport::unary_body::UnaryBody;
 use crate::pb::etcdserverpb::kv_server::{Kv, SERVICE_NAME};
 use bytes::Bytes;
 use futures_util::TryFutureExt;

@@ -3,9 +3,9 @@
 use super::authenticate::Authenticator;
 use crate::api::control::ControlPlanes;
 use crate::api::grpc::conventions::is_from_own_client;
-use crate::api::origin::Origin;
 use crate::error::Error;
 use crate::mvcc::auth::Change;
+use crate::net::origin::Origin;
 use crate::pb::etcdserverpb::*;
 use std::sync::Arc;
 use tonic::{Request, Response, Status, async_trait};

@@ -2,13 +2,13 @@
 
 use crate::api::grpc::outage::{self, CallFacts};
 use crate::api::grpc::unary::RequestContext;
-use crate::api::origin::{Origin, token_header, token_text};
 use crate::error::Error;
 use crate::memory::Account;
 use crate::mvcc::Instance;
 use crate::mvcc::auth::Credentials;
 use crate::mvcc::instance::audit::Remote;
 use crate::mvcc::watch::WatchPiece;
+use crate::net::origin::{Origin, token_header, token_text};
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;

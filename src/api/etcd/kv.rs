@@ -7,9 +7,9 @@
 use super::authenticate::Authenticator;
 use crate::api::control::{ControlPlane, ControlPlanes};
 use crate::api::grpc::outage::{CallFacts, RANGE, RANGE_STREAM, TXN};
+use crate::api::grpc::range_stream_body;
 use crate::api::grpc::reply::Reply;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
-use crate::api::transport::range_stream_body;
 use crate::error::{self, Error};
 use crate::memory::ReadSlots;
 use crate::mvcc::{Instance, is_serializable, may_take_long};

@@ -2,9 +2,9 @@
 
 use super::authenticate::Authenticator;
 use super::waiters;
-use crate::api::shutdown::Stopping;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
+use crate::net::shutdown::Stopping;
 use crate::pb::etcdserverpb::TxnRequest;
 use crate::pb::etcdserverpb::range_request::SortOrder;
 use crate::pb::etcdserverpb::request_op::Request as Op;

@@ -1,7 +1,6 @@
 //! `etcdserverpb.Maintenance`.
 
 use super::authenticate::{Authenticator, credentials};
-use crate::api::origin::Origin;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -10,6 +9,7 @@ use crate::mvcc::keyspace::bump::clock_warning;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::{MASTER_KEY, OWN_KEYSPACE_HEADER, Part, WARNING_HEADER};
+use crate::net::origin::Origin;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
 use crate::store::raft::Summary;

@@ -17,10 +17,10 @@ mod watch_body;
 use super::control::ControlPlanes;
 use super::grpc::conventions::requires_leader;
 use super::grpc::key_service::KeyService;
-use super::shutdown::Stopping;
 use super::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::{Instance, RESPONSE_BYTES_MAX};
+use crate::net::shutdown::Stopping;
 use crate::pb::etcdserverpb::auth_server::AuthServer;
 use crate::pb::etcdserverpb::cluster_server::ClusterServer;
 use crate::pb::etcdserverpb::lease_server::LeaseServer;
@@ -40,7 +40,7 @@ use tonic::codegen::BoxStream;
 use tonic::metadata::MetadataMap;
 use tonic::service::Routes;
 
-pub use super::limits::REQUEST_OVERHEAD_BYTES;
+pub use crate::net::limits::REQUEST_OVERHEAD_BYTES;
 
 /// The shortest time for which a stream that requires a leader survives without one. Ending a
 /// stream costs its client more than a failed call does, so an ordinary election must not end it.

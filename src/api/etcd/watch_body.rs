@@ -8,10 +8,10 @@
 //! For a gRPC client, those pieces are written as one message, whose length the head announces. For
 //! the JSON gateway, each becomes a message of its own: see `SplitMessages`.
 
-use crate::api::transport::framing::{PREFIX_BYTES, SplitMessages, trailers};
 use crate::error::Error;
 use crate::mvcc::watch::WatchPiece;
 use crate::mvcc::{RESPONSE_BYTES_MAX, WatchOutput};
+use crate::net::transport::framing::{PREFIX_BYTES, SplitMessages, trailers};
 use crate::pb::etcdserverpb::WatchResponse;
 use bytes::{BufMut, Bytes, BytesMut};
 use futures_util::StreamExt;

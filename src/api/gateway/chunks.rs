@@ -6,8 +6,8 @@
 //! several chunks, which only a client that reads whole lines can parse.
 
 use super::json;
-use crate::api::transport::framing::SplitMessages;
 use crate::memory::{Memory, Reservation};
+use crate::net::transport::framing::SplitMessages;
 use bytes::{Buf, Bytes};
 use futures_util::{Stream, TryStreamExt, stream};
 use prost_reflect::MessageDescriptor;

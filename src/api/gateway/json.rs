@@ -5,8 +5,8 @@
 //! its own limit on concurrent conversions, so that a few long messages cannot hold up the others.
 
 use super::piecewise::Piecewise;
-use crate::api::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use crate::mvcc::oversize::log_oversized_request;
+use crate::net::limits::{JSON_FACTOR, REQUEST_OVERHEAD_BYTES};
 use crate::runtime::task::spawn_blocking;
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, StreamExt, stream};

@@ -1,9 +1,9 @@
 //! Counts the messages that the gateway holds against the server's memory. Unlike the gRPC
 //! transport, the gateway has each message in memory as a whole.
 
-use crate::api::transport::request_body::MessageSizes;
 use crate::error::Error;
 use crate::memory::{Account, Memory, Queued, Share};
+use crate::net::transport::request_body::MessageSizes;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use http_body::Frame;

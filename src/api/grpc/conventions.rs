@@ -1,8 +1,8 @@
 //! etcd's conventions for gRPC calls: the require-leader header and the texts of statuses.
 
-use crate::api::limits::REQUEST_OVERHEAD_BYTES;
-use crate::api::transport::request_body::DISCONNECTED;
 use crate::mvcc::oversize::log_oversized_request;
+use crate::net::limits::REQUEST_OVERHEAD_BYTES;
+use crate::net::transport::request_body::DISCONNECTED;
 use tonic::codec::CompressionEncoding;
 use tonic::codegen::http::{HeaderMap, HeaderName};
 use tonic::metadata::MetadataValue;

@@ -1,8 +1,8 @@
 //! `grpc.health.v1.Health`. As in etcd, the only known service is the server itself, which always
 //! reports `SERVING`.
 
-use crate::api::shutdown::Stopping;
 use crate::error::Error;
+use crate::net::shutdown::Stopping;
 use crate::pb::health::health_check_response::ServingStatus;
 use crate::pb::health::*;
 use futures_util::{StreamExt, stream};

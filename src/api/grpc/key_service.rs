@@ -2,10 +2,10 @@
 
 use super::call_metrics::Call;
 use super::unary::{self, KvHandler, Method};
-use crate::api::origin::Origin;
-use crate::api::transport::request_body::RequestBody;
-use crate::api::transport::unary_body::UnaryBody;
 use crate::mvcc::RESPONSE_BYTES_MAX;
+use crate::net::origin::Origin;
+use crate::net::transport::request_body::RequestBody;
+use crate::net::transport::unary_body::UnaryBody;
 use crate::pb::etcdserverpb::kv_server::{Kv, KvServer};
 use std::sync::Arc;
 use tonic::codec::CompressionEncoding;

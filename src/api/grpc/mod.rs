@@ -13,5 +13,8 @@ pub(crate) mod conventions;
 pub mod health;
 pub(crate) mod key_service;
 pub(crate) mod outage;
+pub(crate) mod pairs_body;
+pub mod range_body;
+pub(crate) mod range_stream_body;
 pub(crate) mod reply;
 pub(crate) mod unary;

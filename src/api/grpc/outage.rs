@@ -16,9 +16,9 @@
 //! [`decide`] is that rule. Every part of the API that refuses such a call asks it.
 
 use super::conventions::{CLIENT_API_VERSION, FROM_GATEWAY, is_from_own_client, requires_leader};
-use crate::api::transport::protocol;
 use crate::error::Error;
 use crate::mvcc::Instance;
+use crate::net::transport::protocol;
 use parking_lot::Mutex;
 use std::time::Duration;
 use tokio::time::Instant;

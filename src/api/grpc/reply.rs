@@ -1,8 +1,8 @@
 //! The response to a KV call. A large one is encoded while it is sent, and counts against the server's
 //! memory until then.
 
-use crate::api::transport::pairs_body::{HasPairs, PairsBody};
-use crate::api::transport::range_body::Unfolds;
+use crate::api::grpc::pairs_body::{HasPairs, PairsBody};
+use crate::api::grpc::range_body::Unfolds;
 use crate::error::Result;
 use crate::memory::{Held, Memory};
 use crate::mvcc::{EncodedRange, RangeOutput};

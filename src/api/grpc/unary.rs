@@ -4,12 +4,12 @@
 use super::call_metrics::Call;
 use super::conventions::{ENCODING, reject_oversized, to_etcd_status};
 use super::reply::Reply;
-use crate::api::origin::Origin;
-use crate::api::transport::framing::{PREFIX_BYTES, grpc_response, is_grpc};
-use crate::api::transport::range_body::RangeBody;
-use crate::api::transport::unary_body::UnaryBody;
+use crate::api::grpc::range_body::RangeBody;
 use crate::error::Error;
 use crate::mvcc::RESPONSE_BYTES_MAX;
+use crate::net::origin::Origin;
+use crate::net::transport::framing::{PREFIX_BYTES, grpc_response, is_grpc};
+use crate::net::transport::unary_body::UnaryBody;
 use crate::pb::etcdserverpb::{
     DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, RangeRequest, RangeResponse,
     TxnRequest, TxnResponse,

@@ -1,7 +1,7 @@
 //! Peer traffic metrics, under etcd's names.
 
-use super::peer_stats::{PeerStats, Traffic, Transfers};
 use super::text::Page;
+use crate::peer::stats::{PeerStats, Traffic, Transfers};
 use crate::stats::Counter;
 use crate::store::raft::Raft;
 use std::sync::Arc;

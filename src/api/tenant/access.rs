@@ -1,6 +1,6 @@
 //! What a client certificate gives access to.
 
-use crate::api::tls::{CaKey, CertificateNames};
+use crate::net::tls::{CaKey, CertificateNames};
 use std::str::FromStr;
 
 /// The rules for operators' certificates and for new instances.

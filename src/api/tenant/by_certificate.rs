@@ -16,16 +16,16 @@
 //!   recently used idle instance is closed and passes on its slot.
 
 use super::{Access, Rule, Tenancy};
-use crate::api::forward::ForwardReceiver;
-use crate::api::origin::{HeldInstance, Origin};
-use crate::api::tls::CaKey;
 use crate::error::{Error, Result};
 use crate::memory::Share;
 use crate::mvcc::instance::open::{Found, repeat_if_deleted};
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::mvcc::tenant::{catalog, owner, replace, wanted};
 use crate::mvcc::{Instance, Options, Resources, TenantLimits};
+use crate::net::origin::{HeldInstance, Origin};
+use crate::net::tls::CaKey;
 use crate::pb::etcdserverpb::AuthUserGetRequest;
+use crate::peer::forward::ForwardReceiver;
 use crate::store::{Consistency, Store};
 use futures_util::future::{BoxFuture, join_all, ready};
 use futures_util::{FutureExt, StreamExt};

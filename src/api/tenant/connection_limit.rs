@@ -1,8 +1,8 @@
 //! The per-tenant connection limit.
 
 use super::Tenancy;
-use crate::api::transport::listener::Connection;
 use crate::memory::{CONNECTION_BYTES, Memory};
+use crate::net::transport::listener::Connection;
 use std::collections::HashMap;
 use std::sync::Arc;
 

@@ -9,9 +9,9 @@ pub(crate) use access::{Access, KAMAJI};
 pub use by_certificate::CertificateTenancy;
 pub(crate) use connection_limit::ConnectionLimiter;
 
-use super::origin::Origin;
 use crate::error::{Error, Result};
 use crate::mvcc::{Instance, TenantLimits};
+use crate::net::origin::Origin;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, ready};
 use tokio::sync::watch;

@@ -2,9 +2,9 @@
 
 use super::each::{Named, Repetition, Reported};
 use crate::client::endpoint::ClientArgs;
+use crate::copy::upstream::shards::Service;
 use crate::output::OutputArgs;
 use crate::shard::snapshot::Contents;
-use crate::upstream::shards::Service;
 use anyhow::Result;
 use serde::Serialize;
 

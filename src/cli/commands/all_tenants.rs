@@ -5,8 +5,8 @@ pub(super) use super::each::Reported;
 use super::each::{Named, Repetition};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, tenant};
+use crate::copy::upstream::tenants::{self, Manifest};
 use crate::output::OutputArgs;
-use crate::upstream::tenants::{self, Manifest};
 use anyhow::Result;
 use serde::Serialize;
 

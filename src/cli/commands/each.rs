@@ -1,9 +1,9 @@
 //! Repeats a command for several tenants or groups, and collects the reports.
 
 use crate::client::errors::error_message;
+use crate::copy::upstream::tenants::some_of;
 use crate::error::Interrupted;
 use crate::output::progress;
-use crate::upstream::tenants::some_of;
 use anyhow::Result;
 use serde::Serialize;
 use std::io::IsTerminal;

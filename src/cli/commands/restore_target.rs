@@ -1,6 +1,7 @@
 //! The target of a restore or migration: a store that no server has opened yet.
 
 use crate::bolt::Database;
+use crate::copy::upstream::snapshot::ends_with_hash;
 use crate::error::{Error, UsageError};
 use crate::files::output::check_writable;
 use crate::mvcc::keyspace::identity::starts_compressed;
@@ -16,7 +17,6 @@ use crate::store::disk::check_room;
 use crate::store::local::restoring::NewStore;
 use crate::store::local::{BlockCache, is_unfinished_restore, remove_store};
 use crate::store::raft::Raft;
-use crate::upstream::snapshot::ends_with_hash;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest::Digest;
 use clap::Args;

@@ -2,8 +2,8 @@
 
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, tenant};
+use crate::copy::upstream::scope::Scope;
 use crate::error::UsageError;
-use crate::upstream::scope::Scope;
 use anyhow::{Result, ensure};
 use clap::Args;
 

@@ -1,7 +1,7 @@
 //! Tests of lists of compressed pods: their results, and the store reads that they take.
 
 use super::servers::{LEADS, Server};
-use crate::api::transport::range_body::RangeBody;
+use crate::api::grpc::range_body::RangeBody;
 use crate::bench::samples::{Resource, samples};
 use crate::memory::ReadSlots;
 use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;

@@ -7,9 +7,12 @@
 
 use super::recover::{RESTORED_ARCHIVE_WAIT, Replacement};
 use super::{Manager, request::while_awaited};
-use crate::backup::restore::{Latest, latest, restore};
-use crate::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
 use crate::bolt::Database;
+use crate::copy::backup::restore::{Latest, latest, restore};
+use crate::copy::backup::{Archive, BackupError, CredentialArgs, IdentityArgs, Target};
+use crate::copy::upstream::origin::Origin;
+use crate::copy::upstream::snapshot::{self, database};
+use crate::copy::upstream::tenants::{MANIFEST, Recorded, some_of};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{BUMP_MARGIN, log_clock_warning, recovery_term, revision_after};
 use crate::mvcc::keyspace::clock::now_ms;
@@ -28,9 +31,6 @@ use crate::store::local::{BlockCache, aside};
 use crate::store::raft::{
     Generation, Member, Members, Stopped, bootstrap_in_term, cluster_id, record_generation,
 };
-use crate::upstream::origin::Origin;
-use crate::upstream::snapshot::{self, database};
-use crate::upstream::tenants::{MANIFEST, Recorded, some_of};
 use anyhow::{Context, Result, bail, ensure};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -7,7 +7,7 @@
 use super::decide::departure::{is_connected, may_leave, successor};
 use super::decide::survey::Survey;
 use super::{Event, Manager, POLL_INTERVAL, Warnings};
-use crate::api::raft::{Described, Traffic};
+use crate::peer::raft::{Described, Traffic};
 use crate::store::raft::Raft;
 use std::future::pending;
 use std::sync::atomic::Ordering::SeqCst;

@@ -10,9 +10,9 @@ use super::decide::recovery::{Archived, Keep, Plan, Refusal, has_recent_contact,
 use super::decide::{review::Reason, survey::Survey};
 use super::request::{Pending, Recovered};
 use super::{Event, Manager, POLL_INTERVAL};
-use crate::api::raft::Described;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
+use crate::peer::raft::Described;
 use crate::store::local::aside;
 use crate::store::raft::directory::force_new_cluster::{Force, force};
 use crate::store::raft::running::liveness::CONTACT_TIME;

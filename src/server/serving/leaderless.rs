@@ -5,10 +5,10 @@
 //! that does not complete its handshake, but keep using one that refuses their calls.
 
 use super::Serving;
-use crate::api::limits::Limits;
 use crate::api::server::{Ports, Surroundings, run_with};
 use crate::error::Result;
 use crate::mvcc::{Instance, Options};
+use crate::net::limits::Limits;
 use crate::server::manager::REPORT_DELAY;
 use crate::server::tenancy_record;
 use crate::store::Leadership;

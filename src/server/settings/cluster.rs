@@ -5,9 +5,9 @@ use super::{
     HostUrl, RawSettings, at_least_one, duration, listen_urls, non_empty, parse, positive,
     tls_files, values,
 };
-use crate::api::tls::{self, Side};
-use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
+use crate::net::tls::{self, Side};
+use crate::net::transport::listener::ListenAddress;
 use crate::server::peer_urls;
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use crate::store::raft::{Policy, Raft};

@@ -39,7 +39,7 @@ pub(crate) struct Extras {
     /// The file of the audit log, if the server has one.
     pub(crate) audit_log: Option<PathBuf>,
     /// The source, if the server is a standby.
-    pub(crate) standby: Option<Arc<crate::standby::Options>>,
+    pub(crate) standby: Option<Arc<crate::copy::standby::Options>>,
     pub(crate) access: Access,
     /// The number of the change of `--instance-from` that this server may make, or 0.
     pub(crate) tenancy_change: u64,

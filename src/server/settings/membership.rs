@@ -37,7 +37,7 @@ pub(crate) struct Restore {
     pub(crate) url: String,
     /// The moment to restore, which makes the cluster a copy that does not inherit the archive.
     #[cfg(feature = "backup")]
-    pub(crate) at: Option<crate::backup::Target>,
+    pub(crate) at: Option<crate::copy::backup::Target>,
     pub(crate) identity: Option<PathBuf>,
     pub(crate) instance_credentials: bool,
 }

@@ -30,13 +30,13 @@ pub use raw::RawSettings;
 
 use crate::api::etcd::REQUEST_OVERHEAD_BYTES;
 use crate::api::gateway::{Access, Web};
-use crate::api::limits::Limits;
 use crate::api::tenant::Rule;
-use crate::api::tls::{Options as TlsOptions, Side};
-use crate::api::transport::listener::ListenAddress;
 use crate::api::version::EtcdVersion;
 use crate::error::UsageError;
 use crate::mvcc::{Options, TenantLimits, auth};
+use crate::net::limits::Limits;
+use crate::net::tls::{Options as TlsOptions, Side};
+use crate::net::transport::listener::ListenAddress;
 use crate::store::local::BlockCache;
 use crate::units::{duration, limit, size};
 use backend::backend;

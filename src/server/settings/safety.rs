@@ -2,8 +2,8 @@
 
 use super::layers::{Layers, Setting, Source};
 use super::{Backend, HostUrl, Settings, tls};
-use crate::api::tls::Side;
 use crate::error::UsageError;
+use crate::net::tls::Side;
 
 /// The settings with which only those who have credentials may reach the keys.
 const CREDENTIALS: [&str; 6] = [

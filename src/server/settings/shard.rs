@@ -2,13 +2,13 @@
 
 use super::{HostUrl, Layers, Settings, Source, parse, values};
 use crate::api::gateway::Allowed;
-use crate::api::shard::access::Clients;
-use crate::api::tls;
 use crate::client::endpoint::ClientArgs;
-use crate::client::sharded::default_args;
 use crate::error::UsageError;
 use crate::files::yaml;
+use crate::net::tls;
+use crate::shard::api::access::Clients;
 use crate::shard::check_group_name;
+use crate::shard::client::default_args;
 use crate::shard::pipeline::Pipeline;
 use clap::{Args, ValueHint};
 use serde::Serialize;

@@ -2,10 +2,10 @@
 
 use super::{Layers, Settings, parse};
 use crate::client::Dialer;
-use crate::client::sharded::default_args;
+use crate::copy::standby::{Options, describe};
 use crate::error::UsageError;
 use crate::files::input::password;
-use crate::standby::{Options, describe};
+use crate::shard::client::default_args;
 use std::path::Path;
 
 /// Returns the options of `--follow`, or `None` without that setting.

@@ -4,9 +4,9 @@
 
 use super::layers::{Layers, Setting};
 use super::{at_least_one, parse, values};
-use crate::api::tls::{self, Side};
-use crate::api::transport::listener::ListenAddress;
 use crate::error::UsageError;
+use crate::net::tls::{self, Side};
+use crate::net::transport::listener::ListenAddress;
 use crate::store::local::CERTIFICATES;
 use std::path::PathBuf;
 

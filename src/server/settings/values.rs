@@ -83,7 +83,7 @@ pub fn auto_compaction(mode: &str, retention: &str) -> Result<AutoCompaction, St
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::api::transport::listener::ListenAddress;
+    use crate::net::transport::listener::ListenAddress;
 
     #[test]
     fn parses_valid_urls() {

@@ -6,10 +6,10 @@
 use super::wal::Log;
 use super::{APPLIED, KEYS, LOG, META, has_no_keys, members, meta_number};
 use crate::bolt::Database;
+use crate::copy::upstream::snapshot::ends_with_hash;
 use crate::error::Error;
 use crate::store::local::ETCD_DATABASE;
 use crate::store::raft::{Member, Members, cluster_id};
-use crate::upstream::snapshot::ends_with_hash;
 use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use serde::Deserialize;

@@ -11,7 +11,7 @@ use super::RAFT_SNAPSHOTS;
 use super::verify::{numbered_files, read_snap_file};
 use super::wal::Entry;
 use crate::advice::{Advice, Procedure};
-use crate::upstream::tenants::some_of;
+use crate::copy::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use prost::Message;

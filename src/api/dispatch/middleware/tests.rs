@@ -1,9 +1,9 @@
 use super::*;
-use crate::api::forward::ForwardReceiver;
 use crate::api::grpc::conventions::REQUIRE_LEADER;
 use crate::api::tenant::{CertificateTenancy, Rule};
-use crate::api::tls::CertificateNames;
 use crate::mvcc::Options;
+use crate::net::tls::CertificateNames;
+use crate::peer::forward::ForwardReceiver;
 use crate::store::Store;
 use crate::store::memory::Memory;
 use std::time::Duration;

@@ -1,9 +1,9 @@
 use super::super::election::Election;
 use super::super::lock::Lock;
 use super::*;
-use crate::api::shutdown::Stopping;
 use crate::mvcc::auth::Change;
 use crate::mvcc::{Options, TenantLimits, auth};
+use crate::net::shutdown::Stopping;
 use crate::pb::v3electionpb::election_server::Election as _;
 use crate::pb::v3electionpb::{CampaignRequest, LeaderRequest, LeaderResponse};
 use crate::pb::v3lockpb::LockRequest;

@@ -1,6 +1,6 @@
 //! Counts the gRPC messages of a body, whose frames can begin and end anywhere.
 
-use crate::api::transport::framing::PREFIX_BYTES;
+use crate::net::transport::framing::PREFIX_BYTES;
 
 /// A position in a body.
 #[derive(Debug, Default)]

@@ -14,9 +14,9 @@ mod slow_log;
 
 pub use client_versions::UNKNOWN;
 
-use crate::api::clients::ClientTable;
-use crate::api::origin::{Origin, Sender};
-use crate::api::transport::framing::PREFIX_BYTES;
+use crate::net::clients::ClientTable;
+use crate::net::origin::{Origin, Sender};
+use crate::net::transport::framing::PREFIX_BYTES;
 use crate::stats::{Distribution, Histogram, STRIPES, stripe};
 use bytes::Bytes;
 use client_versions::Versions;

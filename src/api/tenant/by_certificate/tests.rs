@@ -1,8 +1,8 @@
 use super::*;
-use crate::api::tls::CertificateNames;
 use crate::mvcc::Overrides;
 use crate::mvcc::instance::open;
 use crate::mvcc::keyspace::{PeerRecord, WriterRecord};
+use crate::net::tls::CertificateNames;
 use crate::pb::etcdserverpb::PutRequest;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Fault, Faulty, Rates};

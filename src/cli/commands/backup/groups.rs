@@ -1,12 +1,12 @@
 //! The parts of the commands that read the archive of a sharded service.
 
-use crate::backup::service::{Overview, restore_service};
-use crate::backup::{Archive, IdentityArgs, Time};
 use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::each::{Named, Repetition, Reported};
+use crate::copy::backup::service::{Overview, restore_service};
+use crate::copy::backup::{Archive, IdentityArgs, Time};
+use crate::copy::upstream::snapshot::corrupt;
 use crate::output::OutputArgs;
 use crate::output::encoding::shell_word;
-use crate::upstream::snapshot::corrupt;
 use anyhow::{Context, Result, ensure};
 use serde::Serialize;
 use std::collections::BTreeSet;

@@ -1,19 +1,19 @@
 //! `kvtool backup list`, `verify` and `prune`.
 
 use super::{ArchiveArgs, groups, manifest_of, refuse_timeline};
-use crate::backup::catalog::{Catalog, Period};
-use crate::backup::prune::Pruned;
-use crate::backup::service::Overview;
-use crate::backup::verify::Verified;
-use crate::backup::{self, Archive, IdentityArgs, Time};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::each::Reported;
 use crate::cli::commands::scope::ScopeArgs;
+use crate::copy::backup::catalog::{Catalog, Period};
+use crate::copy::backup::prune::Pruned;
+use crate::copy::backup::service::Overview;
+use crate::copy::backup::verify::Verified;
+use crate::copy::backup::{self, Archive, IdentityArgs, Time};
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::snapshot::corrupt;
+use crate::copy::upstream::tenants::Manifest;
 use crate::output::{OutputArgs, bytes, progress, table};
 use crate::units::duration;
-use crate::upstream::scope::Scope;
-use crate::upstream::snapshot::corrupt;
-use crate::upstream::tenants::Manifest;
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;

@@ -5,13 +5,13 @@ mod maintain;
 mod restore;
 mod run;
 
-use crate::backup::{Archive, CredentialArgs};
 use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::interruptible;
 use crate::client::tenant;
+use crate::copy::backup::{Archive, CredentialArgs};
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::tenants::{MANIFEST, Manifest};
 use crate::error::UsageError;
-use crate::upstream::scope::Scope;
-use crate::upstream::tenants::{MANIFEST, Manifest};
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueHint};
 

@@ -1,16 +1,16 @@
 //! `kvtool backup restore`.
 
 use super::{ArchiveArgs, groups, manifest_of, refuse_timeline};
-use crate::backup::restore::{Needed, Restored, plan, restore};
-use crate::backup::{Archive, IdentityArgs, Target, Time};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::commands::snapshot::create_output;
 use crate::cli::commands::snapshot::directory::PartialDirectory;
+use crate::copy::backup::restore::{Needed, Restored, plan, restore};
+use crate::copy::backup::{Archive, IdentityArgs, Target, Time};
+use crate::copy::upstream::scope::Scope;
 use crate::error::UsageError;
 use crate::files::output::{check_writable, directory_of};
 use crate::output::{self, OutputArgs};
-use crate::upstream::scope::Scope;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use serde::Serialize;

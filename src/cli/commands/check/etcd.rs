@@ -3,6 +3,7 @@
 use super::Report;
 use crate::bolt::Database;
 use crate::client::errors::error_message;
+use crate::copy::upstream::snapshot::matches_hash;
 use crate::error::Error;
 use crate::mvcc::check::{self, Findings, Kind, quoted};
 use crate::output::progress;
@@ -10,7 +11,6 @@ use crate::pb::authpb::{Role, User};
 use crate::server::takeover::verify_member;
 use crate::source::snapshot::Snapshot;
 use crate::store::local::ETCD_DATABASE;
-use crate::upstream::snapshot::matches_hash;
 use anyhow::Result;
 use prost::Message;
 use serde_json::Value;

@@ -16,6 +16,9 @@ use super::scope::ScopeArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::{Client, ConnectError, ServerKind, foundationdb, kine};
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::shards::Service;
+use crate::copy::upstream::tenants::some_of;
 use crate::error::{EXIT_DATA, Error, UsageError};
 use crate::mvcc::check::{self, Findings, Kind};
 use crate::mvcc::reader::KeyspaceReader;
@@ -24,9 +27,6 @@ use crate::output::{OutputArgs, progress};
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, Source, SourceArgs};
 use crate::store::{Store, StoreError};
-use crate::upstream::scope::Scope;
-use crate::upstream::shards::Service;
-use crate::upstream::tenants::some_of;
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::Args;
@@ -178,7 +178,7 @@ fn verdict(report: &Report) -> Result<()> {
 /// may be intact.
 fn is_damage(error: &anyhow::Error) -> bool {
     #[cfg(feature = "backup")]
-    if let Some(crate::backup::ArchiveError::NewerFormat(_)) = error.downcast_ref() {
+    if let Some(crate::copy::backup::ArchiveError::NewerFormat(_)) = error.downcast_ref() {
         return false;
     }
     let is_newer = matches!(

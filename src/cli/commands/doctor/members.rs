@@ -7,7 +7,6 @@
 use super::measures::{HEARTBEAT_MS, Measures, active_peers, now};
 use super::probe::{Probes, Sample, is_denial, role};
 use super::{Database, DoctorArgs, Report, agreement};
-use crate::api::tls;
 use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, discover, milliseconds};
 use crate::cli::commands::top::metrics_endpoints;
 use crate::client::endpoint::{ClientArgs, Endpoint};
@@ -19,6 +18,7 @@ use crate::client::{Client, Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::error::retry::broken_connection;
 use crate::files::pem;
+use crate::net::tls;
 use crate::output::{progress, round};
 use crate::source::server::Server;
 use anyhow::{Result, ensure};

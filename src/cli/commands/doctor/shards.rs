@@ -2,8 +2,8 @@
 
 use super::findings::{Finding, Kind, Remedy, finding};
 use crate::client::Dialer;
-use crate::client::shard::Remote;
 use crate::error::Error;
+use crate::shard::remote::Remote;
 use crate::shard::{self, Router, ServiceHealth};
 use anyhow::Result;
 

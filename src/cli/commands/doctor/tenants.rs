@@ -4,8 +4,8 @@ use super::findings::{Finding, Kind, Remedy, finding};
 use super::usage::QUOTA_PERCENT_MAX;
 use crate::cli::commands::tenant_load::alarm_texts;
 use crate::client::Client;
+use crate::copy::upstream::tenants::{list_with_reserved, some_of};
 use crate::pb::kvtool::admin::v1::Tenant;
-use crate::upstream::tenants::{list_with_reserved, some_of};
 use anyhow::Result;
 
 const EXAMINE_TENANT: Remedy<'_> = (

@@ -4,14 +4,14 @@ use crate::cli::commands::all_tenants;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::tenant;
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::tenants::some_of;
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::tenant::replace::original_of;
 use crate::source::store::{OpenStore, Stored};
 use crate::source::{HashCheck, Location, Source};
 use crate::store::StoreError;
-use crate::upstream::scope::Scope;
-use crate::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use std::sync::Arc;
 

@@ -6,18 +6,18 @@
 
 use super::connection::Common;
 use super::unwrap_response;
-#[cfg(feature = "backup")]
-use crate::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::restore_target::warn_if_copied_database;
 use crate::client::Transport;
 use crate::client::tenant::{self, tenants_client};
+#[cfg(feature = "backup")]
+use crate::copy::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
+use crate::copy::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::RestoreTenantRequest;
-use crate::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
 use anyhow::{Context, Result, bail, ensure};
 use clap::{ArgGroup, Args};
 use futures_util::{StreamExt, stream};
@@ -257,7 +257,7 @@ impl Source<'_> {
                 let path = in_directory.unwrap_or(path.to_path_buf());
                 let description = path.display().to_string();
                 let open_task = crate::runtime::task::spawn_blocking(move || {
-                    crate::upstream::snapshot::open(&path, skip_hash_check)
+                    crate::copy::upstream::snapshot::open(&path, skip_hash_check)
                 });
                 let (_, bytes, file) = open_task.await??;
                 Ok(Prepared {
@@ -280,7 +280,7 @@ impl Source<'_> {
                 let restored = restored.await?;
                 Ok(Prepared {
                     description: restored.to_string(),
-                    bytes: crate::upstream::snapshot::database(&file)?.1,
+                    bytes: crate::copy::upstream::snapshot::database(&file)?.1,
                     default_bump: restored.bump_revision,
                     file,
                 })

@@ -8,12 +8,12 @@ pub(super) mod service;
 pub(crate) mod watch;
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::shard::Remote;
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::shard::Scanner;
+use crate::shard::remote::Remote;
 use bytes::Bytes;
 use clap::Args;
 use service::Service;

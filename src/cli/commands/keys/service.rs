@@ -1,13 +1,13 @@
 //! Reaches the keys of a sharded service through its master, for `get`, `put` and `del` as well as
 //! for `shard get` and its siblings. Requests go to the groups directly, so no pipeline applies.
 
-use crate::client::shard::Remote;
 use crate::client::{Client, Dialer, is_denied};
+use crate::copy::upstream::is_unsupported;
 use crate::error::{Error, UsageError};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
+use crate::shard::remote::Remote;
 use crate::shard::{self, CONFIGURATION_KEY, Router};
-use crate::upstream::is_unsupported;
 use anyhow::Result;
 use bytes::Bytes;
 use clap::Args;

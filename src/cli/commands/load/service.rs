@@ -6,9 +6,9 @@
 
 use super::input::Entry;
 use super::writer::{Existing, Found, Sent};
-use crate::client::shard::Remote;
 use crate::error::Error;
 use crate::pb::mvccpb::KeyValue;
+use crate::shard::remote::Remote;
 use crate::shard::{self, Condition, DataError, Identity, Router, Versions, Write, WriteRequest};
 use bytes::Bytes;
 use futures_util::future::{join_all, try_join_all};

@@ -2,11 +2,11 @@
 
 use crate::cli::commands::restore_target::Target;
 use crate::client::errors::error_message;
+use crate::copy::upstream::continuity::Mismatch;
+use crate::copy::upstream::feed::Feed;
+use crate::copy::upstream::{Result, SourceError, Upstream};
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
-use crate::upstream::continuity::Mismatch;
-use crate::upstream::feed::Feed;
-use crate::upstream::{Result, SourceError, Upstream};
 use anyhow::anyhow;
 
 /// Copies all changes up to the source's current revision, and shows a progress bar.

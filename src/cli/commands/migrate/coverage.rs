@@ -1,9 +1,9 @@
 //! Decides whether a copy of one keyspace covers all that the source's address stands for.
 
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::tenants::some_of;
+use crate::copy::upstream::{Result, SourceError};
 use crate::error::UsageError;
-use crate::upstream::scope::Scope;
-use crate::upstream::tenants::some_of;
-use crate::upstream::{Result, SourceError};
 
 /// Fails unless `scope` is a single keyspace.
 pub fn require_keyspace(scope: &Scope) -> Result<()> {

@@ -26,6 +26,8 @@ use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
+use crate::copy::upstream::scope::Scope;
+use crate::copy::upstream::{Snapshot, SourceError, Upstream};
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::tenant_restore::Settings;
@@ -33,8 +35,6 @@ use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy_or_res
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
-use crate::upstream::scope::Scope;
-use crate::upstream::{Snapshot, SourceError, Upstream};
 use anyhow::{Context, Result, ensure};
 use catch_up::{catch_up, with_remedy};
 use clap::Args;

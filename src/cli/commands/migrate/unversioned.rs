@@ -2,10 +2,10 @@
 
 use crate::cli::commands::restore_target::Target;
 use crate::client::ServerKind;
+use crate::copy::upstream::continuity::check_not_fenced;
+use crate::copy::upstream::unversioned::Users;
+use crate::copy::upstream::{Result, Upstream};
 use crate::mvcc::snapshot::Mirror;
-use crate::upstream::continuity::check_not_fenced;
-use crate::upstream::unversioned::Users;
-use crate::upstream::{Result, Upstream};
 use std::collections::HashMap;
 
 /// What [`copy_leases`] has found.

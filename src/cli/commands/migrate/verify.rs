@@ -1,12 +1,12 @@
 //! Compares the copy with its source.
 
 use crate::client::is_compacted;
+use crate::copy::upstream::snapshot::corrupt;
+use crate::copy::upstream::verify::first_difference;
+use crate::copy::upstream::{Result, Upstream, is_unsupported};
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
-use crate::upstream::snapshot::corrupt;
-use crate::upstream::verify::first_difference;
-use crate::upstream::{Result, Upstream, is_unsupported};
 use serde::Serialize;
 
 /// What was found to be equal on both sides.

@@ -3,10 +3,10 @@
 use super::list;
 use crate::cli::commands::member::Common;
 use crate::client::is_denied;
-use crate::client::shard::Remote;
 use crate::error::{Error, UsageError};
 use crate::output::progress;
 use crate::pb::etcdserverpb::AuthStatusRequest;
+use crate::shard::remote::Remote;
 use crate::shard::{Configuration, Keyspace, Operator, Router};
 use anyhow::{Result, bail};
 use clap::Args;

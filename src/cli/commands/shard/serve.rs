@@ -1,8 +1,8 @@
 //! `kvtool shard serve`: a gateway to the sharded service.
 
-use crate::api::tls;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
+use crate::net::tls;
 use crate::server::logging;
 use crate::server::settings::shard::ServiceFlags;
 use crate::server::settings::{HostUrl, Layers, Log, Output, Settings};

@@ -1,8 +1,8 @@
 //! The directory that holds the snapshots of all tenants.
 
+use crate::copy::upstream::tenants::{MANIFEST, Manifest, path_of};
 use crate::error::UsageError;
 use crate::files::output::sync_name;
-use crate::upstream::tenants::{MANIFEST, Manifest, path_of};
 use anyhow::{Context, Result, ensure};
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::Write;

@@ -3,6 +3,7 @@
 use crate::cli::commands::restore_target::{
     NewDirectory, Target, TargetArgs, warn_if_copied_database,
 };
+use crate::copy::upstream::snapshot::open;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term, revision_at_least};
 use crate::mvcc::keyspace::clock::now_ms;
@@ -13,7 +14,6 @@ use crate::server::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::raft::bootstrap_in_term;
-use crate::upstream::snapshot::open;
 use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use clap::Args;

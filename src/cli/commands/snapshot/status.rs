@@ -2,11 +2,11 @@
 
 use super::{etcd_quota, note_quota};
 use crate::bolt::BoltError;
+use crate::copy::upstream::snapshot::{corrupt, has_odd_end, open};
 use crate::error::Error;
 use crate::output::OutputArgs;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::ETCD_DATABASE;
-use crate::upstream::snapshot::{corrupt, has_odd_end, open};
 use anyhow::{Result, bail};
 use clap::Args;
 use prost::Message;

@@ -1,6 +1,8 @@
 //! Saves snapshots of a stopped server's data directory.
 
 use crate::api::version::EtcdVersion;
+use crate::copy::upstream::shards::is_part_of_service;
+use crate::copy::upstream::tenants::{Manifest, some_of};
 use crate::error::{Error, UsageError};
 use crate::memory::Reservation;
 use crate::mvcc::keyspace::Layout;
@@ -20,8 +22,6 @@ use crate::store::raft::Raft;
 use crate::store::raft::directory::marker;
 use crate::store::raft::directory::offline::is_sole_voter;
 use crate::store::{Consistency, Store};
-use crate::upstream::shards::is_part_of_service;
-use crate::upstream::tenants::{Manifest, some_of};
 use anyhow::{Context, Result, ensure};
 use aws_lc_rs::digest;
 use bytes::Bytes;

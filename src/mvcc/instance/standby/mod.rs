@@ -2,7 +2,7 @@
 //!
 //! This file tracks the phase and admits the copied changes. `proxy` serves the requests of clients
 //! that need the source, and `replace` puts a new copy in the place of the keyspace. The connections
-//! to the source belong to `crate::standby`.
+//! to the source belong to `crate::copy::standby`.
 //!
 //! A planned promotion is called a *switch*. During a switch, the standby raises an alarm on the
 //! source, called the *fence*, which makes the source reject writes. "The record" is the stored

@@ -9,11 +9,11 @@ use crate::advice::procedures::{copy_directory, quoted};
 use crate::advice::{
     Advice, CLUSTER_FLAGS, MAY_NEED_CREDENTIALS, Procedure, raise_revision, save_snapshot,
 };
+use crate::copy::upstream::tenants::some_of;
 use crate::output::encoding::shell_word;
 use crate::server::settings::membership::Server;
 use crate::store::raft::quorum;
 use crate::store::raft::running::liveness::CONTACT_TIME;
-use crate::upstream::tenants::some_of;
 use serde::{Deserialize, Serialize};
 
 /// The step to take before a server gives up its own history and joins a running cluster. Its

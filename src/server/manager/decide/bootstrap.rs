@@ -124,7 +124,7 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
 mod tests {
     use super::super::survey::Reply;
     use super::*;
-    use crate::api::raft::{Described, Report};
+    use crate::peer::raft::{Described, Report};
     use crate::store::raft::Member;
 
     /// Decides for the server `own` of three empty ones, of which `restored` have a snapshot's data.

@@ -9,7 +9,7 @@
 //! - A *side* consists of the members that have one generation and logs that have not forked.
 //! - A *working* member is not out, and its side has a leader or the votes to elect one.
 
-use crate::api::raft::Described;
+use crate::peer::raft::Described;
 use crate::server::settings::membership::Server;
 use crate::store::raft::{Generation, Relation, quorum};
 use std::collections::BTreeSet;

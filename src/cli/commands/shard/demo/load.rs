@@ -1,7 +1,7 @@
 //! The demo's data, its writers, and the check of what they wrote.
 
-use crate::client::sharded::ShardClient;
 use crate::pb::kvtool::data::v1::{Pair, ScanRequest};
+use crate::shard::client::ShardClient;
 use anyhow::Result;
 use bytes::Bytes;
 use parking_lot::Mutex;

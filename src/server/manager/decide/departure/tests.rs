@@ -1,7 +1,7 @@
 use super::super::leader::{Leader, Removal};
 use super::super::survey::Reply;
 use super::*;
-use crate::api::raft::{Described, Report};
+use crate::peer::raft::{Described, Report};
 use crate::server::settings::membership::Server;
 use crate::store::raft::{Member, Members};
 use rand::rngs::SmallRng;

@@ -7,7 +7,7 @@ use super::super::review::{Reason, Verdict, committed_elsewhere, review};
 use super::super::survey::{Reply, Survey};
 use super::store::Store;
 use super::{Archive, Event, Liveness, Phase, Process, Running, World};
-use crate::api::raft::{Described, Report};
+use crate::peer::raft::{Described, Report};
 use crate::store::raft::{Abandoned, Change, Generation, Member, Relation};
 use rand::RngExt;
 use std::path::Path;

@@ -1,0 +1,19 @@
+//! Connections: listeners, dialers, TLS and HTTP, for clients and peers alike.
+//!
+//! Each module depends only on those listed after it:
+//!
+//! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
+//! - `origin`: what the server knows about the client of a connection.
+//! - `clients`: the table of what each client has asked of the server.
+//! - `tls`: TLS configuration and certificate verification.
+//! - `dns`: reverse lookups and SRV records.
+//! - `limits`: the limits on connections and requests.
+//! - `shutdown`: notifies the services that the server is shutting down.
+
+pub(crate) mod clients;
+pub(crate) mod dns;
+pub mod limits;
+pub mod origin;
+pub mod shutdown;
+pub mod tls;
+pub mod transport;

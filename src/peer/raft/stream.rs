@@ -1,0 +1,196 @@
+//! Two streams to one member, multiplexed on one connection. A large entry can take longer to
+//! transfer than the election timeout, so messages that need not be ordered with entries use the
+//! second stream.
+//!
+//! Messages queued while a frame is in flight are batched into the next frame.
+
+use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, mark_if_started, removal};
+use crate::net::transport::dialer::{Dialer, failure};
+use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
+use crate::pb::kvtool::raft::v1::{End, Frame};
+use crate::peer::stats::PeerStats;
+use crate::peer::version as peer_version;
+use crate::store::raft::{Members, MessageReceiver};
+use bytes::Bytes;
+use protobuf::Message as _;
+use std::sync::Arc;
+use tokio::sync::{Notify, mpsc, watch};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Code, Request, Streaming};
+
+/// Number of frames buffered for sending. Further messages are batched into larger frames.
+pub(super) const FRAMES_WAITING: usize = 2;
+/// Start of the error returned by a member of a different cluster.
+pub(super) const OTHER_CLUSTER: &str = "this member is of the cluster";
+
+/// The messages that wait to be sent to one member.
+pub(super) struct Queues {
+    /// The messages that are ordered with entries. `others` holds the rest.
+    pub(super) entries: MessageReceiver,
+    pub(super) others: MessageReceiver,
+}
+
+impl Queues {
+    /// Drops all queued messages.
+    pub(super) fn clear(&mut self, stats: &PeerStats) {
+        for queue in [&mut self.entries, &mut self.others] {
+            while queue.try_recv().is_some() {
+                stats.lost_messages.add(1);
+            }
+        }
+    }
+}
+
+/// Opens the streams to one member.
+pub(super) struct Caller {
+    pub(super) dialer: Dialer,
+    pub(super) route: Route,
+    /// Supplies this member's own URLs, and whether the other has started before.
+    pub(super) members: watch::Receiver<Members>,
+    /// Notified when the peer reports that this member was removed.
+    pub(super) removed: Arc<Notify>,
+}
+
+impl Caller {
+    /// Opens streams to the first reachable URL.
+    pub(super) async fn connect(&self, urls: &[String]) -> Result<Streams, String> {
+        let mut reasons = Vec::new();
+        for url in urls {
+            match self.connect_to(url).await {
+                Ok(streams) => return Ok(streams),
+                Err(reason) => reasons.push(format!("{url}: {reason}")),
+            }
+        }
+
+        if reasons.is_empty() {
+            return Err("no peer URLs are known".to_owned());
+        }
+        Err(reasons.join("; "))
+    }
+
+    async fn connect_to(&self, url: &str) -> Result<Streams, String> {
+        let channel = self.dialer.open(url).await?;
+        let (entries, _) = self.open_stream(channel.clone()).await?;
+        let (others, version) = self.open_stream(channel.clone()).await?;
+        Ok(Streams {
+            channel,
+            version,
+            entries,
+            others,
+        })
+    }
+
+    /// Opens one stream on a connection, and returns it with the peer's version.
+    async fn open_stream(&self, channel: Channel) -> Result<(Stream, u32), String> {
+        let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
+        let (frames, outgoing) = mpsc::channel(FRAMES_WAITING);
+        let mut request = Request::new(ReceiverStream::new(outgoing));
+        self.route.write(request.metadata_mut());
+        if let Ok(own_urls) = self.own_urls().parse() {
+            request.metadata_mut().insert(PEER_URLS, own_urls);
+        }
+        mark_if_started(
+            request.metadata_mut(),
+            &self.members.borrow(),
+            self.route.to,
+        );
+
+        match tokio::time::timeout(self.dialer.timeout(), client.carry(request)).await {
+            Ok(Ok(end)) => {
+                let version = peer_version::check(end.metadata().as_ref())?;
+                let end = end.into_inner();
+                Ok((Stream { frames, end }, version))
+            }
+            Ok(Err(status)) => {
+                // A proxy may also deny calls, so check the message too.
+                let is_denied = status.code() == Code::PermissionDenied;
+                if is_denied && status.message() == removal(self.route.from) {
+                    self.removed.notify_one();
+                }
+                Err(failure(&status))
+            }
+            Err(_) => Err("peer did not respond in time".to_owned()),
+        }
+    }
+
+    /// Returns this member's peer URLs, separated by commas.
+    fn own_urls(&self) -> String {
+        let members = self.members.borrow();
+        let own = members.members.get(&self.route.from);
+        own.map_or_else(String::new, |own| own.peer_urls.join(","))
+    }
+}
+
+/// The two streams to a member and their connection.
+pub(super) struct Streams {
+    pub(super) channel: Channel,
+    /// The version that the member has announced.
+    pub(super) version: u32,
+    entries: Stream,
+    others: Stream,
+}
+
+impl Streams {
+    /// Sends queued messages until either stream ends, and returns the reason.
+    pub(super) async fn send(self, queues: &mut Queues, stats: &PeerStats) -> String {
+        tokio::select! {
+            reason = self.entries.send(&mut queues.entries, stats) => reason,
+            reason = self.others.send(&mut queues.others, stats) => reason,
+        }
+    }
+}
+
+/// One stream to a member. Its response carries nothing but the reason why it has ended.
+struct Stream {
+    frames: mpsc::Sender<Frame>,
+    end: Streaming<End>,
+}
+
+impl Stream {
+    /// Sends queued messages until the stream ends, and returns the reason.
+    async fn send(mut self, queue: &mut MessageReceiver, stats: &PeerStats) -> String {
+        tokio::select! {
+            biased;
+            ended = self.end.message() => match ended {
+                Err(status) => failure(&status),
+                Ok(_) => "peer closed the stream".to_owned(),
+            },
+            () = send_frames(&self.frames, queue, stats) => "stream is broken".to_owned(),
+        }
+    }
+}
+
+/// Moves queued messages to `frames` until either is closed.
+pub(super) async fn send_frames(
+    frames: &mpsc::Sender<Frame>,
+    queue: &mut MessageReceiver,
+    stats: &PeerStats,
+) {
+    // Reserve a slot first, so that messages arriving during the wait join the same frame.
+    while let Ok(permit) = frames.reserve().await
+        && let Some(frame) = frame(queue, stats).await
+    {
+        permit.send(frame);
+    }
+}
+
+/// Waits for a message and batches it with other queued messages into one frame.
+async fn frame(queue: &mut MessageReceiver, stats: &PeerStats) -> Option<Frame> {
+    let mut messages = Vec::new();
+    let mut bytes = 0;
+    let mut next = Some(queue.recv().await?);
+    while let Some(message) = next {
+        let encoded = message.write_to_bytes();
+        let encoded = encoded.expect("a message without required fields always serializes");
+        bytes += encoded.len();
+        stats.sent_bytes.add(encoded.len() as u64);
+        messages.push(Bytes::from(encoded));
+        next = if bytes < FRAME_BYTES {
+            queue.try_recv()
+        } else {
+            None
+        };
+    }
+    Some(Frame { messages })
+}
