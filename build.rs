@@ -1,6 +1,5 @@
 //! Compiles the protobuf definitions in `proto/` without `protoc`, lists their methods, and saves
-//! their descriptors for the JSON gateway. It also detects how FoundationDB's client library is
-//! loaded, and which commit is being built.
+//! their descriptors for the JSON gateway. It also records which commit is being built.
 
 use protox::prost::Message;
 use std::collections::BTreeSet;
@@ -20,7 +19,9 @@ const SECRET: [&str; 5] = [
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
-    configure_foundationdb()?;
+    if cfg!(feature = "foundationdb") {
+        provide_empty_fdb_client()?;
+    }
     let version = env::var("CARGO_PKG_VERSION")?;
     let suffix = commit().map_or(String::new(), |commit| format!(" ({commit})"));
     println!("cargo::rustc-env=KVTOOL_LONG_VERSION={version}{suffix}");
@@ -107,57 +108,13 @@ fn share_unary_code(generated: &str) -> String {
     shared
 }
 
-/// Decides whether the FoundationDB backend is built, and how it gets its client library.
-fn configure_foundationdb() -> Result<(), Box<dyn Error>> {
-    const MISSING: &str = "FoundationDB's client library libfdb_c.so cannot be linked: install \
-                           FoundationDB's client package, or set FDB_CLIENT_LIB_PATH to the \
-                           library's directory";
-    println!("cargo::rustc-check-cfg=cfg(fdb_loaded_at_run_time)");
-    let required = env::var_os("CARGO_FEATURE_FOUNDATIONDB").is_some();
-    if !required && env::var_os("CARGO_FEATURE_FOUNDATIONDB_IF_AVAILABLE").is_none() {
-        return Ok(());
-    }
-    // The `foundationdb-sys` in this repository sets this variable, and the published one does not.
-    let loaded_at_run_time = env::var_os("DEP_FDB_C_LOADED_AT_RUN_TIME").is_some();
-    if loaded_at_run_time {
-        println!("cargo::rustc-cfg=fdb_loaded_at_run_time");
-    }
-    if loaded_at_run_time || can_link_fdb_client()? {
-        println!("cargo::rustc-cfg=feature=\"foundationdb\"");
-    } else if required {
-        println!(
-            "cargo::error={MISSING}. To build without FoundationDB, use \
-             `--no-default-features --features backup`."
-        );
-    } else {
-        // Cargo runs this script after most dependencies are compiled, so an error would be late.
-        println!(
-            "cargo::warning=This build lacks `--store fdb`. {MISSING}. Then build with \
-             `--features foundationdb`."
-        );
-    }
-    Ok(())
-}
-
-/// Links an empty program to `libfdb_c`, with the linker and the flags that kvtool will get.
-fn can_link_fdb_client() -> Result<bool, Box<dyn Error>> {
-    println!("cargo::rerun-if-env-changed=FDB_CLIENT_LIB_PATH");
+/// Gives the linker an empty `libfdb_c`, because the published `foundationdb-sys` asks for that
+/// library. kvtool defines its functions itself, in `src/store/fdb/c_api`.
+fn provide_empty_fdb_client() -> Result<(), Box<dyn Error>> {
     let directory = env::var("OUT_DIR")?;
-    let source = Path::new(&directory).join("fdb_probe.rs");
-    fs::write(&source, "fn main() {}")?;
-    let mut rustc = Command::new(env::var("RUSTC")?);
-    rustc
-        .arg(source)
-        .args(["-lfdb_c", "--out-dir", &directory])
-        .args(["--target", &env::var("TARGET")?])
-        .args(env::var("CARGO_ENCODED_RUSTFLAGS")?.split_terminator('\x1f'));
-    if let Ok(linker) = env::var("RUSTC_LINKER") {
-        rustc.arg(format!("-Clinker={linker}"));
-    }
-    if let Ok(path) = env::var("FDB_CLIENT_LIB_PATH") {
-        rustc.arg(format!("-Lnative={path}"));
-    }
-    Ok(rustc.output()?.status.success())
+    fs::write(Path::new(&directory).join("libfdb_c.a"), "!<arch>\n")?;
+    println!("cargo::rustc-link-search=native={directory}");
+    Ok(())
 }
 
 /// Returns `KVTOOL_COMMIT` or, in an optimized build, the commit of this checkout. The latter ends

@@ -1,6 +1,7 @@
 //! The FoundationDB store, which lets any number of servers share one cluster.
 //!
 //! - `options`: connection options and size limits.
+//! - `c_api`: FoundationDB's C API, which calls the client library.
 //! - `network`: loads the client library at run time and runs its network thread.
 //! - `libraries`: checks the client libraries of other versions.
 //! - `connection`: connects to a cluster.
@@ -19,6 +20,7 @@
 #[cfg(test)]
 use crate::test_report as report;
 
+mod c_api;
 #[cfg(test)]
 pub(crate) mod call_counter;
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! Loads the client library and runs its network thread, once per process.
 #![allow(unsafe_code)]
 
-use super::{Options, libraries};
+use super::{Options, c_api, libraries};
 use crate::pb::kvtool::admin::v1::ClientLibrary;
 use crate::store::StoreError;
 use foundationdb::api::{FdbApiBuilder, NetworkStop};
@@ -125,31 +125,17 @@ pub(super) fn start(options: &Options) -> Result<(), StoreError> {
 }
 
 /// Loads the client library, from `library` or from where the system finds it.
-#[cfg(fdb_loaded_at_run_time)]
 fn load(library: Option<&Path>) -> Result<(), StoreError> {
-    use foundationdb_sys::LIBRARY_NAME;
+    let path = library.unwrap_or(Path::new(c_api::LIBRARY_NAME));
     // SAFETY: the operator specified this file as the FoundationDB client library.
-    unsafe { foundationdb_sys::load(library) }.map_err(|error| {
-        let name = library.map_or(LIBRARY_NAME.into(), |path| path.display().to_string());
+    unsafe { c_api::load(path) }.map_err(|error| {
         fatal(format!(
-            "FoundationDB's client library {name} cannot be loaded ({error}): install \
+            "FoundationDB's client library {} cannot be loaded ({error}): install \
              FoundationDB's client package, 7.1 or later, or specify the library with \
-             --fdb-client-library"
+             --fdb-client-library",
+            path.display()
         ))
     })
-}
-
-/// Rejects a choice of library, because the published `foundationdb-sys` links it at build time.
-#[cfg(not(fdb_loaded_at_run_time))]
-fn load(library: Option<&Path>) -> Result<(), StoreError> {
-    let Some(path) = library else {
-        return Ok(());
-    };
-    Err(fatal(format!(
-        "--fdb-client-library {} cannot be used, because this build of kvtool is linked to \
-         libfdb_c.so: remove the flag and put the library's directory in LD_LIBRARY_PATH",
-        path.display()
-    )))
 }
 
 /// Keeps this thread from preempting the thread that wakes it. That thread usually has more
