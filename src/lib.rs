@@ -95,17 +95,29 @@ mod source;
 pub mod stats;
 #[cfg_attr(doc, doc(hidden))]
 pub mod store;
+#[doc(hidden)]
+pub mod testing;
 #[cfg_attr(doc, doc(hidden))]
 pub mod units;
 
+/// The parts of the integration tests' helpers that need no binary.
 #[cfg(test)]
-#[allow(dead_code)]
-#[path = "../tests/support/report.rs"]
-mod test_report;
-#[cfg(test)]
-#[path = "../tests/support/seed.rs"]
-mod test_seed;
+#[allow(dead_code, clippy::unwrap_used)]
+#[path = "../tests/support"]
+mod support {
+    pub mod ca;
+    pub mod checker;
+    pub mod cluster;
+    pub mod history;
+    pub mod model;
+    pub mod mount;
+    pub mod openssl;
+    pub mod port;
+    pub mod random;
+    pub mod report;
+    pub mod seed;
+}
 
-// The unit tests share the linearizability checker of the integration tests.
+// Those helpers name the library as its users do.
 #[cfg(test)]
 extern crate self as kvtool;

@@ -23,4 +23,6 @@ pub mod metrics;
 pub mod probes;
 pub mod server;
 pub mod tenant;
+#[cfg(test)]
+mod tests;
 pub mod version;

@@ -9,5 +9,4 @@ pub mod etcdctl;
 pub mod fuzz;
 pub mod gateway;
 pub mod grpc;
-pub mod in_process;
 pub mod locks;

@@ -11,9 +11,7 @@ use crate::support::random::Random;
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use crate::support::wait::eventually;
-use kvtool::mvcc::{Instance, Options};
 use kvtool::pb::etcdserverpb::*;
-use kvtool::store::{Store, memory::Memory};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
@@ -488,34 +486,6 @@ async fn snapshot_has_an_older_storage_version() {
     kvtool(&["snapshot", "save", text(&file), "--endpoints", &endpoint]);
     let (_, output) = run(support::KVTOOL, &["snapshot", "status", text(&file)]);
     assert!(output.contains("storage version 3.6.0"), "{output}");
-}
-
-/// Other instances in the same store do not count.
-#[tokio::test]
-async fn snapshot_needs_free_space_only_for_its_instance() {
-    let Some(mount) = Mount::new("a_snapshot_needs_room", "size=8m") else {
-        return;
-    };
-    std::fs::create_dir(mount.data()).expect("room");
-    let options = Options {
-        scratch: mount.data(),
-        ..Options::default()
-    };
-    let store = Store::Memory(Memory::new());
-    let open = async |name| {
-        let opened = Instance::open(store.clone(), name, options.clone()).await;
-        opened.expect("a keyspace")
-    };
-    let (large, small) = (open("large").await, open("small").await);
-    for number in 0..20u8 {
-        let put = put_request(vec![number], vec![number; 1 << 20]);
-        large.put(put).await.expect("put");
-    }
-    let take = async |instance: &Instance| instance.snapshot("3.7.0".to_owned()).await;
-    assert!(take(&small).await.is_ok());
-    assert!(take(&large).await.is_err());
-    large.close().await;
-    small.close().await;
 }
 
 /// A server may share that disk, and would exit if it filled up.

@@ -6,7 +6,6 @@ pub mod certificate_forms;
 pub mod dropin;
 pub mod embedded;
 pub mod ignored_settings;
-pub mod instance_ports;
 pub mod metrics;
 pub mod private;
 pub mod serve;

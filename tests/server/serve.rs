@@ -9,6 +9,7 @@ use bytes::Bytes;
 use kvtool::error::{EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
 use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
+use kvtool::testing::Record;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::OsStr;
 use std::fs;
@@ -262,9 +263,6 @@ fn a_data_directory_that_is_a_file_is_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn data_of_a_newer_format_is_refused_and_left_alone() {
-    use kvtool::mvcc::keyspace::Layout;
-    use kvtool::store::local::{BlockCache, Local};
-    use kvtool::store::{Batch, BatchId, Consistency, Op, Store};
     let directory = TempDir::new().unwrap();
     // Let the server create the directory, so that it has private permissions.
     let data = directory.path().join("data");
@@ -275,29 +273,14 @@ async fn data_of_a_newer_format_is_refused_and_left_alone() {
     server.signal(Signal::TERM);
     assert_eq!(server.exit_code(), Some(0));
 
-    let store = Store::Local(Local::open(&data, BlockCache::default()).unwrap());
-    let layout = Layout::new(store.instance_prefix("default").await.unwrap());
-    let format = layout.meta("format");
     let newer = Bytes::from_static(&[0, 0, 0, 99]);
-    let batch = Batch {
-        id: BatchId {
-            writer: 0,
-            sequence: 0,
-        },
-        guard: None,
-        ops: vec![Op::Set(format.clone(), newer.clone())],
-    };
-    store.apply(batch).await.unwrap();
-    store.close().await.unwrap();
-    drop(store);
+    Record::Format.write(&data, Some(newer.clone())).await;
 
     let mut command = kvtool(&local);
     let (code, line) = refused(command.args(["--listen-client-urls", ANY_PORT]));
     assert_eq!(code, EXIT_DATA);
     assert!(line.contains("format 99"), "{line}");
-    let store = Store::Local(Local::open_read_only(&data).unwrap());
-    let view = store.view(Consistency::Linearizable).await.unwrap();
-    assert_eq!(view.get(&format).await.unwrap(), Some(newer));
+    assert_eq!(Record::Format.read(&data).await, Some(newer));
 }
 
 /// Passes whether or not FoundationDB is installed.

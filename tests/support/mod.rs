@@ -19,6 +19,7 @@ pub mod load;
 pub mod model;
 pub mod mount;
 pub mod network;
+pub mod openssl;
 pub mod permits;
 pub mod port;
 pub mod raft_cluster;

@@ -2,7 +2,6 @@
 
 use super::client::Client;
 use super::history::{Outcome, Recorded, Request, Response};
-use kvtool::error::Error;
 use std::time::{Duration, Instant};
 use tonic::{Code, Status};
 
@@ -99,7 +98,7 @@ async fn send(client: &mut Client, request: &Request) -> Result<Response, Status
 
 /// Returns whether the error means that the leader was lost, leaving the outcome unknown.
 pub fn lost(status: &Status) -> bool {
-    status.message() == Error::LeaderLost.to_string()
+    status.message() == "etcdserver: request timed out, possibly due to previous leader failure"
 }
 
 /// Returns whether the error means that a live server rejected the request without applying it.

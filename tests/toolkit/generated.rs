@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::support;
-use clap::{Arg, Command, CommandFactory};
+use clap::{Arg, Command};
 use std::{collections::BTreeSet, fs, path::Path};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -12,7 +12,7 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 #[test]
 fn completions_and_man_pages_are_up_to_date() {
     let regenerate = std::env::var_os("KVTOOL_REGENERATE").is_some();
-    let mut files = kvtool::cli::commands::completions::files().unwrap();
+    let mut files = kvtool::testing::generated_files();
     files.push(("docs/COMMANDS.md".to_owned(), reference().into()));
     let mut known = BTreeSet::new();
     for (name, content) in files {
@@ -45,7 +45,7 @@ fn completions_and_man_pages_are_up_to_date() {
 
 /// Renders the manual's reference of the commands.
 fn reference() -> String {
-    let tree = kvtool::cli::Cli::command();
+    let tree = kvtool::testing::command();
     let mut page = "# Commands\n\n<!-- tests/toolkit/generated.rs generates this page. -->\n\n\
         `kvtool help COMMAND` and the man pages say more about each flag.\n\n\
         | Command | Purpose |\n|---|---|\n"

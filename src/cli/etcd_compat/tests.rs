@@ -139,7 +139,7 @@ fn empty_config_file_path_is_ignored() {
 #[test]
 fn advertises_a_routable_address_when_listening_on_all_interfaces() {
     let Some(own) = own_address() else {
-        return crate::test_report::skip("a routable address", "there is no default route");
+        return crate::support::report::skip("a routable address", "there is no default route");
     };
     let advertised_url = |args: &[&str]| {
         let flags = flags::parse(args.iter().map(|arg| (*arg).to_owned())).unwrap();

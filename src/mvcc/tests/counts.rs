@@ -10,10 +10,10 @@ use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
 use crate::store::fdb::Fdb;
-use crate::store::fdb::cluster::Cluster;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
 use crate::store::{Consistency, Store};
+use crate::support::cluster::Cluster;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::future::join_all;
@@ -213,7 +213,7 @@ async fn stress(servers: &[Server]) {
     let mut watchers = Vec::new();
     let mut others = Vec::new();
     let mut readers = Vec::new();
-    let mut seeds = StdRng::seed_from_u64(crate::test_seed::or(1));
+    let mut seeds = StdRng::seed_from_u64(crate::support::seed::or(1));
     for server in servers {
         for _ in 0..2 {
             let server = server.clone();

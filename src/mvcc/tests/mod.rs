@@ -12,3 +12,4 @@ mod model;
 mod remote_space;
 mod round_trips;
 pub(crate) mod servers;
+mod snapshot_space;

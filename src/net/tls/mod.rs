@@ -10,6 +10,8 @@ mod client;
 mod errors;
 pub(crate) mod fuzzing;
 mod issuer;
+#[cfg(test)]
+mod openssl_tests;
 mod peer_san;
 mod policies;
 mod reloaded;

@@ -108,7 +108,7 @@ async fn append_twice(plane: &DataPlane<Network>, name: usize) {
 
 #[tokio::test]
 async fn queued_appends_apply_once_despite_faults_moves_and_other_servers() {
-    let seed = crate::test_seed::or(1);
+    let seed = crate::support::seed::or(1);
     println!("KVTOOL_TEST_SEED={seed}");
     let network = with_groups(seed).await;
     network.set_faults(15);

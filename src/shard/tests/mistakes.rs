@@ -270,7 +270,7 @@ impl Simulation {
 
 #[tokio::test(start_paused = true)]
 async fn no_mistake_loses_a_write_and_no_healthy_day_is_refused() {
-    let seed = crate::test_seed::or(1);
+    let seed = crate::support::seed::or(1);
     println!("KVTOOL_TEST_SEED={seed}");
     let mut simulation = Simulation::new(seed).await;
     let mut days = DAYS.repeat(3);

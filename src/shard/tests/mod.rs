@@ -110,7 +110,7 @@ async fn with_groups(seed: u64) -> Network {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_apply_exactly_once_while_partitions_move() {
-    let seed = crate::test_seed::or(1);
+    let seed = crate::support::seed::or(1);
     println!("KVTOOL_TEST_SEED={seed}");
     let network = with_groups(seed).await;
     network.set_faults(20);

@@ -17,16 +17,9 @@
 //! - `status`: the health and the free space of the cluster.
 //! - `disabled`: replaces this module in a build without the feature `foundationdb`.
 
-#[cfg(test)]
-use crate::test_report as report;
-
 mod c_api;
 #[cfg(test)]
 pub(crate) mod call_counter;
-#[cfg(test)]
-#[allow(clippy::expect_used, dead_code)]
-#[path = "../../../tests/support/cluster.rs"]
-pub(crate) mod cluster;
 mod connection;
 mod election;
 mod errors;
@@ -35,9 +28,6 @@ mod instances;
 mod libraries;
 mod network;
 mod options;
-#[cfg(test)]
-#[path = "../../../tests/support/port.rs"]
-mod port;
 mod probe;
 mod status;
 #[cfg(test)]
@@ -383,7 +373,7 @@ impl Fdb {
     /// Opens another store on a test cluster.
     #[cfg(test)]
     #[allow(clippy::unwrap_used)]
-    pub(crate) async fn of(cluster: &cluster::Cluster) -> Self {
+    pub(crate) async fn of(cluster: &crate::support::cluster::Cluster) -> Self {
         let options = Options {
             cluster_file: Some(cluster.file()),
             ..Options::default()

@@ -1,10 +1,10 @@
 #![allow(clippy::unwrap_used)]
 
-use super::cluster::Cluster;
 use super::connection::{OPEN_TIMEOUT, TRANSACTION_TIMEOUT};
 use super::*;
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
 use crate::store::{BatchId, Direction, Guard, PageLimit, Store};
+use crate::support::cluster::Cluster;
 use foundationdb::directory::{Directory, DirectoryLayer};
 use foundationdb::tuple::Subspace;
 use futures_util::FutureExt;

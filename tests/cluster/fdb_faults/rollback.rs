@@ -10,7 +10,6 @@ use foundationdb::{Database, RangeOption};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
 use kvtool::pb::etcdserverpb::*;
-use kvtool::store::fdb::{Connection, Options};
 
 const TEST: &str = "faults rollback";
 
@@ -62,21 +61,17 @@ async fn running_server_keeps_its_term_through_a_restore() {
     let Some(cluster) = Cluster::own(TEST) else {
         return;
     };
-    let options = Options {
-        cluster_file: Some(cluster.file()),
-        ..Options::default()
-    };
-    let connection = Connection::open(&options).await.expect("connects");
+    let database = kvtool::testing::foundationdb(&cluster.file()).await;
     let (mut server, mut client) = start(&cluster, "a").await;
     header(&client).await;
-    let backup = save(connection.database()).await;
+    let backup = save(database).await;
     while header(&client).await.raft_term < 5 {
         server.terminate();
         (server, client) = start(&cluster, "a").await;
     }
     put(&client, "lost", "").await;
     let before = header(&client).await;
-    restore(connection.database(), &backup).await;
+    restore(database, &backup).await;
     assert!(
         server.wait_for_log("raises the revisions"),
         "{}",
@@ -93,15 +88,11 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
     let Some(cluster) = Cluster::own(TEST) else {
         return;
     };
-    let options = Options {
-        cluster_file: Some(cluster.file()),
-        ..Options::default()
-    };
-    let connection = Connection::open(&options).await.expect("connects");
+    let database = kvtool::testing::foundationdb(&cluster.file()).await;
     let (mut server, client) = start(&cluster, "a").await;
     let (frozen, mut other) = start(&cluster, "b").await;
     put(&client, "kept", "").await;
-    let backup = save(connection.database()).await;
+    let backup = save(database).await;
     let lost = put(&client, "lost", "").await;
     let create = WatchCreateRequest {
         key: "lost".into(),
@@ -126,7 +117,7 @@ async fn no_watcher_outlives_a_restore_and_a_bump() {
     {}
 
     frozen.signal("STOP");
-    restore(connection.database(), &backup).await;
+    restore(database, &backup).await;
     assert!(
         server.wait_for_log("has an older state"),
         "{}",
@@ -153,12 +144,7 @@ async fn watch_ends_as_compacted_if_only_the_count_shows_a_restore() {
     let Some(cluster) = Cluster::own(TEST) else {
         return;
     };
-    let options = Options {
-        cluster_file: Some(cluster.file()),
-        ..Options::default()
-    };
-    let connection = Connection::open(&options).await.expect("connects");
-    let database = connection.database();
+    let database = kvtool::testing::foundationdb(&cluster.file()).await;
     let (_server, client) = start(&cluster, "a").await;
     put(&client, "kept", "").await;
     let create = WatchCreateRequest {
@@ -192,18 +178,14 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
     let Some(cluster) = Cluster::own(TEST) else {
         return;
     };
-    let options = Options {
-        cluster_file: Some(cluster.file()),
-        ..Options::default()
-    };
-    let connection = Connection::open(&options).await.expect("connects");
+    let database = kvtool::testing::foundationdb(&cluster.file()).await;
     let (mut backup, mut highest) = (None, 0);
     for _ in 0..2 {
         let servers = [start(&cluster, "a").await, start(&cluster, "b").await];
         let revision = put(&servers[0].1, "kept", "").await;
         // A watch starts at the revision that its server knows, so the other one must see the put.
         assert_eq!(header(&servers[1].1).await.revision, revision);
-        let saved = save(connection.database()).await;
+        let saved = save(database).await;
         let mut watches = Vec::new();
         for ((_, client), start_revision) in
             servers.iter().flat_map(|it| [(it, 0), (it, revision + 50)])
@@ -236,6 +218,6 @@ async fn a_bump_cancels_watchers_on_all_servers_and_never_repeats_a_revision() {
             assert_eq!(response.compact_revision, next - 1, "{response:?}");
         }
         drop(servers);
-        restore(connection.database(), backup.get_or_insert(saved)).await;
+        restore(database, backup.get_or_insert(saved)).await;
     }
 }

@@ -11,7 +11,6 @@ use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server};
 use crate::support::wait::eventually;
-use kvtool::bolt::Writer;
 use kvtool::pb::etcdserverpb::StatusRequest;
 use kvtool::pb::mvccpb::KeyValue;
 use prost::Message;
@@ -44,10 +43,8 @@ async fn source_with(data_dir: &Path, mebibytes: u64) -> Server {
 
 /// Writes a database whose restore fails after `mebibytes` of values.
 fn write_broken_database(path: &Path, mebibytes: i64) {
-    let mut writer = Writer::new(File::create(path).unwrap()).unwrap();
-    writer.bucket("key").unwrap();
     let mut random = Random::new(1);
-    for revision in 2..2 + mebibytes {
+    let versions = (2..2 + mebibytes).map(|revision| {
         let version = KeyValue {
             key: format!("key/{revision}").into(),
             value: noise(&mut random).into(),
@@ -57,11 +54,10 @@ fn write_broken_database(path: &Path, mebibytes: i64) {
             lease: 0,
         };
         let at = [&revision.to_be_bytes()[..], b"_", &[0; 8]].concat();
-        writer.put(at, version.encode_to_vec()).unwrap();
-    }
-    writer.put(b"no revision".to_vec(), Vec::new()).unwrap();
-    writer.bucket("meta").unwrap();
-    writer.finish().unwrap();
+        (at, version.encode_to_vec())
+    });
+    let broken = (b"no revision".to_vec(), Vec::new());
+    kvtool::testing::write_database(path, versions.chain([broken]));
 }
 
 fn size_of_files(path: &Path) -> u64 {

@@ -6,7 +6,6 @@ use crate::support::cluster::Cluster;
 use crate::support::keyspace::{put, watch};
 use crate::support::wait::{TIMEOUT, eventually, until_some};
 use kvtool::pb::etcdserverpb::WatchCreateRequest;
-use kvtool::store::fdb::{Connection, Options};
 
 /// The tenant writes nothing after the backup, so only the server's count shows the restore.
 #[tokio::test]
@@ -14,12 +13,7 @@ async fn watch_of_a_tenant_ends_as_compacted() {
     let Some(cluster) = Cluster::own("tenants rollback") else {
         return;
     };
-    let options = Options {
-        cluster_file: Some(cluster.file()),
-        ..Options::default()
-    };
-    let connection = Connection::open(&options).await.unwrap();
-    let database = connection.database();
+    let database = kvtool::testing::foundationdb(&cluster.file()).await;
     let file = format!("--fdb-cluster-file={}", cluster.file().display());
     let site = TenantServer::on(vec!["--store=fdb".into(), file, "--name=a".into()]);
 

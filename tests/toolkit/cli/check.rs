@@ -5,10 +5,8 @@ use super::{Keyspace, failed, kvtool, lines, path_in, succeeded};
 use crate::support::server::{Etcd, Program, Server, free_port};
 use crate::support::skip;
 use bytes::Bytes;
-use kvtool::mvcc::keyspace::{Current, Layout, Revision, State, Value as StoredValue};
 use kvtool::pb::mvccpb::KeyValue;
-use kvtool::store::local::{BlockCache, Local};
-use kvtool::store::{Batch, BatchId, Consistency, Direction, Op, PageLimit, Store};
+use kvtool::testing::{Record, with_revision, with_value};
 use prost::Message;
 use serde_json::Value;
 use std::fs;
@@ -40,26 +38,6 @@ async fn snapshot(files: &TempDir) -> String {
     path
 }
 
-/// Applies an operation to the store in a directory, and returns the operation that undoes it.
-async fn apply(directory: &str, op: Op) -> Op {
-    let store = Store::Local(Local::open(directory.as_ref(), BlockCache::default()).unwrap());
-    let (Op::Set(key, _) | Op::Clear(key) | Op::ClearRange(key, _)) = op.clone();
-    let view = store.view(Consistency::Linearizable).await.unwrap();
-    let before = view.get(&key).await.unwrap();
-    drop(view);
-    let batch = Batch {
-        id: BatchId::NOBODY,
-        guard: None,
-        ops: vec![op],
-    };
-    store.apply(batch).await.unwrap();
-    store.close().await.unwrap();
-    match before {
-        Some(value) => Op::Set(key, value),
-        None => Op::Clear(key),
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_records_of_a_store_are_found() {
     let files = TempDir::new().unwrap();
@@ -75,96 +53,94 @@ async fn damaged_records_of_a_store_are_found() {
     ]));
     let source = ["--data-dir", &directory];
 
-    let store = Store::Local(Local::open(directory.as_ref(), BlockCache::default()).unwrap());
-    let layout = Layout::new(store.instance_prefix("default").await.unwrap());
-    let view = store.view(Consistency::Linearizable).await.unwrap();
-    let (start, end) = layout.subspace(b'b');
-    let limit = PageLimit { items: 1, bytes: 1 };
-    let mut chunks = view
-        .scan(&start, &end, limit, Direction::Forward)
-        .await
-        .unwrap();
-    let (chunk, _) = chunks.items.remove(0);
-    let record = view.get(&layout.current(b"/a/1")).await.unwrap().unwrap();
-    let changed = Current {
-        value: StoredValue::Inline("other".into()),
-        ..Current::decode(record).unwrap()
-    };
-    let state = view.get(&layout.state()).await.unwrap().unwrap();
-    let mut state = State::decode(state).unwrap();
-    drop(view);
-    store.close().await.unwrap();
+    let path = directory.as_ref();
+    let current = Record::Current("/a/1").read(path).await.unwrap();
+    let state = Record::State.read(path).await.unwrap();
 
-    let at = Revision::first_of;
-    let set = |key: Bytes, value: &'static [u8]| Op::Set(key, Bytes::from_static(value));
-    for (damage, expected) in [
+    let bytes = |value: &'static [u8]| Some(Bytes::from_static(value));
+    for (record, damage, expected) in [
         (
-            Op::Set(layout.current(b"/a/1"), changed.encode()),
+            Record::Current("/a/1"),
+            Some(with_value(current, "other".into())),
             "history: key \"/a/1\" differs from its change at revision 8",
         ),
         (
-            Op::Clear(layout.current(b"/a/1")),
+            Record::Current("/a/1"),
+            None,
             "history: key \"/a/1\" at revision 8 was never deleted",
         ),
         (
-            Op::Clear(layout.history(at(8))),
+            Record::History(8),
+            None,
             "history: key \"/a/1\" has no change at its revision 8",
         ),
         (
-            Op::Clear(layout.history(at(3))),
+            Record::History(3),
+            None,
             "history: key \"/a/1\" at revision 5 replaces a version of revision 3",
         ),
         (
-            Op::Clear(layout.index(b"/a/1", at(7))),
+            Record::Index("/a/1", 7),
+            None,
             "index: key \"/a/1\" at revision 7 is missing from the index",
         ),
         (
-            set(layout.index(b"/x", at(9)), &[1]),
+            Record::Index("/x", 9),
+            bytes(&[1]),
             "index: the index lists a put of key \"/x\" at revision 9",
         ),
         (
-            Op::Clear(layout.lease(0x1f)),
+            Record::Lease(0x1f),
+            None,
             "lease: key \"/b/1\" has lease 1f, which does not exist",
         ),
         (
-            Op::Clear(layout.attachment(0x1f, b"/b/1")),
+            Record::Attachment(0x1f, "/b/1"),
+            None,
             "lease: key \"/b/1\" has lease 1f, but is not attached",
         ),
         (
-            set(layout.attachment(0x1f, b"/a/1"), &[]),
+            Record::Attachment(0x1f, "/a/1"),
+            bytes(&[]),
             "lease: lease 1f lists key \"/a/1\", which does not have",
         ),
         (
-            Op::Clear(chunk),
+            Record::first_blob(path).await,
+            None,
             "blob: key \"/a/2\" at revision 4 has its value in blob",
         ),
         (
-            set(layout.blob(0xabc, 0), b"x"),
+            Record::Blob(0xabc),
+            bytes(b"x"),
             "blob: blob abc is orphaned",
         ),
         (
-            set(layout.current(b"/x"), &[0xff]),
+            Record::Current("/x"),
+            bytes(&[0xff]),
             "record: cannot check the record \"c/x\"",
         ),
     ] {
-        let repair = apply(&directory, damage).await;
+        let intact = record.read(path).await;
+        record.write(path, damage).await;
         let found = problems(&source);
         assert!(found.contains(expected), "{found}");
-        apply(&directory, repair).await;
+        record.write(path, intact).await;
     }
     // A blob that is still being written is no orphan.
-    apply(&directory, set(layout.blob(0xabc, 0), b"x")).await;
-    apply(&directory, set(layout.staged(0xabc), &[0; 8])).await;
+    Record::Blob(0xabc).write(path, bytes(b"x")).await;
+    Record::Staged(0xabc).write(path, bytes(&[0; 8])).await;
     succeeded(kvtool(&["check", "--data-dir", &directory]));
 
     // Records beyond the current revision are damage, unless a transaction is written in steps.
-    state.revision = 10;
-    apply(&directory, Op::Set(layout.state(), state.encode())).await;
+    Record::State
+        .write(path, Some(with_revision(state.clone(), 10, 1)))
+        .await;
     assert!(problems(&source).contains("has the future revision 11"));
-    state.batch.writer = u64::MAX;
-    apply(&directory, Op::Set(layout.state(), state.encode())).await;
+    Record::State
+        .write(path, Some(with_revision(state, 10, u64::MAX)))
+        .await;
     succeeded(kvtool(&["check", "--data-dir", &directory]));
-    apply(&directory, set(layout.meta("format"), &[0, 0, 0, 4])).await;
+    Record::Format.write(path, bytes(&[0, 0, 0, 4])).await;
     assert_eq!(
         succeeded(kvtool(&["dump", "/z", "--data-dir", &directory])),
         ""
@@ -307,11 +283,12 @@ async fn damage_behind_a_running_server_is_found() {
         ]
         .concat(),
     ));
-    let opened = Store::Local(Local::open(directory.as_ref(), BlockCache::default()).unwrap());
-    let layout = Layout::new(opened.instance_prefix("default").await.unwrap());
-    opened.close().await.unwrap();
-    apply(&directory, Op::Clear(layout.current(b"/a/1"))).await;
-    apply(&directory, Op::Clear(layout.attachment(0x1f, b"/b/1"))).await;
+    Record::Current("/a/1")
+        .write(directory.as_ref(), None)
+        .await;
+    Record::Attachment(0x1f, "/b/1")
+        .write(directory.as_ref(), None)
+        .await;
 
     let port = free_port();
     let url = format!("http://127.0.0.1:{port}");

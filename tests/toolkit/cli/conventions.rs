@@ -5,7 +5,6 @@ mod manners;
 
 use super::{Keyspace, kvtool, path_in, succeeded};
 use crate::support::server::Program;
-use clap::CommandFactory;
 use std::process::Command;
 
 /// A command that has no subcommands.
@@ -17,7 +16,7 @@ struct Leaf {
 
 /// Returns every command that can be run.
 fn leaves() -> Vec<Leaf> {
-    let mut command = kvtool::cli::Cli::command().disable_help_subcommand(true);
+    let mut command = kvtool::testing::command().disable_help_subcommand(true);
     command.build();
     let mut unvisited = vec![Leaf {
         path: Vec::new(),
@@ -45,7 +44,7 @@ fn the_help_lists_each_command_under_one_job() {
     for flag in ["-h", "--help", "help"] {
         let help = succeeded(kvtool(&[flag]));
         let (jobs, _) = help.split_once("Which command to use:").unwrap();
-        for command in kvtool::cli::Cli::command().get_subcommands() {
+        for command in kvtool::testing::command().get_subcommands() {
             let row = format!("\n  {} ", command.get_name());
             assert_eq!(jobs.matches(&row).count(), 1, "{row}");
         }

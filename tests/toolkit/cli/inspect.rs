@@ -3,13 +3,8 @@
 use super::{Keyspace, command, failed, piped, programs, succeeded};
 use crate::support::keyspace::put_request;
 use crate::support::{cluster::Cluster, server::Program};
-use kvtool::mvcc::{Instance, Options};
 use kvtool::pb::etcdserverpb::DeleteRangeRequest;
-use kvtool::store::{
-    Store,
-    fdb::{self, Fdb},
-    local::{BlockCache, Local},
-};
+use kvtool::server::EmbeddedServer;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::{
@@ -189,16 +184,14 @@ fn raw(args: &[&str]) -> Vec<(String, u64, u64)> {
         .collect()
 }
 
-/// Opens an in-process instance and writes one key twice and another once.
-async fn write_instance(store: Store, name: &str) {
-    let instance = Instance::open(store.clone(), name, Options::default())
-        .await
-        .unwrap();
+/// Serves an instance in this process, and writes one key twice and another once.
+async fn write_instance(store: &[&str], name: &str) -> EmbeddedServer {
+    let server = EmbeddedServer::with_flags([store, &["--instance", name]].concat()).unwrap();
+    let mut kv = server.client().await.unwrap().kv;
     for key in ["a", "a", "b"] {
-        let request = put_request(key, "1");
-        instance.put(request).await.unwrap();
+        kv.put(put_request(key, "1")).await.unwrap();
     }
-    instance.close().await;
+    server
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -214,15 +207,15 @@ async fn raw_shows_a_directory_that_no_server_has_open() {
     assert!(error.contains("does not contain a kvtool store"), "{error}");
     assert!(!path.exists());
 
-    let store = Store::Local(Local::open(&path, BlockCache::default()).unwrap());
-    write_instance(store.clone(), "one").await;
-    write_instance(store.clone(), "two").await;
+    let store = ["--store", "local", "--data-dir", directory];
+    drop(write_instance(&store, "one").await);
+    let server = write_instance(&store, "two").await;
     let (_, _, error) = failed(command(
         "kvtool",
         &["inspect-keyspace", "--raw", "--data-dir", directory],
     ));
     assert!(error.contains("another kvtool process is using"), "{error}");
-    store.close().await.unwrap();
+    drop(server);
 
     let all = [("one".to_owned(), 2, 3), ("two".to_owned(), 2, 3)];
     assert_eq!(raw(&["--data-dir", directory]), all);
@@ -257,12 +250,7 @@ async fn raw_shows_the_instances_of_a_cluster() {
     let file = file.to_str().unwrap();
     let args = ["--store", "fdb", "--fdb-cluster-file", file];
     assert_eq!(raw(&args), []);
-    let options = fdb::Options {
-        cluster_file: Some(file.into()),
-        ..Default::default()
-    };
-    let store = Store::Fdb(Fdb::open(&options).await.unwrap());
-    write_instance(store, "one").await;
+    drop(write_instance(&args, "one").await);
     assert_eq!(raw(&args), [("one".to_owned(), 2, 3)]);
     let missing = ["inspect-keyspace", "--raw", "--instance", "two"];
     let (_, _, error) = failed(command("kvtool", &[&missing[..], &args].concat()));

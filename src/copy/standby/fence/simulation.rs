@@ -444,7 +444,7 @@ fn run(seed: u64, sabotage: Sabotage) -> Result<Outcome, &'static str> {
 
 #[test]
 fn sides_are_never_both_writable_and_no_write_is_missing() {
-    let seeds = crate::test_seed::seeds(SEEDS);
+    let seeds = crate::support::seed::seeds(SEEDS);
     let check = |seed| run(seed, Sabotage::None).unwrap_or_else(|it| panic!("seed {seed}: {it}"));
     let outcomes = Vec::from_iter(seeds.map(check));
 

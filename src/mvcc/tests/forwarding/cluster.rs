@@ -34,13 +34,13 @@ pub(super) fn simulate<T>(seeds: u64, test: impl AsyncFn(&Cluster, u64) -> T) ->
             test(&cluster, seed).await
         })
     };
-    crate::test_seed::seeds(seeds).map(run).collect()
+    crate::support::seed::seeds(seeds).map(run).collect()
 }
 
 /// Checks that each seed of `test` commits the same batches at the same times when it runs again.
 pub(super) fn assert_replays<T>(test: impl AsyncFn(&Cluster, u64) -> T) {
     if !cfg!(tokio_unstable) {
-        return crate::test_report::skip("a replay", "RUSTFLAGS lacks --cfg tokio_unstable");
+        return crate::support::report::skip("a replay", "RUSTFLAGS lacks --cfg tokio_unstable");
     }
     let record = async |cluster: &Cluster, seed| {
         let key = layout(&cluster.memory).await.state();

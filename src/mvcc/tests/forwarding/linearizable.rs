@@ -1,12 +1,12 @@
 //! Runs transactions, watches and compactions on the simulated cluster, and checks their history.
 
-use super::checker::Report;
 use super::cluster::{Cluster, SECOND, assert_replays, random, simulate};
-use super::history::{Outcome, Recorded, Request, Response};
-use super::model::Model;
 use super::*;
 use crate::mvcc::tests::servers::put_if;
 use crate::pb::mvccpb::Event;
+use crate::support::checker::Report;
+use crate::support::history::{Outcome, Recorded, Request, Response};
+use crate::support::model::Model;
 use futures_util::{StreamExt, stream};
 use tokio::time::Instant;
 
@@ -153,7 +153,7 @@ fn history_is_linearizable_across_lost_leaders() {
         total += report.unwrap();
     }
     let was_busy = total.revisions > 100 && total.unknown_done > 0;
-    assert!(was_busy || crate::test_seed::is_replay(), "{total:?}");
+    assert!(was_busy || crate::support::seed::is_replay(), "{total:?}");
 }
 
 #[test]

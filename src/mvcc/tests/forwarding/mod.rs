@@ -1,16 +1,8 @@
 //! Tests of servers that share a store and forward their writes to the leader.
 
-#[allow(dead_code)]
-#[path = "../../../../tests/support/checker.rs"]
-mod checker;
 mod cluster;
-#[allow(dead_code)]
-#[path = "../../../../tests/support/history.rs"]
-mod history;
 mod late_responses;
 mod linearizable;
-#[path = "../../../../tests/support/model.rs"]
-mod model;
 mod renewals;
 mod retries;
 mod stamps;
@@ -540,7 +532,7 @@ async fn no_write_is_lost_or_duplicated_across_leader_changes() {
     });
     let elections = async {
         let all = Vec::from_iter(&servers);
-        let mut random = cluster::random(crate::test_seed::or(1), 0);
+        let mut random = cluster::random(crate::support::seed::or(1), 0);
         for term in 2..TERMS_MAX {
             if term >= TERMS && wire.calls() > CALLS {
                 break;

@@ -3,8 +3,9 @@
 
 use super::*;
 use crate::pb::mvccpb::event::EventType;
-use crate::store::fdb::{Fdb, cluster::Cluster};
+use crate::store::fdb::Fdb;
 use crate::store::raft::tests::{CLUSTER, Trio, alone};
+use crate::support::cluster::Cluster;
 use std::collections::HashMap;
 
 /// Increments the number at a key with a compare-and-swap loop.

@@ -246,7 +246,7 @@ fn resource_exhaustion_on_read_is_transient() {
 }
 
 fn skip(reason: &str) {
-    crate::test_report::skip("local store", reason);
+    crate::support::report::skip("local store", reason);
 }
 
 /// Runs `mount` and returns whether it succeeded.

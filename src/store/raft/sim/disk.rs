@@ -1,9 +1,9 @@
 //! A simulated disk that loses a random amount of unsynced data in a crash.
 
-use super::random::Random;
 use crate::store::apply::{Base, ChangeSet};
 use crate::store::raft::protocol::ready::Write;
 use crate::store::raft::{Fit, Log, LogError, Point};
+use crate::support::random::Random;
 use bytes::Bytes;
 use imbl::OrdMap;
 use raft::eraftpb::{Entry, HardState};

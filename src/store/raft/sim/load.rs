@@ -2,9 +2,9 @@
 //! before it.
 
 use super::member::Input;
-use super::random::Random;
 use crate::store::raft::Token;
 use crate::store::{Batch, BatchId, Guard, Op};
+use crate::support::random::Random;
 use bytes::Bytes;
 use std::collections::HashMap;
 

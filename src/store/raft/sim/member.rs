@@ -3,7 +3,6 @@
 
 use super::checker::Checker;
 use super::disk::{Disk, Map, Shared, change};
-use super::random::Random;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::protocol::apply::evaluate;
 use crate::store::raft::protocol::members::{MEMBERS_KEY, Members};
@@ -14,6 +13,7 @@ use crate::store::raft::protocol::repair::{replay, skip_batches};
 use crate::store::raft::protocol::transfer::Reason;
 use crate::store::raft::{LeaderDown, Log, NodeStatus, NotProposed, Point, Refused, Token, encode};
 use crate::store::{ApplyError, Batch};
+use crate::support::random::Random;
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;

@@ -26,12 +26,9 @@ mod load;
 mod member;
 mod network;
 mod peer_views;
-#[path = "../../../../tests/support/random.rs"]
-#[allow(dead_code)]
-mod random;
 mod world;
 
-use crate::test_seed::{is_replay, seeds};
+use crate::support::seed::{is_replay, seeds};
 use member::Sabotage;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use world::{Counts, World};

@@ -1,6 +1,6 @@
 //! The simulated network, which loses, duplicates and delays messages.
 
-use super::random::Random;
+use crate::support::random::Random;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The fault rates and delays of a network.

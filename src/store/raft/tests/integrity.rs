@@ -219,9 +219,15 @@ async fn corrupt_each_file(open: Open, seed: u64) {
 
 /// An odd seed starts from a crash, and an even one from a clean stop.
 fn seeds() -> std::ops::Range<u64> {
-    let first = crate::test_seed::or(1);
+    let first = crate::support::seed::or(1);
     let count = std::env::var("KVTOOL_CORRUPTION_ROUNDS").map_or(40, |it| it.parse().unwrap());
-    first..first + if crate::test_report::long() { count } else { 1 }
+    first
+        ..first
+            + if crate::support::report::long() {
+                count
+            } else {
+                1
+            }
 }
 
 #[tokio::test]

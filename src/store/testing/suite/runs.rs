@@ -1,11 +1,12 @@
 //! Runs the suite on every backend, with and without injected faults.
 
 use super::*;
-use crate::store::fdb::{Fdb, cluster::Cluster};
+use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
 use crate::store::raft::tests::{Trio, alone};
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
+use crate::support::cluster::Cluster;
 
 const SEED: u64 = 20_250_131;
 

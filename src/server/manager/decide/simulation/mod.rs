@@ -326,8 +326,8 @@ fn run_seeds(seeds: impl Iterator<Item = u64>, is_verbose: bool) -> BTreeSet<&'s
 
 #[test]
 fn the_rules_of_recovery_hold_under_random_faults() {
-    let seeds = crate::test_seed::seeds(SEEDS);
-    if crate::test_seed::is_replay() {
+    let seeds = crate::support::seed::seeds(SEEDS);
+    if crate::support::seed::is_replay() {
         run_seeds(seeds, true);
         return;
     }

@@ -7,7 +7,6 @@ use crate::stats::Histogram;
 use crate::store::local::{BlockCache, Local, LocalView, POINT_KEY};
 use crate::store::raft::running::driver::{DriverHandle, DriverRequest};
 use crate::store::raft::running::wal::encode_point;
-use crate::store::raft::sim::random::Random;
 use crate::store::raft::{
     AtIndex, FIRST, Members, NullTransport, Point, Raft, RemoteStore, decode,
 };
@@ -15,6 +14,7 @@ use crate::store::{
     ApplyError, Batch, Consistency, Direction, Leadership, Op, Page, PageLimit, Progress,
     RemoteView, Replica, StoreError,
 };
+use crate::support::random::Random;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;

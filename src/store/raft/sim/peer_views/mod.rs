@@ -15,7 +15,7 @@ use crate::store::local::{LocalView, POINT_KEY};
 use crate::store::raft::running::wal::decode_point;
 use crate::store::raft::{self, Members, Raft};
 use crate::store::{Batch, BatchId, Consistency, Op, Replica};
-use crate::test_seed::{is_replay, seeds};
+use crate::support::seed::{is_replay, seeds};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::select_all;

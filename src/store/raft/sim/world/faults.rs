@@ -2,9 +2,9 @@
 
 use super::super::member::{Input, Member};
 use super::super::network::Conditions;
-use super::super::random::Random;
 use super::{CHANGE_TOKENS, TICK, World};
 use crate::store::raft::{self, Point};
+use crate::support::random::Random;
 use ::raft::eraftpb::{
     ConfChangeSingle, ConfChangeTransition, ConfChangeType, ConfChangeV2, ConfState,
 };

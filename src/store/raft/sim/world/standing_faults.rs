@@ -7,7 +7,7 @@ use super::super::member::Sabotage;
 use super::priorities::TIMEOUT;
 use super::{TICK, World};
 use crate::store::raft::quorum;
-use crate::test_seed::{is_replay, seeds};
+use crate::support::seed::{is_replay, seeds};
 use Kind::*;
 use std::time::Duration;
 

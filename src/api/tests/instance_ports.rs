@@ -1,24 +1,23 @@
 //! Tests one server with two instances in one store, where the port selects a connection's
 //! instance.
-#![allow(clippy::unwrap_used)]
 
-use crate::support::keyspace::put_request;
+use super::put_request;
+use crate::api::metrics::Metrics;
+use crate::api::server;
+use crate::api::server::Ports;
+use crate::api::tenant::Tenancy;
+use crate::error::Error;
+use crate::mvcc::{Instance, Options};
+use crate::net::limits::Limits;
+use crate::net::origin::Origin;
+use crate::net::transport::listener::Listener;
+use crate::pb::etcdserverpb::kv_client::KvClient;
+use crate::pb::etcdserverpb::watch_client::WatchClient;
+use crate::pb::etcdserverpb::watch_request::RequestUnion;
+use crate::pb::etcdserverpb::*;
+use crate::store::Store;
+use crate::store::memory::Memory;
 use bytes::Bytes;
-use kvtool::api::metrics::Metrics;
-use kvtool::api::server;
-use kvtool::api::server::Ports;
-use kvtool::api::tenant::Tenancy;
-use kvtool::error::Error;
-use kvtool::mvcc::{Instance, Options};
-use kvtool::net::limits::Limits;
-use kvtool::net::origin::Origin;
-use kvtool::net::transport::listener::Listener;
-use kvtool::pb::etcdserverpb::kv_client::KvClient;
-use kvtool::pb::etcdserverpb::watch_client::WatchClient;
-use kvtool::pb::etcdserverpb::watch_request::RequestUnion;
-use kvtool::pb::etcdserverpb::*;
-use kvtool::store::Store;
-use kvtool::store::memory::Memory;
 use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::Arc;

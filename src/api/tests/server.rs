@@ -1,30 +1,29 @@
 //! Tests an in-process server, backed by memory or FoundationDB, through gRPC and plain HTTP.
-#![allow(clippy::unwrap_used)]
 
+use super::put_request;
+use crate::api::metrics::Metrics;
+use crate::api::server;
+use crate::api::server::Ports;
+use crate::mvcc::{Advertised, AutoCompaction, Instance, Options};
+use crate::net::limits::Limits;
+use crate::net::tls::{self, Tls};
+use crate::net::transport::listener::Listener;
+use crate::pb::etcdserverpb::cluster_client::ClusterClient;
+use crate::pb::etcdserverpb::kv_client::KvClient;
+use crate::pb::etcdserverpb::lease_client::LeaseClient;
+use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
+use crate::pb::etcdserverpb::watch_client::WatchClient;
+use crate::pb::etcdserverpb::*;
+use crate::pb::health::health_check_response::ServingStatus;
+use crate::pb::health::health_client::HealthClient;
+use crate::pb::health::{HealthCheckRequest, HealthListRequest};
+use crate::store::Store;
+use crate::store::fdb::{self, Fdb};
+use crate::store::memory::Memory;
 use crate::support::ca::CertificateAuthority;
 use crate::support::cluster::Cluster;
-use crate::support::keyspace::put_request;
-use crate::support::server::test_store;
+use crate::support::report::needs;
 use bytes::Bytes;
-use kvtool::api::metrics::Metrics;
-use kvtool::api::server;
-use kvtool::api::server::Ports;
-use kvtool::mvcc::{Advertised, AutoCompaction, Instance, Options};
-use kvtool::net::limits::Limits;
-use kvtool::net::tls::{self, Tls};
-use kvtool::net::transport::listener::Listener;
-use kvtool::pb::etcdserverpb::cluster_client::ClusterClient;
-use kvtool::pb::etcdserverpb::kv_client::KvClient;
-use kvtool::pb::etcdserverpb::lease_client::LeaseClient;
-use kvtool::pb::etcdserverpb::maintenance_client::MaintenanceClient;
-use kvtool::pb::etcdserverpb::watch_client::WatchClient;
-use kvtool::pb::etcdserverpb::*;
-use kvtool::pb::health::health_check_response::ServingStatus;
-use kvtool::pb::health::health_client::HealthClient;
-use kvtool::pb::health::{HealthCheckRequest, HealthListRequest};
-use kvtool::store::Store;
-use kvtool::store::fdb::{self, Fdb};
-use kvtool::store::memory::Memory;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -46,9 +45,9 @@ const SILENCE: Duration = Duration::from_millis(200);
 /// Opens a new instance with a unique name.
 async fn open(options: Options) -> Instance {
     static OPENED: AtomicUsize = AtomicUsize::new(0);
-    crate::support::repeat_on(&["fdb"]);
-    let store = match test_store().as_str() {
-        "fdb" => {
+    needs("store fdb");
+    let store = match std::env::var("KVTOOL_TEST_STORE").as_deref() {
+        Ok("fdb") => {
             let cluster = Cluster::get("KVTOOL_TEST_STORE=fdb").expect("FoundationDB is installed");
             let options = fdb::Options {
                 cluster_file: Some(cluster.file()),
