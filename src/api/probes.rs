@@ -267,7 +267,7 @@ async fn method_not_allowed() -> Response {
 
 /// Responds to an unknown path in the protocol of the request, since one port serves both gRPC and
 /// HTTP.
-pub(super) async fn not_found(request: Request) -> Response {
+pub(crate) async fn not_found(request: Request) -> Response {
     if is_grpc(&request) {
         let path = request.uri().path().trim_start_matches('/');
         let service = path.split_once('/').map_or(path, |(service, _)| service);

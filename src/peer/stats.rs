@@ -87,7 +87,7 @@ impl PeerStats {
 #[derive(Debug)]
 pub(crate) struct Transfers {
     /// The durations of those that have succeeded.
-    pub(super) times: Histogram,
+    pub(crate) times: Histogram,
     failures: AtomicU64,
     in_progress: AtomicU64,
 }
@@ -128,15 +128,15 @@ impl Transfers {
         outcome
     }
 
-    pub(super) fn successes(&self) -> u64 {
+    pub(crate) fn successes(&self) -> u64 {
         self.times.get().count
     }
 
-    pub(super) fn failures(&self) -> u64 {
+    pub(crate) fn failures(&self) -> u64 {
         self.failures.load(Ordering::Relaxed)
     }
 
-    pub(super) fn in_progress(&self) -> u64 {
+    pub(crate) fn in_progress(&self) -> u64 {
         self.in_progress.load(Ordering::Relaxed)
     }
 }

@@ -50,7 +50,7 @@ pub(crate) fn response(chunks: Chunks) -> tonic::Response<BoxStream<RangeStreamR
 }
 
 /// Replaces tonic's body with the encoded chunks, if the response carries any.
-pub(super) fn unfold(mut response: Response<Body>) -> Response<Body> {
+pub(crate) fn unfold(mut response: Response<Body>) -> Response<Body> {
     let Some(extension) = response.extensions_mut().remove::<Extension>() else {
         return response;
     };

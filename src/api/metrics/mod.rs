@@ -8,7 +8,7 @@ mod disk_cache;
 mod foundationdb;
 mod keyspace;
 mod peers;
-mod process;
+pub(crate) mod process;
 mod resources;
 mod standby;
 mod tenants;

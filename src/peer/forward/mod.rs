@@ -18,12 +18,12 @@ mod wire;
 
 pub use client::Links;
 pub use server::ForwardReceiver;
-pub(super) use server::{routes, token};
+pub(crate) use server::{routes, token};
 
 use std::time::Duration;
 
 /// The HTTP path of the upgrade request.
-pub(super) const PATH: &str = "/kvtool/peer";
+pub(crate) const PATH: &str = "/kvtool/peer";
 /// The protocol name in the `Upgrade` header.
 const PROTOCOL: &str = "kvtool-peer-1";
 /// The header that holds the token, in hexadecimal.

@@ -141,7 +141,7 @@ impl ShardCalls {
         page.into_text()
     }
 
-    pub(super) fn write(&self, page: &mut Page) {
+    pub(crate) fn write(&self, page: &mut Page) {
         let labels = |index: usize| [("api", METHODS[index].0), ("method", METHODS[index].1)];
         let name = "kvtool_shard_request_duration_seconds";
         let help = "Time until the response to a request of the sharded service starts.";
