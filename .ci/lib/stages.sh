@@ -45,6 +45,7 @@ mapfile -t test_stages < <(printf '%s\n' "${stages[@]}" | grep '^tests')
 stage all     accounting          1 "Checks that every test ran or is reported" "${test_stages[@]}"
 stage all     throughput         15 "Checks the minimum throughput" build
 stage release soak              600 "Runs the fault tests with fresh seeds" build
+stage release package            60 "Installs the packaged crate"
 stage release build-optimized    90 "Builds an optimized kvtool"
 stage release node              180 "Runs kvtool under systemd, Docker and a kubelet" build-optimized
 stage release build-kubernetes  120 "Builds Kubernetes and its tests, unless they are cached"
@@ -242,6 +243,8 @@ stage_throughput() {
 # --- The further checks of a release.
 
 stage_soak() { PATH=$PATH:$(older_path) .ci/soak "${KVTOOL_SOAK_MINUTES:-60}"; }
+
+stage_package() { .ci/check-package; }
 
 # Keeps the binary with the results, where the build of another commit cannot replace it.
 stage_build_optimized() {

@@ -24,6 +24,7 @@ install_packages() {
     have jq || missing+=(jq)
     have openssl || missing+=(openssl)
     [ "$form" != release ] || have debootstrap || missing+=(debootstrap)
+    [ "$form" != release ] || compgen -G '/usr/lib/llvm-*/lib/libclang.so' >/dev/null || missing+=(libclang-dev)
     have skopeo || missing+=(skopeo)
     have dpkg-shlibdeps || missing+=(dpkg-dev)
     have shellcheck || missing+=(shellcheck)
