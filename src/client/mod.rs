@@ -103,7 +103,7 @@ pub struct Token {
 
 impl Token {
     /// Returns whether a member without a leader has issued the token, which allows no reads.
-    fn is_unconfirmed(&self) -> bool {
+    pub(crate) fn is_unconfirmed(&self) -> bool {
         let text = self.token.as_ref().and_then(|token| token.to_str().ok());
         text.is_some_and(unconfirmed::is_unconfirmed)
     }
@@ -153,9 +153,9 @@ pub struct Client {
     pub(crate) standby: StandbyClient<Transport>,
     /// The connection, from which callers create clients of other services.
     pub(crate) transport: Transport,
-    channel: Channel,
-    token: Token,
-    endpoint: Endpoint,
+    pub(crate) channel: Channel,
+    pub(crate) token: Token,
+    pub(crate) endpoint: Endpoint,
     command_timeout: Duration,
 }
 
@@ -254,7 +254,7 @@ pub struct Dialer {
     /// members advertise. They are tried after the *given* endpoints, which the flags name.
     discovered: Mutex<Vec<Endpoint>>,
     /// The user name and the password, or `None` without `--user`.
-    credentials: Option<(String, String)>,
+    pub(crate) credentials: Option<(String, String)>,
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
     /// The logins that connections share, or `None` if each connection logs in by itself.
@@ -583,7 +583,7 @@ impl Dialer {
         self.client(client.channel.clone(), token, &client.endpoint)
     }
 
-    fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
+    pub(crate) fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
         let transport = InterceptedService::new(channel.clone(), token.clone());
         Client {
             channel,

@@ -4,6 +4,7 @@
 
 use super::{Ciphers, Encryption, HTTP2, Identity, Options, Tls, Trust};
 use crate::mvcc::auth::{Jwt, TokenError};
+use crate::support::ca::CertificateAuthority;
 use crate::support::openssl::{Files, REVOKED};
 use crate::support::report::long;
 use std::fs;
@@ -220,11 +221,10 @@ async fn limits_of_a_trusted_certificate_hold() {
         (ca(constraints), ",email:x@b.test", "do not allow"),
     ] {
         files.issue("pinned", "twin", &extensions);
-        let pinned = CertificateDer::from_pem_file(files.path("pinned", "crt")).unwrap();
-        let pinned = crate::server::certificate_chains::pem([&pinned.to_vec()]);
+        files.openssl("x509 -in pinned.crt -out alone.crt");
         fs::write(
             files.path("ca", "crt"),
-            [&trusted, pinned.as_bytes()].concat(),
+            [trusted.clone(), files.read("alone", "crt")].concat(),
         )
         .unwrap();
         files.issue("root", "pinned", &format!("{}{names}", HOST.trim()));
