@@ -63,7 +63,7 @@ impl Opener<'_> {
         stop: impl Future<Output = ()>,
     ) -> Result<Option<Opened>> {
         let settings = self.settings;
-        let opened = match (settings.home.clone(), &settings.group) {
+        let opened = match (settings.backend.clone(), &settings.cluster) {
             (_, Some(cluster)) => {
                 let dialer = self
                     .manager
@@ -84,7 +84,7 @@ impl Opener<'_> {
             (backend, _) => {
                 let dialer = member::tls_dialer(settings.tls.as_ref(), None);
                 let store = if self.creates_instances {
-                    open_store(backend, settings.blocks).await?
+                    open_store(backend, settings.block_cache).await?
                 } else {
                     tokio::select! {
                         store = extend_start(self.witness.wait_for_instance(settings)) => store?,
@@ -148,8 +148,8 @@ impl Opener<'_> {
         peers: Vec<Listener>,
     ) -> Result<(Raft, PeerPort)> {
         let name = &self.settings.options.name;
-        let blocks = self.settings.blocks;
-        let directory = self.settings.home.directory();
+        let blocks = self.settings.block_cache;
+        let directory = self.settings.backend.directory();
 
         if let Some(path) = directory
             && !Raft::is_member(path)
@@ -181,16 +181,16 @@ impl Opener<'_> {
 impl Opened {
     /// Returns the options of an instance in this store, which is served on `clients`.
     pub(super) fn instance_options(&self, settings: &Settings, clients: &[Listener]) -> Options {
-        let cluster = settings.group.as_ref().zip(self.others.clone());
+        let cluster = settings.cluster.as_ref().zip(self.others.clone());
         Options {
             advertised: advertised(settings, clients),
             peers: settings.forward_writes.then(|| self.links.clone() as _),
             audit: cluster.map(|(cluster, others)| CorruptionCheck {
                 others,
-                every: cluster.audit.every,
-                after_compactions: cluster.audit.after_compactions,
+                every: cluster.corruption_check.every,
+                after_compactions: cluster.corruption_check.after_compactions,
             }),
-            scratch: settings.home.temp_dir(),
+            scratch: settings.backend.temp_dir(),
             ..settings.options.clone()
         }
     }

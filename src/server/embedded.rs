@@ -72,7 +72,7 @@ impl EmbeddedServer {
 
     fn launch(flags: Vec<OsString>) -> Result<Self, EmbeddedError> {
         let layers = layers(flags)?;
-        let (settings, node, extras) = validate_strictly(&layers)?;
+        let (settings, node) = validate_strictly(&layers)?;
 
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
@@ -86,7 +86,7 @@ impl EmbeddedServer {
                 grace: GRACE,
             };
             let signal = stopped.map(drop).boxed();
-            Runtime::new()?.block_on(serve_until(&settings, None, node, extras, host, signal))
+            Runtime::new()?.block_on(serve_until(&settings, None, node, host, signal))
         };
 
         let thread = thread::Builder::new().name("kvtool".into());

@@ -253,7 +253,7 @@ impl Witness {
     /// 4. If the instance has gone back, the server raises the term and the revisions, and serves.
     /// 5. Otherwise the server serves the instance as it is.
     async fn connect(&self, settings: &Settings) -> Result<Attempt> {
-        let store = open_store(settings.home.clone(), settings.blocks).await?;
+        let store = open_store(settings.backend.clone(), settings.block_cache).await?;
         let name = &settings.instance;
         if !is_stored(&store, name).await? {
             return Ok(Attempt::Wait(format!(

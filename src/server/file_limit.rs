@@ -30,8 +30,8 @@ pub(crate) fn raise_file_limit() -> Option<u64> {
 /// Raises the open file limit and returns the maximum number of client connections.
 pub(crate) fn raise_connection_limit(settings: &Settings) -> usize {
     let file_limit = raise_file_limit();
-    let has_store = settings.group.is_some() || !matches!(settings.home, Backend::Memory);
-    let peer_connections = match &settings.group {
+    let has_store = settings.cluster.is_some() || !matches!(settings.backend, Backend::Memory);
+    let peer_connections = match &settings.cluster {
         Some(cluster) if !cluster.listen.is_empty() => PEER_CONNECTIONS_MAX,
         _ => 0,
     };

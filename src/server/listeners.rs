@@ -27,7 +27,7 @@ pub(super) fn texts(urls: &[HostUrl]) -> Vec<String> {
 
 /// Returns the URLs that the server advertises. The client URLs default to those of `listeners`.
 pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
-    let mut client_urls = texts(&settings.client_urls);
+    let mut client_urls = texts(&settings.advertised_client_urls);
     if client_urls.is_empty() {
         let mut addresses = listeners.iter().filter_map(Listener::address);
         if addresses.any(|address| address.ip().is_unspecified()) {
@@ -41,10 +41,10 @@ pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Adverti
 
     Advertised {
         client_urls,
-        peer_urls: match &settings.group {
+        peer_urls: match &settings.cluster {
             Some(cluster) if cluster.listen.is_empty() => Vec::new(),
             Some(cluster) => texts(&cluster.advertised),
-            None => texts(&settings.peer_urls),
+            None => texts(&settings.advertised_peer_urls),
         },
     }
 }

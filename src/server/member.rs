@@ -201,17 +201,17 @@ pub(super) fn dialer(config: &ClusterConfig) -> Dialer {
 /// long round trips, so the dial timeout grows with it, as in etcd.
 fn quiet_dialer(config: &ClusterConfig) -> Dialer {
     let election_timeout = config.heartbeat * config.election_heartbeats as u32;
-    let dialer = tls_dialer(config.tls.as_ref(), config.calls_as.clone());
+    let dialer = tls_dialer(config.tls.as_ref(), config.client_identity.clone());
     let dialer = dialer.waiting(Duration::from_secs(1) + election_timeout);
-    dialer.from_address(config.calls_from)
+    dialer.from_address(config.source_address)
 }
 
-/// Returns a dialer for servers with the same TLS settings as this one. It presents `calls_as` or
+/// Returns a dialer for servers with the same TLS settings as this one. It presents `client_identity` or
 /// this server's certificate, and applies the CAs and the allowlist with which this server verifies
 /// clients.
 pub(super) fn tls_dialer(
     tls: Option<&tls::Options>,
-    calls_as: Option<(PathBuf, PathBuf)>,
+    client_identity: Option<(PathBuf, PathBuf)>,
 ) -> Dialer {
     let Some(tls) = tls else {
         return Dialer::default();
@@ -221,7 +221,7 @@ pub(super) fn tls_dialer(
     }
 
     let own = || (tls.certificate.clone(), tls.key.clone());
-    let (certificate, key) = calls_as.unwrap_or_else(own);
+    let (certificate, key) = client_identity.unwrap_or_else(own);
     Dialer::with_tls(certificate, key, tls.authorities.clone()).allowing(tls.allowlist())
 }
 

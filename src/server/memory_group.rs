@@ -14,7 +14,7 @@ const PREFIX: &str = "kvtool-memory-";
 
 /// Creates a directory if the server is a member of a group in memory.
 pub(super) fn create_directory(settings: &Settings) -> Result<Option<TemporaryDirectory>> {
-    if settings.home != Backend::Memory || settings.group.is_none() {
+    if settings.backend != Backend::Memory || settings.cluster.is_none() {
         return Ok(None);
     }
 

@@ -83,7 +83,6 @@ use listeners::{bind_again, bind_all};
 use manager::Manager;
 use resources::OwnedResources;
 use serving::{Host, Serving};
-use settings::extras::Extras;
 use settings::shard::NodeSettings;
 use settings::{Backend, Settings};
 use signals::{Signals, hangup};
@@ -99,27 +98,18 @@ pub(crate) async fn serve(
     settings: &Settings,
     discovery: Option<&Discovery>,
     node: Option<NodeSettings>,
-    extras: Extras,
 ) -> Result<()> {
     abort_on_panic();
     let signals = Signals::listen()?;
     // Configurations of logrotate often send SIGHUP after they have moved a log, which would end
     // the process. The audit log does not need that signal, so the server catches and ignores it.
-    let _ignored = extras.audit_log.as_ref().map(|_| hangup()).transpose()?;
+    let _ignored = settings.audit_log.as_ref().map(|_| hangup()).transpose()?;
 
     let host = Host {
         ready: &|_| notify_init("READY=1"),
         grace: server::SHUTDOWN_GRACE,
     };
-    let outcome = serve_until(
-        settings,
-        discovery,
-        node,
-        extras,
-        host,
-        signals.first().boxed(),
-    )
-    .await;
+    let outcome = serve_until(settings, discovery, node, host, signals.first().boxed()).await;
     fdb::shut_down();
     outcome
 }
@@ -129,17 +119,19 @@ async fn serve_until(
     settings: &Settings,
     discovery: Option<&Discovery>,
     node: Option<NodeSettings>,
-    mut extras: Extras,
     host: Host<'_>,
     signal: BoxFuture<'_, ()>,
 ) -> Result<()> {
-    if let Some(path) = settings.home.directory() {
+    if let Some(path) = settings.backend.directory() {
         takeover::check_placeholder(path)?;
         takeover::check_beside(path)?;
     }
     // A server with `--cluster-size` may replace its own store, and must then still start.
-    if extras.membership.is_some()
-        && let Some(data_dir) = extras.etcd_dir.as_deref().or(settings.home.directory())
+    if settings.membership.is_some()
+        && let Some(data_dir) = settings
+            .etcd_dir
+            .as_deref()
+            .or(settings.backend.directory())
     {
         takeover::untie_placeholder(data_dir)?;
     }
@@ -147,7 +139,7 @@ async fn serve_until(
     let memory_directory = memory_group::create_directory(settings)?;
     let manager = Manager::of(
         settings,
-        extras.membership.clone(),
+        settings.membership.clone(),
         memory_directory.as_ref().map(|directory| directory.path()),
     );
     // After the signal, a managed server keeps serving until its cluster can spare it.
@@ -157,6 +149,7 @@ async fn serve_until(
     // Bind first, so that configuration errors surface before the data is touched.
     let mut ports = bind(settings, node.clone()).await?;
     let witness = Witness::default();
+    let mut creates_instances = settings.creates_instances;
     // Each round opens the store and serves it. Another round follows if the connection to
     // FoundationDB was interrupted, or if the manager has stopped its member to start it again.
     loop {
@@ -164,22 +157,22 @@ async fn serve_until(
             settings,
             discovery,
             manager: manager.as_ref(),
-            may_repair: extras.may_repair,
-            creates_instances: extras.creates_instances,
+            may_repair: settings.may_repair,
+            creates_instances,
             witness: &witness,
         };
-        let outcome = serve_store(opener, ports, extras.clone(), host, signal.as_mut()).await;
+        let outcome = serve_store(opener, ports, host, signal.as_mut()).await;
 
-        let is_on_fdb = matches!(settings.home, Backend::Fdb(_));
+        let is_on_fdb = matches!(settings.backend, Backend::Fdb(_));
         match outcome {
-            Err(error) if is_on_fdb && is_interruption(&error, extras.creates_instances) => {
+            Err(error) if is_on_fdb && is_interruption(&error, creates_instances) => {
                 if signal.is_terminated() {
                     return Ok(());
                 }
                 tracing::warn!("{error:#}, so this server connects again");
                 // If the instance is missing now, a restore may be about to bring it back. An empty
                 // one must not be created in its place.
-                extras.creates_instances = false;
+                creates_instances = false;
             }
             _ if signal.is_terminated() => return outcome,
             _ => {
@@ -199,18 +192,18 @@ async fn serve_until(
 async fn serve_store(
     opener: Opener<'_>,
     ports: Listeners,
-    mut extras: Extras,
     host: Host<'_>,
     mut signal: impl FusedFuture<Output = ()> + Unpin,
 ) -> Result<()> {
     let Opener {
         settings,
         manager,
+        creates_instances,
         witness,
         ..
     } = opener;
-    let resources = OwnedResources::start(&extras)?;
-    let cache = match extras.cache.take() {
+    let resources = OwnedResources::start(settings)?;
+    let cache = match settings.disk_cache.clone() {
         Some(options) => Some(storage::open_disk_cache(options).await?),
         None => None,
     };
@@ -223,11 +216,11 @@ async fn serve_store(
     };
 
     let store = opened.store.clone();
-    mark_data_dir_as_used(settings, &extras);
+    mark_data_dir_as_used(settings);
     if let Some(cache) = &cache {
         store.use_disk_cache(cache);
     }
-    configure_store(&store, settings, &extras)?;
+    configure_store(&store, settings)?;
 
     let options = opened.instance_options(settings, &ports.served.clients);
     let serving = Serving {
@@ -237,20 +230,20 @@ async fn serve_store(
         peer_port: opened.peer_port,
         others: opened.others,
         resources: resources.shared.clone(),
-        memory_plan: extras.memory,
-        standby: extras.standby,
+        memory_plan: settings.memory_plan,
+        standby: settings.standby.clone(),
         access: Access {
             // If FoundationDB has gone back to an older state, a tenant may be missing only because
             // the restore has left it out. Its clients must not get a new, empty instance.
-            creates: extras.access.creates && !witness.has_found_older(),
-            ..extras.access
+            creates: settings.access.creates && !witness.has_found_older(),
+            ..settings.access.clone()
         },
-        creates_instance: extras.creates_instances,
+        creates_instance: creates_instances,
         witness,
-        tenancy_change: extras.tenancy_change,
-        root_password: extras.root_password,
-        leader_priority: extras.leader_priority,
-        is_named_etcd: extras.is_named_etcd,
+        tenancy_change: settings.tenancy_change,
+        root_password: settings.root_password.clone(),
+        leader_priority: settings.leader_priority,
+        is_named_etcd: settings.is_named_etcd,
         manager,
         host,
     };
@@ -289,8 +282,8 @@ async fn wait_for_release(manager: Option<&Arc<Manager>>) {
 }
 
 /// Keeps etcd from starting in the data directory with an empty keyspace.
-fn mark_data_dir_as_used(settings: &Settings, extras: &Extras) {
-    let marked = match (extras.etcd_dir.as_deref(), settings.home.directory()) {
+fn mark_data_dir_as_used(settings: &Settings) {
+    let marked = match (settings.etcd_dir.as_deref(), settings.backend.directory()) {
         (Some(etcd_dir), _) => takeover::mark_as_used(etcd_dir),
         (None, Some(directory)) => takeover::keep_etcd_out(directory),
         (None, None) => Ok(()),
@@ -303,23 +296,23 @@ fn mark_data_dir_as_used(settings: &Settings, extras: &Extras) {
 }
 
 /// Applies the settings that take effect on an open store, and warns about those that cannot.
-fn configure_store(store: &Store, settings: &Settings, extras: &Extras) -> Result<()> {
+fn configure_store(store: &Store, settings: &Settings) -> Result<()> {
     if let Store::Fdb(fdb) = store {
-        if extras.reports_load {
+        if settings.reports_load {
             fdb.report_load();
         }
-        if let Some(id) = &extras.datacenter {
+        if let Some(id) = &settings.datacenter {
             fdb.set_datacenter(id)
                 .context("cannot set --fdb-datacenter-id")?;
         }
     }
 
     // The Raft log calls `fsync`, which does not flush the drive's cache on macOS.
-    if cfg!(target_os = "macos") && settings.home.directory().is_some() {
+    if cfg!(target_os = "macos") && settings.backend.directory().is_some() {
         tracing::warn!("syncs are not durable on macOS: use this server only for development");
     }
 
-    if extras.skips_syncs {
+    if settings.skips_syncs {
         match store.member() {
             Some(raft) => raft.skip_syncs(),
             None => tracing::warn!("--unsafe-no-fsync has an effect only with --store raft"),
@@ -338,10 +331,10 @@ struct Listeners {
 /// Binds all ports of a server.
 async fn bind(settings: &Settings, node: Option<NodeSettings>) -> Result<Listeners> {
     let tls = settings.tls.as_ref();
-    let cluster = settings.group.as_ref();
+    let cluster = settings.cluster.as_ref();
     let peer_tls = cluster.and_then(|cluster| cluster.tls.as_ref());
     let mut certificates = tls.into_iter().chain(peer_tls);
-    if let Some(path) = settings.home.directory()
+    if let Some(path) = settings.backend.directory()
         && certificates.any(|options| options.self_signed.is_some())
     {
         // Self-signed certificates are written to the data directory before the store is opened.

@@ -24,7 +24,7 @@ pub(super) async fn refuse_until(
     }
 
     let report = async {
-        if let Some(cluster) = &settings.group {
+        if let Some(cluster) = &settings.cluster {
             report_fork(raft, &member::dialer(cluster)).await;
         }
     };

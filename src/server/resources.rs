@@ -1,7 +1,7 @@
 //! Creates and ends the resources that the instances of a server share.
 
 use super::memory_balance;
-use super::settings::extras::Extras;
+use super::settings::Settings;
 use crate::logs::audit_log;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
@@ -36,13 +36,13 @@ pub(super) struct OwnedResources {
 
 impl OwnedResources {
     /// Starts the threads, divides the memory and opens the audit log.
-    pub(super) fn start(extras: &Extras) -> Result<Self> {
+    pub(super) fn start(settings: &Settings) -> Result<Self> {
         let mut owned = Self {
             shared: Resources::default(),
             runtimes: Vec::new(),
         };
-        owned.shared.compresses = extras.compresses;
-        owned.shared.extra_progress_interval = extras.extra_progress_interval;
+        owned.shared.compresses = settings.compresses;
+        owned.shared.extra_progress_interval = settings.extra_progress_interval;
 
         let cpus = Handle::current().metrics().num_workers();
         let nice = getpriority_process(None).unwrap_or(0) + LONG_NICENESS;
@@ -64,12 +64,12 @@ impl OwnedResources {
         let runtimes = started.chain([Handle::current()]).collect();
         owned.shared.disk.spawn(keep_blocking_threads(runtimes));
 
-        if let Some(plan) = extras.memory {
+        if let Some(plan) = settings.memory_plan {
             memory_balance::balance(&plan, &owned.shared);
             let balance_task = memory_balance::follow(plan, owned.shared.clone());
             owned.shared.disk.spawn(balance_task);
         }
-        if let Some(path) = &extras.audit_log {
+        if let Some(path) = &settings.audit_log {
             let context = format!("cannot open --audit-log {}", path.display());
             owned.shared.audit_log = Some(audit_log::start(path).context(context)?);
         }

@@ -357,8 +357,8 @@ impl Serving<'_> {
             return agreed.map(|_| None);
         }
 
-        if let (Some(cluster), Some(others)) = (&self.settings.group, &self.others)
-            && cluster.audit.at_start
+        if let (Some(cluster), Some(others)) = (&self.settings.cluster, &self.others)
+            && cluster.corruption_check.at_start
         {
             // Limit the wait, so that a peer with a slow disk cannot delay serving.
             let others = others.within(options.request_timeout);
@@ -377,7 +377,7 @@ impl Serving<'_> {
     /// Fails if the stored members or users would defeat a setting.
     fn check_stored_state(&self, instance: &Instance, node: Option<&shard::Node>) -> Result<()> {
         // The list of a managed cluster has spare servers, which its manager adds.
-        if let (Some(cluster), Some(raft)) = (&self.settings.group, self.store.member())
+        if let (Some(cluster), Some(raft)) = (&self.settings.cluster, self.store.member())
             && self.manager.is_none()
         {
             match check_not_alone(cluster, raft) {
@@ -478,10 +478,10 @@ impl Serving<'_> {
     }
 
     fn metrics(&self) -> Metrics {
-        let version = self.settings.version;
-        let slow_after = self.settings.slow_after;
+        let version = self.settings.etcd_version;
+        let slow_after = self.settings.slow_request_time;
         let traffic = self.peer_port.as_ref().map(PeerPort::traffic);
-        let cluster = self.settings.group.as_ref();
+        let cluster = self.settings.cluster.as_ref();
         let peer_tls = cluster.and_then(|cluster| cluster.tls.as_ref());
 
         Metrics::new(version, slow_after, traffic.unwrap_or_default())

@@ -33,7 +33,7 @@ pub(crate) async fn serve(
     abort_on_panic();
     let directory = create_directory(layers)?;
     let layers = with_temporary_defaults(layers, directory.as_ref())?;
-    let (settings, node, extras) = validate_strictly(&layers)?;
+    let (settings, node) = validate_strictly(&layers)?;
 
     let announce = |listeners: &[Listener]| {
         endpoint.send_replace(listeners.first().map(Listener::url));
@@ -43,7 +43,7 @@ pub(crate) async fn serve(
         grace: GRACE,
     };
     let signal = stop.map(drop).boxed();
-    let outcome = Box::pin(serve_until(&settings, None, node, extras, host, signal)).await;
+    let outcome = Box::pin(serve_until(&settings, None, node, host, signal)).await;
 
     fdb::shut_down();
     outcome

@@ -138,8 +138,8 @@ pub(crate) async fn run(mut args: ServeArgs, inherited: Inherited) -> Result<()>
         std::process::exit(exit_code);
     }
 
-    let (settings, node, extras) = settings::validate_strictly(&layers)?;
-    serve(&settings, None, node, extras).await
+    let (settings, node) = settings::validate_strictly(&layers)?;
+    serve(&settings, None, node).await
 }
 
 fn print_config(layers: &Layers, format: Format) -> Result<()> {

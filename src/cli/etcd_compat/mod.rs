@@ -22,7 +22,6 @@ use crate::mvcc::auth::COSTS;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
 use crate::server::log_file::Rotation;
-use crate::server::settings::extras::Extras;
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
@@ -614,12 +613,11 @@ impl EtcdConfig {
         self.log_warnings(layers);
 
         let mut settings = Settings::validate(layers)?;
-        let mut extras = Extras::validate(layers, &settings)?;
         // etcd starts with these, and so must its replacement.
         for problem in safety::problems(layers, &settings) {
             tracing::warn!(%problem, "check the configuration");
         }
-        if extras.membership.is_some() {
+        if settings.membership.is_some() {
             let problem = "does not work under the name etcd: use `kvtool serve`";
             return Err(layers.get("cluster-size").refuse(problem).into());
         }
@@ -629,16 +627,16 @@ impl EtcdConfig {
 
         let runtime = super::runtime()?;
         let name = &settings.options.name;
-        let cluster = settings.group.as_ref();
+        let cluster = settings.cluster.as_ref();
         let single_member = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
-        extras.is_named_etcd = true;
-        if let Backend::Raft(path) | Backend::Local(path) = &mut settings.home {
+        settings.is_named_etcd = true;
+        if let Backend::Raft(path) | Backend::Local(path) = &mut settings.backend {
             // If this member was removed from its cluster and added again, its old data is moved
             // aside, so that it can join as a new member.
             if let Some(cluster) = cluster {
                 runtime.block_on(takeover::make_way_to_rejoin(path, name, cluster))?;
             }
-            extras.etcd_dir = Some(path.clone());
+            settings.etcd_dir = Some(path.clone());
             // This takes over the data of an etcd, if there is any. kvtool's store may be in a
             // subdirectory, so the path changes.
             *path = runtime.block_on(takeover::resolve_data_dir(
@@ -653,15 +651,15 @@ impl EtcdConfig {
 
         // Local data is never taken over into FoundationDB. Unless it has been migrated, the server
         // would start with an empty keyspace.
-        if let Backend::Fdb(_) = settings.home {
+        if let Backend::Fdb(_) = settings.backend {
             let etcd_data_dir = self.data_dir();
             let migration_check =
-                takeover::check_migrated(&etcd_data_dir, &settings.home, &settings.instance);
+                takeover::check_migrated(&etcd_data_dir, &settings.backend, &settings.instance);
             runtime.block_on(migration_check)?;
         }
 
         self.apply_force_new_cluster(&runtime, &settings)?;
-        runtime.block_on(server::serve(&settings, discovery.as_ref(), None, extras))
+        runtime.block_on(server::serve(&settings, discovery.as_ref(), None))
     }
 
     /// Makes this Raft member a single-member cluster, if `--force-new-cluster` is set.
@@ -675,13 +673,13 @@ impl EtcdConfig {
         // A backup that was copied over a data directory leaves files of two states in it. Forcing
         // a new cluster opens the directory, which would pick one of them unchecked. So the
         // directory is first reduced to one state, or the start fails.
-        if let (Backend::Raft(path), Some(cluster)) = (&settings.home, &settings.group)
+        if let (Backend::Raft(path), Some(cluster)) = (&settings.backend, &settings.cluster)
             && self.forces_new_cluster
         {
             runtime.block_on(server::copied_backup::settle(path, &cluster.alone(name)))?;
         }
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
-        if let Backend::Raft(path) = &settings.home
+        if let Backend::Raft(path) = &settings.backend
             && self.forces_new_cluster
             && Raft::is_member(path)
             && let Some(forced) = force_with(path, force).map_err(Error::from)?

@@ -27,7 +27,7 @@ fn ignores_empty_values_and_duplicate_urls() {
     let mut given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
     let settings = Settings::validate(&given.layers(|_| None)).unwrap();
     assert_eq!(settings.listen.len(), 1);
-    assert!(matches!(settings.home, Backend::Raft(path) if path.ends_with("default.etcd")));
+    assert!(matches!(settings.backend, Backend::Raft(path) if path.ends_with("default.etcd")));
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn advertises_a_routable_address_when_listening_on_all_interfaces() {
         let flags = flags::parse(args.iter().map(|arg| (*arg).to_owned())).unwrap();
         let mut given = EtcdConfig::collect(flags, BTreeMap::new()).unwrap();
         let settings = Settings::validate(&given.layers(|_| None)).unwrap();
-        settings.client_urls[0].to_string()
+        settings.advertised_client_urls[0].to_string()
     };
     let default = "--advertise-client-urls=http://localhost:2379";
     let everywhere = "--listen-client-urls=http://0.0.0.0:1";

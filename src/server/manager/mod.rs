@@ -101,11 +101,11 @@ impl Manager {
         membership: Option<Membership>,
         memory: Option<PathBuf>,
     ) -> Option<Arc<Self>> {
-        let config = settings.group.as_ref()?;
+        let config = settings.cluster.as_ref()?;
         let is_in_memory = memory.is_some();
         let (path, membership) = match memory {
             Some(path) => (path, Membership::of_all(config)),
-            None => (settings.home.directory()?.to_owned(), membership?),
+            None => (settings.backend.directory()?.to_owned(), membership?),
         };
 
         let name = settings.options.name.clone();

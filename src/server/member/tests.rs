@@ -17,11 +17,11 @@ fn group(initial: &[(&str, &str)], own: &str) -> ClusterConfig {
         heartbeat: Duration::from_millis(100),
         election_heartbeats: 10,
         policy: Policy::default(),
-        audit: Default::default(),
+        corruption_check: Default::default(),
         tls: None,
-        calls_from: None,
+        source_address: None,
         allows_any_peer: false,
-        calls_as: None,
+        client_identity: None,
     }
 }
 

@@ -48,15 +48,15 @@ pub struct ClusterConfig {
     /// The restrictions on membership changes.
     pub policy: Policy,
     /// When corruption checks run.
-    pub audit: CorruptionCheck,
+    pub corruption_check: CorruptionCheck,
     /// The source address of outgoing peer connections, if one is required.
-    pub calls_from: Option<IpAddr>,
+    pub source_address: Option<IpAddr>,
     /// TLS options, if peers use TLS.
     pub tls: Option<tls::Options>,
     /// Whether the operator relies on the network to keep others away from the peer ports.
     pub allows_any_peer: bool,
     /// The certificate and key for outgoing peer connections, if they differ from those in `tls`.
-    pub calls_as: Option<(PathBuf, PathBuf)>,
+    pub client_identity: Option<(PathBuf, PathBuf)>,
 }
 
 /// Returns the certificate and key files for outgoing peer connections.
@@ -307,12 +307,12 @@ impl ClusterConfig {
                 is_strict: parse(layers.get("strict-reconfig-check"), str::parse)?,
                 learners_max: parse(layers.get("max-learners"), at_least_one::<u16>)?.into(),
             },
-            audit: CorruptionCheck::validate(layers)?,
-            calls_from: source_address(layers, &advertised)?,
+            corruption_check: CorruptionCheck::validate(layers)?,
+            source_address: source_address(layers, &advertised)?,
             tls,
             allows_any_peer: parse(layers.get("peer-allow-unauthenticated"), str::parse)?,
             advertised,
-            calls_as: client_identity(layers)?,
+            client_identity: client_identity(layers)?,
         })
     }
 

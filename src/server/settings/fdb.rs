@@ -114,3 +114,13 @@ pub(super) fn foundationdb(layers: &Layers) -> Result<fdb::Options, UsageError> 
         })?,
     })
 }
+
+/// Returns whether FoundationDB measures the load of the transaction tag.
+pub(super) fn reports_load(layers: &Layers) -> Result<bool, UsageError> {
+    let setting = layers.get("fdb-auto-throttle");
+    let reports_load: bool = parse(setting, str::parse)?;
+    if reports_load && layers.get("fdb-transaction-tag").text.is_empty() {
+        return Err(setting.refuse("requires --fdb-transaction-tag"));
+    }
+    Ok(reports_load)
+}

@@ -87,7 +87,7 @@ impl Membership {
                 None => Ok(None),
             };
         }
-        let (Backend::Raft(_), Some(config)) = (&settings.home, &settings.group) else {
+        let (Backend::Raft(_), Some(config)) = (&settings.backend, &settings.cluster) else {
             return Err(size.refuse("requires --store raft"));
         };
 

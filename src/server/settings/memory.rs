@@ -12,7 +12,6 @@
 use super::{Backend, Layers, Settings, parse};
 use crate::error::UsageError;
 use crate::server::memory_limit;
-use crate::store::disk_cache;
 use crate::store::local::{BlockCache, memtable_bytes_within};
 use crate::units::size;
 
@@ -77,20 +76,18 @@ pub(crate) struct MemoryPlan {
 
 impl MemoryPlan {
     /// Returns the plan of a server, or `None` if it has no limit.
-    pub(super) fn of(
-        layers: &Layers,
-        settings: &Settings,
-        disk_cache: Option<&disk_cache::Options>,
-    ) -> Result<Option<Self>, UsageError> {
-        let has_peers = (settings.group.as_ref()).is_some_and(|cluster| !cluster.listen.is_empty());
-        let has_tables = matches!(settings.home, Backend::Raft(_) | Backend::Local(_));
+    pub(super) fn of(layers: &Layers, settings: &Settings) -> Result<Option<Self>, UsageError> {
+        let has_peers =
+            (settings.cluster.as_ref()).is_some_and(|cluster| !cluster.listen.is_empty());
+        let has_tables = matches!(settings.backend, Backend::Raft(_) | Backend::Local(_));
         let block_bytes = if has_tables {
-            settings.blocks.bytes()
+            settings.block_cache.bytes()
         } else {
             0
         };
         // Besides a fixed part, the disk cache needs memory for its index. That takes up to 24 MiB
         // for each GiB on disk, which is about 1/42 of the capacity.
+        let disk_cache = settings.disk_cache.as_ref();
         let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
 
         let cache = layers.get("cache-bytes");
@@ -101,7 +98,7 @@ impl MemoryPlan {
             cache_setting_bytes,
             is_cache_default: cache.is_default(),
             has_tables: has_tables || has_peers,
-            has_queues: has_peers || matches!(settings.home, Backend::Fdb(_)),
+            has_queues: has_peers || matches!(settings.backend, Backend::Fdb(_)),
             fixed_bytes: block_bytes + disk_cache_bytes,
         }))
     }

@@ -1,10 +1,10 @@
 //! Server settings, merged from flags, the environment and the config file, and then validated.
 
+mod auth;
 mod backend;
 mod cluster;
 pub(crate) mod defaults;
 mod disk_cache;
-pub(crate) mod extras;
 mod fdb;
 pub(crate) mod file;
 pub(crate) mod layers;
@@ -16,8 +16,8 @@ pub(crate) mod safety;
 pub(crate) mod shard;
 pub(crate) mod spelling;
 mod standby;
+mod tenants;
 mod tls;
-mod tokens;
 mod values;
 
 pub use crate::client::host_url::HostUrl;
@@ -27,25 +27,30 @@ pub use fdb::FdbArgs;
 pub use layers::{Layers, Source};
 pub use log::{Log, Output};
 pub use raw::RawSettings;
+pub use tenants::Tenants;
 
 use crate::api::etcd::REQUEST_OVERHEAD_BYTES;
-use crate::api::gateway::{Access, Web};
-use crate::api::tenant::Rule;
+use crate::api::gateway::{self, Web};
+use crate::api::tenant::Access;
 use crate::api::version::EtcdVersion;
 use crate::error::UsageError;
-use crate::mvcc::{Options, TenantLimits, auth};
+use crate::mvcc::Options;
+use crate::mvcc::auth::{COSTS, Options as AuthOptions};
 use crate::net::limits::Limits;
 use crate::net::tls::{Options as TlsOptions, Side};
 use crate::net::transport::listener::ListenAddress;
 use crate::store::local::BlockCache;
-use crate::units::{duration, limit, size};
+use crate::units::{duration, size};
 use backend::backend;
-use extras::Extras;
 use layers::Setting;
+use membership::Membership;
+use memory::MemoryPlan;
 use shard::NodeSettings;
 use std::collections::HashSet;
 use std::fmt::Display;
+use std::path::PathBuf;
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Duration;
 use tls::tls_files;
 
@@ -54,26 +59,15 @@ pub(crate) const WATCH_PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(1
 /// The largest message that every gRPC implementation supports, minus etcd's request overhead.
 const REQUEST_BYTES_MAX: usize = i32::MAX as usize - REQUEST_OVERHEAD_BYTES;
 
-/// Multi-tenancy settings, used when each connection selects its own instance.
-#[derive(Debug, Clone, Copy)]
-pub struct Tenants {
-    /// How a client certificate maps to an instance.
-    pub rule: Rule,
-    /// The maximum number of open instances.
-    pub open_max: usize,
-    /// The limits of instances that have none of their own.
-    pub allowance: TenantLimits,
-}
-
 /// The validated, mutually consistent settings of a server.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Settings {
     /// The storage backend.
-    pub home: Backend,
+    pub backend: Backend,
     /// The block cache of a disk backend.
-    pub blocks: BlockCache,
+    pub block_cache: BlockCache,
     /// The cluster configuration, for the Raft backend or a Raft group in memory.
-    pub group: Option<ClusterConfig>,
+    pub cluster: Option<ClusterConfig>,
     /// The instance to serve.
     pub instance: String,
     /// Multi-tenancy settings, if `--instance-from` is set.
@@ -91,9 +85,9 @@ pub struct Settings {
     /// Gateway and access settings for HTTP clients.
     pub web: Web,
     /// Advertised client URLs. If empty, the listen URLs are advertised.
-    pub client_urls: Vec<HostUrl>,
+    pub advertised_client_urls: Vec<HostUrl>,
     /// Advertised peer URLs.
-    pub peer_urls: Vec<HostUrl>,
+    pub advertised_peer_urls: Vec<HostUrl>,
     /// Whether writes are forwarded to the leader.
     pub forward_writes: bool,
     /// TLS options, if any listener uses TLS.
@@ -105,9 +99,45 @@ pub struct Settings {
     /// How long to wait for a ping response before closing the connection.
     pub keepalive_timeout: Duration,
     /// Unary requests that take longer than this are logged.
-    pub slow_after: Duration,
+    pub slow_request_time: Duration,
     /// The etcd version reported to clients.
-    pub version: EtcdVersion,
+    pub etcd_version: EtcdVersion,
+    /// The options of the disk cache, if the server has one.
+    pub(crate) disk_cache: Option<crate::store::disk_cache::Options>,
+    /// Whether a Raft member repairs its corrupt state.
+    pub(crate) may_repair: bool,
+    /// How much a Raft member is preferred as the leader.
+    pub(crate) leader_priority: i64,
+    /// Whether a Raft member acknowledges entries before they are durable.
+    pub(crate) skips_syncs: bool,
+    /// Whether the server compresses the values that it writes.
+    pub(crate) compresses: bool,
+    /// The least time between two extra progress notifications, or zero for none.
+    pub(crate) extra_progress_interval: Duration,
+    /// How the memory limit is divided, if the server has one.
+    pub(crate) memory_plan: Option<MemoryPlan>,
+    /// The file of the audit log, if the server has one.
+    pub(crate) audit_log: Option<PathBuf>,
+    /// The source, if the server is a standby.
+    pub(crate) standby: Option<Arc<crate::copy::standby::Options>>,
+    /// Who may use and create the instances of tenants.
+    pub(crate) access: Access,
+    /// The number of the change of `--instance-from` that this server may make, or 0.
+    pub(crate) tenancy_change: u64,
+    /// Whether the server creates its own instance if the store lacks it.
+    pub(crate) creates_instances: bool,
+    /// Whether FoundationDB measures the load of the transaction tag.
+    pub(crate) reports_load: bool,
+    /// The ID of this server's datacenter in FoundationDB.
+    pub(crate) datacenter: Option<String>,
+    /// The password with which the server turns authentication on.
+    pub(crate) root_password: Option<String>,
+    /// The desired members, if the cluster manages them.
+    pub(crate) membership: Option<Membership>,
+    /// The data directory of a server that runs under the name `etcd`.
+    pub(crate) etcd_dir: Option<PathBuf>,
+    /// Whether the server runs under that name, with any backend.
+    pub(crate) is_named_etcd: bool,
 }
 
 impl Settings {
@@ -168,19 +198,24 @@ impl Settings {
 
         let tls = tls_files(layers, Side::Client, setting_with_tls)?;
         let cache_bytes = memory::cache_bytes(layers)?;
-        let (blocks, cache_bytes) = match backend {
+        let (block_cache, cache_bytes) = match backend {
             Backend::Raft(_) | Backend::Local(_) => BlockCache::divide(cache_bytes),
             Backend::Fdb(_) | Backend::Memory => (BlockCache::default(), cache_bytes),
         };
 
         let instance = parse(layers.get("instance"), non_empty)?;
-        let tenants = tenants(layers, tls.as_ref())?;
+        let tenants = tenants::tenants(layers, tls.as_ref())?;
         let options = keyspace_options(layers, name, cluster.as_ref(), cache_bytes)?;
 
-        Ok(Self {
-            home: backend,
-            blocks,
-            group: cluster,
+        let creates_instances = parse(layers.get("fdb-create-instances"), str::parse::<bool>)?
+            || !matches!(backend, Backend::Fdb(_));
+        let leader_priority = leader_priority(layers, cluster.is_some())?;
+        let if_set = |key| Some(layers.get(key).text.clone()).filter(|text| !text.is_empty());
+
+        let mut settings = Self {
+            backend,
+            block_cache,
+            cluster,
             instance,
             tenants,
             options,
@@ -191,23 +226,46 @@ impl Settings {
             listen_control,
             web: Web {
                 gateway: parse(layers.get("enable-grpc-gateway"), str::parse)?,
-                access: Access {
+                access: gateway::Access {
                     origins: parse(layers.get("cors"), values::origins)?,
                     hosts: parse(layers.get("host-whitelist"), values::hosts)?,
                 },
             },
-            client_urls: parse(layers.get("advertise-client-urls"), values::urls)?,
-            peer_urls: parse(layers.get("initial-advertise-peer-urls"), values::urls)?,
+            advertised_client_urls: parse(layers.get("advertise-client-urls"), values::urls)?,
+            advertised_peer_urls: parse(layers.get("initial-advertise-peer-urls"), values::urls)?,
             forward_writes: parse(layers.get("forward-writes"), str::parse)?,
             max_concurrent_streams: parse(layers.get("max-concurrent-streams"), streams)?,
             keepalive_interval: has_pings.then_some(keepalive_interval),
             keepalive_timeout,
-            slow_after: parse(
+            slow_request_time: parse(
                 layers.get("warning-unary-request-duration"),
                 duration::parse,
             )?,
-            version: parse(layers.get("etcd-version"), str::parse::<EtcdVersion>)?,
-        })
+            etcd_version: parse(layers.get("etcd-version"), str::parse::<EtcdVersion>)?,
+            disk_cache: disk_cache::disk_cache(layers)?,
+            may_repair: parse(layers.get("auto-repair"), str::parse)?,
+            leader_priority,
+            skips_syncs: parse(layers.get("unsafe-no-fsync"), str::parse)?,
+            compresses: parse(layers.get("compress-values"), str::parse)?,
+            extra_progress_interval: extra_progress_interval(layers)?,
+            audit_log: if_set("audit-log").map(PathBuf::from),
+            access: tenants::access(layers, creates_instances)?,
+            tenancy_change: parse(layers.get("instance-from-change"), str::parse)?,
+            creates_instances,
+            reports_load: fdb::reports_load(layers)?,
+            datacenter: if_set("fdb-datacenter-id"),
+            root_password: auth::root_password(layers)?,
+            etcd_dir: None,
+            is_named_etcd: false,
+            memory_plan: None,
+            standby: None,
+            membership: None,
+        };
+        // These three are derived from the others.
+        settings.memory_plan = MemoryPlan::of(layers, &settings)?;
+        settings.standby = standby::standby(layers, &settings)?.map(Arc::new);
+        settings.membership = Membership::validate(layers, &settings)?;
+        Ok(settings)
     }
 
     /// Returns the server limits, with at most `max_connections` open connections.
@@ -226,14 +284,13 @@ impl Settings {
 /// `etcd`, each of the problems that [`safety`] finds is an error.
 pub(crate) fn validate_strictly(
     layers: &Layers,
-) -> Result<(Settings, Option<NodeSettings>, Extras), UsageError> {
+) -> Result<(Settings, Option<NodeSettings>), UsageError> {
     let mut settings = Settings::validate(layers)?;
     let node = NodeSettings::validate(layers, &mut settings)?;
-    let extras = Extras::validate(layers, &settings)?;
     if let Some(problem) = safety::problems(layers, &settings).next() {
         return Err(problem);
     }
-    Ok((settings, node, extras))
+    Ok((settings, node))
 }
 
 /// Returns the options of the keyspace that the server `name` serves.
@@ -261,12 +318,30 @@ fn keyspace_options(
         min_ttl_seconds: cluster.map_or(0, ClusterConfig::min_ttl_seconds),
         quota_bytes: parse(layers.get("quota-backend-bytes"), quota_bytes)?,
         cache_bytes,
-        auth: auth::Options {
-            tokens: tokens::tokens(layers)?,
+        auth: AuthOptions {
+            tokens: auth::tokens(layers)?,
             bcrypt_cost: parse(layers.get("bcrypt-cost"), bcrypt_cost)?,
         },
         ..Options::default()
     })
+}
+
+fn extra_progress_interval(layers: &Layers) -> Result<Duration, UsageError> {
+    let setting = layers.get("watch-extra-progress-interval");
+    let interval = parse(setting, duration::parse)?;
+    if !interval.is_zero() && !(1..=100).contains(&interval.as_millis()) {
+        return Err(setting.refuse("must be from 1ms to 100ms, or 0 for no extra notifications"));
+    }
+    Ok(interval)
+}
+
+fn leader_priority(layers: &Layers, is_member: bool) -> Result<i64, UsageError> {
+    let setting = layers.get("leader-priority");
+    match setting.text.parse() {
+        Ok(priority) if priority == 0 || is_member => Ok(priority),
+        Ok(_) => Err(setting.refuse("applies only to the members of a Raft cluster")),
+        Err(_) => Err(setting.refuse("must be a whole number, such as 1 or -1")),
+    }
 }
 
 /// Parses the value of `setting`. An error names the setting and where its value came from.
@@ -300,14 +375,8 @@ fn streams(text: &str) -> Result<u32, &'static str> {
 }
 
 fn bcrypt_cost(text: &str) -> Result<u32, String> {
-    let cost = text.parse().ok().filter(|cost| auth::COSTS.contains(cost));
-    cost.ok_or_else(|| {
-        format!(
-            "not a number from {} to {}",
-            auth::COSTS.start(),
-            auth::COSTS.end()
-        )
-    })
+    let cost = text.parse().ok().filter(|cost| COSTS.contains(cost));
+    cost.ok_or_else(|| format!("not a number from {} to {}", COSTS.start(), COSTS.end()))
 }
 
 fn positive(time: Duration) -> Result<Duration, String> {
@@ -397,32 +466,6 @@ fn check_listen_urls(
         }
     }
     Ok(())
-}
-
-/// Returns the multi-tenancy settings, or `None` if all connections use one instance.
-fn tenants(layers: &Layers, tls: Option<&TlsOptions>) -> Result<Option<Tenants>, UsageError> {
-    let setting = layers.get("instance-from");
-    if setting.text.is_empty() {
-        return Ok(None);
-    }
-    if tls.is_none_or(|tls| tls.authorities.is_none()) {
-        let problem = "requires client certificates: listen on https and add --trusted-ca-file";
-        return Err(setting.refuse(problem));
-    }
-
-    let tenant_limit = |key, parser: fn(&str) -> Result<u64, String>| {
-        let value = parse(layers.get(key), parser)?;
-        Ok::<_, UsageError>(Some(value).filter(|value| *value > 0))
-    };
-    Ok(Some(Tenants {
-        rule: parse(setting, str::parse)?,
-        open_max: parse(layers.get("instances-max"), at_least_one)?,
-        allowance: TenantLimits {
-            size_bytes: tenant_limit("instances-size", limit::size)?,
-            requests_per_second: tenant_limit("instances-requests", limit::count)?,
-            write_bytes_per_second: tenant_limit("instances-write-bytes", limit::size)?,
-        },
-    }))
 }
 
 #[cfg(test)]

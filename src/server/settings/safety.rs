@@ -47,7 +47,7 @@ fn unused_client_tls(layers: &Layers, settings: &Settings) -> Option<UsageError>
 }
 
 fn unused_peer_tls(layers: &Layers, settings: &Settings) -> Option<UsageError> {
-    let cluster = settings.group.as_ref()?;
+    let cluster = settings.cluster.as_ref()?;
     if cluster.tls.is_some() || cluster.listen.is_empty() {
         return None;
     }
@@ -70,7 +70,7 @@ fn unused_data_variable(layers: &Layers, settings: &Settings) -> Option<UsageErr
         return Some(cluster.refuse("requires --store fdb: add that flag or unset the variable"));
     }
     if let Some(members) = if_set("initial-cluster")
-        && matches!(settings.home, Backend::Local(_))
+        && matches!(settings.backend, Backend::Local(_))
     {
         return Some(members.refuse("requires --store raft: use that or unset the variable"));
     }
@@ -107,7 +107,7 @@ fn open_client_port(layers: &Layers, settings: &Settings) -> Option<UsageError> 
 
 /// Whoever is accepted on the peer port counts as a member, and can read and write all keys.
 fn open_peer_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
-    let cluster = settings.group.as_ref()?;
+    let cluster = settings.cluster.as_ref()?;
     if cluster.allows_any_peer {
         return None;
     }
@@ -126,7 +126,7 @@ fn open_peer_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
 
 /// Unlike ordinary clients, tenants are not all trusted with every key.
 fn tenants_as_peers(layers: &Layers, settings: &Settings) -> Option<UsageError> {
-    let cluster = settings.group.as_ref()?;
+    let cluster = settings.cluster.as_ref()?;
     let peers = cluster.tls.as_ref()?;
     let has_tenants_ca =
         settings.tenants.is_some() && peers.authorities == settings.tls.as_ref()?.authorities;

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::mvcc::AutoCompaction;
+use crate::mvcc::auth::TokenOptions;
 use clap::{Args, Command, FromArgMatches};
 
 fn settings(args: &[&str]) -> Result<Settings, UsageError> {
@@ -15,14 +16,14 @@ fn settings(args: &[&str]) -> Result<Settings, UsageError> {
 fn defaults_match_etcd() {
     let settings = settings(&[]).unwrap();
     assert_eq!(settings.options.name, "default");
-    assert_eq!(settings.home, Backend::Raft("./kvtool.data".into()));
-    let group = settings.group.unwrap();
-    assert_eq!(group.advertised[0].to_string(), "http://localhost:2380");
-    assert_eq!(group.initial["default"], group.advertised);
-    assert_eq!(group.heartbeat.as_millis(), 100);
-    assert_eq!(group.election_heartbeats, 10);
-    assert_eq!(group.token, "etcd-cluster");
-    assert!(group.listen.is_empty() && group.tls.is_none() && !group.joins);
+    assert_eq!(settings.backend, Backend::Raft("./kvtool.data".into()));
+    let cluster = settings.cluster.unwrap();
+    assert_eq!(cluster.advertised[0].to_string(), "http://localhost:2380");
+    assert_eq!(cluster.initial["default"], cluster.advertised);
+    assert_eq!(cluster.heartbeat.as_millis(), 100);
+    assert_eq!(cluster.election_heartbeats, 10);
+    assert_eq!(cluster.token, "etcd-cluster");
+    assert!(cluster.listen.is_empty() && cluster.tls.is_none() && !cluster.joins);
     assert_eq!(settings.listen[0].to_string(), "http://127.0.0.1:2379");
     assert_eq!(settings.options.max_request_bytes, 1_572_864);
     assert_eq!(settings.options.max_txn_ops, 128);
@@ -30,7 +31,7 @@ fn defaults_match_etcd() {
     assert_eq!(settings.options.watch_progress_interval.as_secs(), 600);
     assert_eq!(settings.max_concurrent_streams, u32::MAX);
     assert_eq!(settings.keepalive_interval.unwrap().as_secs(), 7200);
-    assert_eq!(settings.version.to_string(), "3.7.1");
+    assert_eq!(settings.etcd_version.to_string(), "3.7.1");
     assert_eq!(settings.tls, None);
 }
 
@@ -78,7 +79,7 @@ fn error_for_an_unlisted_member_is_deferred() {
         ),
     ] {
         let settings = settings(&["--initial-cluster", members]).unwrap();
-        let unlisted = settings.group.unwrap().unlisted;
+        let unlisted = settings.cluster.unwrap().unlisted;
         let message = unlisted.map(|unlisted| unlisted.to_string());
         match expected {
             Some(expected) => assert!(message.unwrap().contains(expected)),
@@ -91,7 +92,7 @@ fn error_for_an_unlisted_member_is_deferred() {
 fn cache_is_split_between_keys_and_blocks() {
     let kept = |backend: &[&str], bytes: &str| {
         let settings = settings(&[backend, &["--cache-bytes", bytes]].concat()).unwrap();
-        (settings.blocks, settings.options.cache_bytes)
+        (settings.block_cache, settings.options.cache_bytes)
     };
     let of_blocks = |bytes| BlockCache::divide(bytes).0;
     assert_eq!(kept(&[], "64MiB"), (of_blocks(64 << 20), 48 << 20));
@@ -114,14 +115,16 @@ fn sizes_and_durations_take_units() {
         "--election-timeout=2s",
         "--auth-token-ttl=5m",
     ]);
-    let Settings { options, group, .. } = given.unwrap();
+    let Settings {
+        options, cluster, ..
+    } = given.unwrap();
     assert_eq!(options.max_request_bytes, 1_572_864);
     assert_eq!(options.quota_bytes, Some(2_000_000_000));
     let tokens = options.auth.tokens;
-    assert!(matches!(tokens, auth::TokenOptions::Simple(ttl) if ttl.as_secs() == 300));
-    let group = group.unwrap();
-    assert_eq!(group.heartbeat.as_millis(), 250);
-    assert_eq!(group.election_heartbeats, 8);
+    assert!(matches!(tokens, TokenOptions::Simple(ttl) if ttl.as_secs() == 300));
+    let cluster = cluster.unwrap();
+    assert_eq!(cluster.heartbeat.as_millis(), 250);
+    assert_eq!(cluster.election_heartbeats, 8);
     let unlimited = settings(&["--max-request-bytes=2147483647"]).unwrap();
     assert_eq!(unlimited.options.max_request_bytes, REQUEST_BYTES_MAX);
 }
@@ -150,7 +153,7 @@ fn certificates_are_ignored_where_no_url_is_https() {
         assert_eq!(settings(args).unwrap().tls, None, "{args:?}");
     }
     let peers = settings(&["--peer-cert-file=c", "--peer-client-cert-auth"]);
-    assert_eq!(peers.unwrap().group.unwrap().tls, None);
+    assert_eq!(peers.unwrap().cluster.unwrap().tls, None);
     // A proxy terminates TLS, and peers are dialed at their https URLs.
     let behind = settings(&[
         "--listen-peer-urls=http://127.0.0.1:1",
@@ -159,7 +162,7 @@ fn certificates_are_ignored_where_no_url_is_https() {
         "--peer-cert-file=c",
         "--peer-key-file=k",
     ]);
-    assert!(behind.unwrap().group.unwrap().tls.is_some());
+    assert!(behind.unwrap().cluster.unwrap().tls.is_some());
 }
 
 #[test]
@@ -364,7 +367,7 @@ fn invalid_settings_get_specific_errors() {
             "set only one of them",
         ),
     ] {
-        let error = settings(args).unwrap_err().to_string();
+        let error = settings(args).err().unwrap().to_string();
         assert!(error.contains(message), "{args:?}: {error}");
     }
 }
@@ -408,7 +411,7 @@ fn environment_variables_are_validated_like_flags() {
         };
         let layers = Layers::merge(&RawSettings::default(), environment, None).unwrap();
         let validated = Log::validate(&layers).and_then(|_| Settings::validate(&layers));
-        let error = validated.unwrap_err().to_string();
+        let error = validated.err().unwrap().to_string();
         assert!(error.contains(message), "{error}");
     }
 }

@@ -1,14 +1,37 @@
-//! Parses `--auth-token`, which has the same syntax as in etcd.
+//! The root password, and `--auth-token`, which has the same syntax as in etcd.
 
 use super::{Layers, duration, parse};
 use crate::error::UsageError;
+use crate::files::input::Input;
 use crate::files::pem::{self, Content};
 use crate::mvcc::auth::{Jwt, TokenError, TokenOptions};
+use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
 
 /// The default lifetime of a JSON Web Token, as in etcd.
 const JWT_TTL: Duration = Duration::from_secs(300);
+/// The most that is read of a file with a password.
+const PASSWORD_FILE_BYTES_MAX: u64 = 4096;
+
+/// Reads the password in `--root-password-file`.
+pub(super) fn root_password(layers: &Layers) -> Result<Option<String>, UsageError> {
+    let setting = layers.get("root-password-file");
+    if setting.text.is_empty() {
+        return Ok(None);
+    }
+    if !layers.get("instance-from").text.is_empty() || !layers.get("follow").text.is_empty() {
+        return Err(setting.refuse("conflicts with --instance-from and --follow: each tenant has its own users, and a standby has those of its source"));
+    }
+
+    let input = Input::open(Path::new(&setting.text)).and_then(Input::into_text);
+    let text = input.and_then(|input| io::read_to_string(input.take(PASSWORD_FILE_BYTES_MAX)));
+    let text = text.map_err(|error| setting.refuse(format!("cannot read the file: {error}")))?;
+    match text.lines().next().filter(|line| !line.is_empty()) {
+        Some(password) => Ok(Some(password.to_owned())),
+        None => Err(setting.refuse("the first line of the file must hold the password")),
+    }
+}
 
 /// Parses `simple` or `jwt,OPTION=VALUE,...`. `--auth-token-ttl` applies only to simple tokens.
 pub(super) fn tokens(layers: &Layers) -> Result<TokenOptions, UsageError> {
