@@ -68,7 +68,7 @@ pub(super) async fn write(client: &Client, request: Request) -> Result<Response,
             Response::LeaseRevoke(revision_of(response.get_ref().header))
         }
         Request::Auth(change) => Response::Auth(revision_of(change_auth(client, change).await?)),
-        Request::LeaseExpire(_) | Request::Alarm(_) | Request::Downgrade(_) => {
+        Request::LeaseExpire(_) | Request::Alarm(_) | Request::Downgrade(_) | Request::Local(_) => {
             return Err(Error::Standby.into());
         }
     })

@@ -195,7 +195,10 @@ fn describe(request: &Request) -> Option<Value> {
             "version": downgrade.version,
         }),
         // A change of users or roles gets its line earlier, before a password is hashed.
-        Request::LeaseKeepAlive(_) | Request::LeaseExpire(_) | Request::Auth(_) => return None,
+        Request::LeaseKeepAlive(_)
+        | Request::LeaseExpire(_)
+        | Request::Auth(_)
+        | Request::Local(_) => return None,
     })
 }
 

@@ -385,18 +385,8 @@ impl Instance {
     }
 
     /// Accepts a request forwarded by another server, if this server is the leader. Each connection
-    /// has its own `slots`.
-    pub fn take(&self, call: forward::Call, slots: &QueueSlots) -> Taken {
-        self.take_with_id(call, None, slots)
-    }
-
-    /// Like [`take`](Self::take), but executes only one of the requests that have the same ID.
-    pub(crate) fn take_with_id(
-        &self,
-        call: forward::Call,
-        id: Option<RequestId>,
-        slots: &QueueSlots,
-    ) -> Taken {
+    /// has its own `slots`. Only one of the requests that have the same `id` is executed.
+    pub fn take(&self, call: forward::Call, id: Option<RequestId>, slots: &QueueSlots) -> Taken {
         if !self.accepts_forwarded() {
             return Taken::Later(ready(None).boxed());
         }

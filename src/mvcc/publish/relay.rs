@@ -47,16 +47,7 @@ pub struct Report {
 /// A message that is encoded once, on first use.
 struct LazyMessage {
     batch: v1::Batch,
-    extension: Extension,
     encoded: OnceLock<Bytes>,
-}
-
-/// Further fields of [`v1::Batch`]. That type is public, so a new field would break its users.
-#[derive(Clone, Message)]
-struct Extension {
-    /// The writer record after the batch.
-    #[prost(bytes = "bytes", optional, tag = "7")]
-    stamp: Option<Bytes>,
 }
 
 /// A batch received from the server that committed it.
@@ -69,7 +60,7 @@ pub struct Relayed {
     pub payload: Payload,
     /// A store version that includes the batch, for stores whose views can lag.
     pub version: Option<i64>,
-    /// The times of the batch, unless the sender is of 0.6.0 or older.
+    /// The times of the batch, unless its changes must be read from the store.
     pub(crate) stamp: Option<Stamp>,
 }
 
@@ -116,9 +107,15 @@ impl Relay {
             return Some(Report::state_only(&batch.state));
         }
 
+        let writer = layout.writer(batch.state.batch.writer);
+        let stamp = ops.iter().rev().find_map(|op| match op {
+            Op::Set(key, stamp) if *key == writer => Some(stamp.clone()),
+            _ => None,
+        });
         let message = v1::Batch {
             from: batch.from,
             state: batch.state.encode(),
+            stamp,
             ..v1::Batch::default()
         };
         let summary = (bytes > SMALL_BATCH_BYTES).then(|| v1::Batch {
@@ -126,19 +123,13 @@ impl Relay {
             ..message.clone()
         });
 
-        let writer = layout.writer(batch.state.batch.writer);
-        let stamp = ops.iter().rev().find_map(|op| match op {
-            Op::Set(key, stamp) if *key == writer => Some(stamp.clone()),
-            _ => None,
-        });
-        let stamped = |batch| LazyMessage::new(batch, stamp.clone());
         Some(Report {
-            full: stamped(v1::Batch {
+            full: LazyMessage::new(v1::Batch {
                 records,
                 chunks,
                 ..message
             }),
-            summary: summary.map(stamped),
+            summary: summary.map(LazyMessage::new),
         })
     }
 
@@ -170,7 +161,7 @@ impl Report {
             ..v1::Batch::default()
         };
         Self {
-            full: LazyMessage::new(batch, None),
+            full: LazyMessage::new(batch),
             summary: None,
         }
     }
@@ -181,26 +172,17 @@ impl Report {
             Some(summary) if is_summary_enough => summary,
             _ => &self.full,
         };
-        message.encoded.get_or_init(|| message.encode()).clone()
+        let encode = || message.batch.encode_to_vec().into();
+        message.encoded.get_or_init(encode).clone()
     }
 }
 
 impl LazyMessage {
-    fn new(batch: v1::Batch, stamp: Option<Bytes>) -> Self {
+    fn new(batch: v1::Batch) -> Self {
         Self {
             batch,
-            extension: Extension { stamp },
             encoded: OnceLock::new(),
         }
-    }
-
-    /// Encodes both parts as one message. Protocol Buffers treats concatenated messages as one with
-    /// the fields of both, and a receiver skips the fields that it does not know.
-    fn encode(&self) -> Bytes {
-        let mut encoded = self.extension.encode_to_vec();
-        encoded.reserve_exact(self.batch.encoded_len());
-        self.batch.encode(&mut encoded).expect("a vector grows");
-        encoded.into()
     }
 }
 
@@ -253,9 +235,7 @@ impl Relayed {
             subspace: char::from(APPENDED_SUBSPACE),
             detail,
         };
-        let malformed = |_| corrupt("malformed relayed batch");
-        let Extension { stamp } = Extension::decode(batch.clone()).map_err(malformed)?;
-        let batch = v1::Batch::decode(batch).map_err(malformed)?;
+        let batch = v1::Batch::decode(batch).map_err(|_| corrupt("malformed relayed batch"))?;
 
         let (history, _) = layout.subspace(APPENDED_SUBSPACE);
         let chunks = batch.chunks.into_iter();
@@ -296,7 +276,7 @@ impl Relayed {
             state: State::decode(batch.state)?,
             payload,
             version: batch.version,
-            stamp: stamp.map(Stamp::decode).transpose()?,
+            stamp: batch.stamp.map(Stamp::decode).transpose()?,
         })
     }
 }

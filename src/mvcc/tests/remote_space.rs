@@ -80,7 +80,7 @@ async fn a_full_leader_rejects_forwarded_puts() {
     sleep(FOREVER).await;
 
     let call = Call::internal(Request::Put(large_put()));
-    let Taken::Later(outcome) = leader.instance.take(call, &QueueSlots::default()) else {
+    let Taken::Later(outcome) = leader.instance.take(call, None, &QueueSlots::default()) else {
         panic!("the put is queued");
     };
     assert!(matches!(outcome.await, Some(Err(Error::NoSpace))));

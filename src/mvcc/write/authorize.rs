@@ -37,7 +37,8 @@ pub async fn check(overlay: &mut Overlay, caller: &Caller, request: &Request) ->
         | Request::Alarm(_)
         | Request::Downgrade(_)
         | Request::Auth(_)
-        | Request::LeaseExpire(_) => rules.check_admin(caller),
+        | Request::LeaseExpire(_)
+        | Request::Local(_) => rules.check_admin(caller),
     }
 }
 

@@ -98,10 +98,6 @@ impl Evaluation {
 
             let response = if should_skip(pending) {
                 Err(Error::Timeout)
-            } else if let Some(write) = &pending.internal {
-                let applied = Box::pin(write.apply(&mut self.overlay)).await;
-                // An internal write is queued with `Call::no_op`, so it gets that call's response.
-                applied.map(|()| Response::LeaseExpire(false))
             } else {
                 duplicates::evaluate(&pending.call, pending.id, &mut self.overlay).await
             };
@@ -134,10 +130,7 @@ impl Evaluation {
         {
             let call = &next.call;
             let earlier_leases = leases.len();
-            match &next.internal {
-                Some(write) => write.collect_reads(&mut keys, &mut leases),
-                None => _ = call.request.collect_reads(&mut keys, &mut leases),
-            }
+            call.request.collect_reads(&mut keys, &mut leases);
 
             self.overlay.options.wants_values |= call.request.reads_values();
             if self.overlay.state.auth.enabled {

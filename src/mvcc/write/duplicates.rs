@@ -21,21 +21,17 @@ use crate::pb::etcdserverpb::*;
 /// That copy is not executed.
 pub(super) const SESSION_EXPIRED: Error = Error::NotLeader;
 
-/// Identifies a forwarded write. Its fields follow those of `kvtool.peer.v1.Request` on the wire.
-#[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
+/// Identifies a forwarded write.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestId {
     /// The ID of the session, which is never 0.
-    #[prost(fixed64, tag = "14")]
-    pub(crate) session: u64,
+    pub session: u64,
     /// The number of the write in its session.
-    #[prost(uint64, tag = "15")]
-    pub(super) number: u64,
+    pub number: u64,
     /// The lowest number for whose response the sender still waits.
-    #[prost(uint64, tag = "16")]
-    pub(super) oldest: u64,
+    pub oldest: u64,
     /// Whether another copy may exist.
-    #[prost(bool, tag = "17")]
-    pub(super) is_retry: bool,
+    pub is_retry: bool,
 }
 
 /// Evaluates `call`, unless another copy of it has been executed.

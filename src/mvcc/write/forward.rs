@@ -69,23 +69,12 @@ pub const MAX_IN_FLIGHT: usize = 5000;
 /// A connection to the leader.
 pub trait Link: Send + Sync {
     /// Forwards a request without waiting; up to [`MAX_IN_FLIGHT`] may be in flight. The receiver
-    /// yields the outcome, or is closed if the request is lost.
-    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome>;
+    /// yields the outcome, or is closed if the request is lost. The leader executes only one of the
+    /// requests that have the same `id`.
+    fn call(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome>;
 
     /// Completes when the link accepts no more requests.
     fn closed(&self) -> BoxFuture<'_, ()>;
-
-    /// Returns whether the leader gets the IDs of requests and acts on them.
-    #[doc(hidden)]
-    fn detects_duplicates(&self) -> bool {
-        false
-    }
-
-    /// Like [`call`](Self::call), with an ID if the link detects duplicates.
-    #[doc(hidden)]
-    fn call_with_id(&self, call: Call, _: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
-        self.call(call)
-    }
 }
 
 /// The current link to the leader, or `None` while this server commits its own writes.
@@ -102,7 +91,7 @@ pub trait Peers: fmt::Debug + Send + Sync {
     fn connect(
         &self,
         peer: PeerRecord,
-        follower: Arc<Tailer>,
+        tailer: Arc<Tailer>,
     ) -> BoxFuture<'_, Result<Arc<dyn Link>, String>>;
 }
 

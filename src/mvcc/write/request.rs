@@ -2,6 +2,7 @@
 
 use super::apply::{alarm, auth_change, compaction, downgrade};
 use super::authorize;
+use super::local::LocalWrite;
 use crate::error::{Error, Result};
 use crate::mvcc::auth::{Caller, Change};
 use crate::mvcc::keyspace::Due;
@@ -20,8 +21,7 @@ const MAX_FORWARDED_DEPTH: usize = 40;
 /// The TTL that marks a lease grant as a question for the lease's remaining time.
 ///
 /// The protocol between servers has no message for that question, so it is sent to the leader as a
-/// grant with an impossible TTL. A leader before 0.4.0 does not know this convention. It rejects
-/// the TTL as too large, and so grants nothing.
+/// grant with an impossible TTL.
 const ASK_TIME_LEFT: i64 = i64::MAX;
 
 /// A request together with its caller.
@@ -62,6 +62,8 @@ pub enum Request {
     Downgrade(DowngradeRequest),
     /// Changes users or roles, or enables or disables authentication.
     Auth(Change),
+    /// A write that this server submits only to its own sequencer.
+    Local(Box<LocalWrite>),
 }
 
 /// The response to the [`Request`] variant of the same name.
@@ -89,6 +91,8 @@ pub enum Response {
     Downgrade(i64),
     /// The current revision.
     Auth(i64),
+    /// The write is done.
+    Local,
 }
 
 impl Call {
@@ -198,6 +202,10 @@ impl Request {
                 leases.push(*id);
                 false
             }
+            Request::Local(write) => {
+                write.collect_reads(keys, leases);
+                false
+            }
             Request::Compact(_) | Request::Alarm(_) | Request::Downgrade(_) | Request::Auth(_) => {
                 false
             }
@@ -220,7 +228,7 @@ impl Request {
     pub fn is_forwardable(&self) -> bool {
         match self {
             Request::Txn(txn) => !is_nested_deeper(txn, MAX_FORWARDED_DEPTH),
-            Request::LeaseExpire(_) => false,
+            Request::LeaseExpire(_) | Request::Local(_) => false,
             _ => true,
         }
     }
@@ -250,6 +258,7 @@ impl Request {
                 | Request::LeaseKeepAlive(_)
                 | Request::LeaseExpire(_)
                 | Request::Auth(_)
+                | Request::Local(_)
         );
         if overlay.state.corrupt && !is_allowed_while_corrupt {
             return Err(Error::Corrupt);
@@ -299,6 +308,10 @@ impl Request {
             Request::Auth(change) => {
                 auth_change::change(overlay, change).await?;
                 Response::Auth(overlay.state.revision)
+            }
+            Request::Local(write) => {
+                Box::pin(write.apply(overlay)).await?;
+                Response::Local
             }
         })
     }

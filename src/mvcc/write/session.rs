@@ -61,10 +61,7 @@ impl Session {
 
     /// Creates the record once a leader can use it, and a new one whenever it has expired.
     pub(crate) async fn keep_open(self: Arc<Self>, job: Job, mut link: forward::Current) {
-        let detects_duplicates = |link: &Option<Arc<dyn forward::Link>>| {
-            link.as_ref().is_some_and(|link| link.detects_duplicates())
-        };
-        while link.wait_for(detects_duplicates).await.is_ok() {
+        while link.wait_for(Option::is_some).await.is_ok() {
             // The highest IDs are reserved; see `keyspace::partial`.
             let id = (crate::runtime::random::random::<u64>() >> 1).max(1);
             let key = job.layout.writer(id);

@@ -87,16 +87,8 @@ impl Peers for Links {
     }
 }
 
-/// A connection that the leader has accepted.
-#[derive(Debug)]
-pub(super) struct Accepted {
-    stream: Upgraded,
-    /// Whether the leader recognizes a repeated request by its ID.
-    detects_duplicates: bool,
-}
-
 /// Connects to the leader at `url` and presents its token. The error describes why that failed.
-pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Accepted, String> {
+pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Upgraded, String> {
     let stream = dialer.stream(url).await?;
     match timeout(dialer.timeout(), upgrade(stream, token)).await {
         Ok(upgraded) => upgraded.map_err(|error| error_chain(&*error)),
@@ -105,7 +97,7 @@ pub(super) async fn dial(dialer: &Dialer, url: &str, token: u128) -> Result<Acce
 }
 
 /// Upgrades an HTTP/1.1 connection to the forwarding protocol.
-async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError> {
+async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     crate::runtime::task::spawn(connection.with_upgrades());
 
@@ -120,11 +112,12 @@ async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError>
 
     match response.status() {
         StatusCode::SWITCHING_PROTOCOLS => {
-            peer_version::check(response.headers())?;
-            Ok(Accepted {
-                detects_duplicates: response.headers().contains_key(SESSIONS),
-                stream: hyper::upgrade::on(response).await?,
-            })
+            let version = peer_version::check(response.headers())?;
+            // This server repeats writes, which such a leader would execute twice.
+            if !response.headers().contains_key(SESSIONS) {
+                return Err(peer_version::VersionError::TooOld(version).into());
+            }
+            Ok(hyper::upgrade::on(response).await?)
         }
         refused => Err(format!("server rejected the upgrade ({refused})").into()),
     }
@@ -135,7 +128,6 @@ async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Accepted, StdError>
 struct LeaderConnection(Arc<ConnectionState>);
 
 struct ConnectionState {
-    detects_duplicates: bool,
     outbox: Mutex<Outbox>,
     /// Notified when there is data to send.
     has_unsent: Notify,
@@ -174,15 +166,14 @@ struct Outbox {
 }
 
 impl LeaderConnection {
-    fn over(accepted: Accepted, tailer: Arc<Tailer>) -> Self {
+    fn over(stream: Upgraded, tailer: Arc<Tailer>) -> Self {
         let connection = Arc::new(ConnectionState {
-            detects_duplicates: accepted.detects_duplicates,
             outbox: Mutex::default(),
             has_unsent: Notify::new(),
             closed: watch::Sender::new(false),
         });
 
-        let (incoming, outgoing) = split(TokioIo::new(accepted.stream));
+        let (incoming, outgoing) = split(TokioIo::new(stream));
         crate::runtime::task::spawn(send(connection.clone(), outgoing, tailer.has_readers()));
         crate::runtime::task::spawn(receive(connection.clone(), incoming, tailer));
         Self(connection)
@@ -196,15 +187,7 @@ impl Drop for LeaderConnection {
 }
 
 impl Link for LeaderConnection {
-    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome> {
-        self.call_with_id(call, None)
-    }
-
-    fn detects_duplicates(&self) -> bool {
-        self.0.detects_duplicates
-    }
-
-    fn call_with_id(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
+    fn call(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
         let mut outbox = self.0.outbox.lock();
         let was_empty = outbox.unsent.is_empty();
@@ -239,7 +222,7 @@ impl Outbox {
             && self.unsent.len() < UNSENT_BYTES_MAX;
         let is_queued = has_capacity
             && !self.is_closed
-            && wire::request(number, call).is_some_and(|request| self.encode_request(&request, id));
+            && wire::request(number, call, id).is_some_and(|request| self.encode_request(&request));
         if !is_queued {
             refuse(reply);
             return;
@@ -250,15 +233,8 @@ impl Outbox {
     }
 
     /// Appends a request to the unsent bytes, and returns whether it could be encoded.
-    ///
-    /// The request and its ID share one length prefix. The leader decodes these bytes once as each
-    /// type, and each time skips the fields of the other.
-    fn encode_request(&mut self, request: &Request, id: Option<RequestId>) -> bool {
-        let id = id.unwrap_or_default();
-        let out = &mut self.unsent;
-        prost::encode_length_delimiter(request.encoded_len() + id.encoded_len(), out).is_ok()
-            && request.encode(out).is_ok()
-            && id.encode(out).is_ok()
+    fn encode_request(&mut self, request: &Request) -> bool {
+        request.encode_length_delimited(&mut self.unsent).is_ok()
     }
 
     /// Moves the unsent bytes to `buffer`, which must be empty, and marks their requests as sent.
@@ -324,7 +300,7 @@ async fn send(
                     request: Some(request::Request::Summaries(summaries)),
                     ..Request::default()
                 };
-                connection.outbox.lock().encode_request(&request, None);
+                connection.outbox.lock().encode_request(&request);
             }
         }
 

@@ -1,6 +1,6 @@
 //! Length-delimited messages on a byte stream.
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Buf, BytesMut};
 use prost::Message;
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -45,11 +45,6 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
     /// Returns the next message if it has been read completely.
     pub(super) fn next<M: Message + Default>(&mut self) -> io::Result<Option<M>> {
-        Ok(self.next_encoded()?.map(M::decode).transpose()?)
-    }
-
-    /// Like [`next`](Self::next), but does not decode the message.
-    pub(super) fn next_encoded(&mut self) -> io::Result<Option<Bytes>> {
         // Decoding the length advances this slice past the prefix.
         let mut payload = &self.buffer[..];
         let length = match prost::decode_length_delimiter(&mut payload) {
@@ -66,7 +61,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
         let prefix_bytes = self.buffer.len() - payload.len();
         self.buffer.advance(prefix_bytes);
-        Ok(Some(self.buffer.split_to(length).freeze()))
+        Ok(Some(M::decode(self.buffer.split_to(length).freeze())?))
     }
 }
 

@@ -28,7 +28,7 @@ pub(crate) const PATH: &str = "/kvtool/peer";
 const PROTOCOL: &str = "kvtool-peer-1";
 /// The header that holds the token, in hexadecimal.
 const TOKEN: &str = "kvtool-peer-token";
-/// The leader sets this header if it detects duplicates by the IDs of requests, as it does since 0.6.0.
+/// The leader sets this header to confirm that it detects duplicates by the IDs of requests.
 const SESSIONS: &str = "kvtool-peer-sessions";
 /// Interval between the leader's heartbeats.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);

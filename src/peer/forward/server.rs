@@ -11,7 +11,6 @@
 
 use super::framing::{FrameReader, FrameWriter};
 use super::{HEARTBEAT_INTERVAL, PATH, PROTOCOL, SESSIONS, TOKEN, wire};
-use crate::mvcc::write::duplicates::RequestId;
 use crate::mvcc::{Instance, QueueSlots, Queued, RESPONSE_BYTES_MAX, Report, Taken};
 use crate::net::shutdown::Stopping;
 use crate::pb::kvtool::peer::v1::{self, Answer, Answers, answer, request};
@@ -32,7 +31,7 @@ use prost::Message;
 use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncWrite, split};
 use tokio::sync::{broadcast, watch};
@@ -49,11 +48,9 @@ const RESPONSE_BATCH_BYTES: usize = 64 << 10;
 pub struct ForwardReceiver {
     /// The instances by the ID of their open, which is also the token in their server record.
     instances: Arc<RwLock<HashMap<u128, Instance>>>,
-    /// The server's own instance, as it was first opened.
-    own: Arc<OnceLock<Instance>>,
     /// The server's own instance, as it was last opened. A standby opens it again after making a
     /// new copy.
-    newest_own: Arc<RwLock<Option<Instance>>>,
+    own: Arc<RwLock<Option<Instance>>>,
     /// Each connection holds a receiver, so that shutdown can wait for them.
     connections: watch::Sender<()>,
 }
@@ -76,22 +73,15 @@ impl ForwardReceiver {
 
     /// Starts accepting writes for the server's own instance.
     pub fn begin_own(&self, instance: &Instance) {
-        // This fails if a standby opens its instance again. `own` then keeps the first one.
-        let _ = self.own.set(instance.clone());
-        if let Some(replaced) = self.newest_own.write().replace(instance.clone()) {
+        if let Some(replaced) = self.own.write().replace(instance.clone()) {
             self.end(&replaced);
         }
         self.begin(instance);
     }
 
-    /// Like [`own`](Self::own), but follows a replacement of the keyspace.
-    pub(crate) fn newest_own(&self) -> Option<Instance> {
-        self.newest_own.read().clone()
-    }
-
     /// Returns the server's own instance, once it is open.
-    pub fn own(&self) -> Option<&Instance> {
-        self.own.get()
+    pub(crate) fn own(&self) -> Option<Instance> {
+        self.own.read().clone()
     }
 
     /// Stops accepting connections for `instance`.
@@ -200,10 +190,11 @@ struct Running {
 
 impl Running {
     /// Hands a request to the instance. One that this server does not understand is refused.
-    fn begin(&mut self, instance: &Instance, request: v1::Request, id: Option<RequestId>) {
+    fn begin(&mut self, instance: &Instance, request: v1::Request) {
         let number = request.number;
+        let id = wire::request_id(&request);
         let taken = match wire::requested(request) {
-            Some(call) => instance.take_with_id(call, id, &self.slots),
+            Some(call) => instance.take(call, id, &self.slots),
             None => Taken::Later(ready(None).boxed()),
         };
         match taken {
@@ -319,17 +310,11 @@ impl ForwardConnection {
         inbox: &mut FrameReader<impl AsyncRead + Unpin>,
         running: &mut Running,
     ) -> io::Result<()> {
-        while let Some(encoded) = inbox.next_encoded()? {
-            // A request and its ID share one length prefix. The bytes are decoded once as each
-            // type, which skips the fields of the other. Without an ID, the session is 0.
-            let id = RequestId::decode(&encoded[..])?;
-            let id = (id.session != 0).then_some(id);
-            let request = v1::Request::decode(encoded)?;
-
+        while let Some(request) = inbox.next::<v1::Request>()? {
             match request.request {
                 // This is a setting of the connection, and gets no response.
                 Some(request::Request::Summaries(enough)) => self.is_summary_enough = enough,
-                _ => running.begin(&self.instance, request, id),
+                _ => running.begin(&self.instance, request),
             }
         }
         Ok(())
@@ -466,7 +451,7 @@ mod tests {
                 key: if number == 0 { "long" } else { "short" }.into(),
                 ..PutRequest::default()
             };
-            let request = wire::request(number, Call::internal(Request::Put(put)));
+            let request = wire::request(number, Call::internal(Request::Put(put)), None);
             let request = request.unwrap();
             request.encode_length_delimited(&mut sent).unwrap();
         }

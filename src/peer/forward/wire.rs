@@ -4,13 +4,14 @@ use crate::error::{Error, Result};
 use crate::mvcc::RESPONSE_BYTES_MAX;
 use crate::mvcc::auth::{AuthChange, Caller};
 use crate::mvcc::keyspace::State;
+use crate::mvcc::write::duplicates::RequestId;
 use crate::mvcc::write::forward::{Call, ForwardOutcome, Request, Response};
 use crate::pb::kvtool::peer::v1::caller::Who;
 use crate::pb::kvtool::peer::v1::{self, Answer, Failure, Refusal, User, answer, request};
 use tonic::{Code, Status};
 
 /// Encodes a request, or returns `None` if it cannot be forwarded.
-pub fn request(number: u64, call: Call) -> Option<v1::Request> {
+pub fn request(number: u64, call: Call, id: Option<RequestId>) -> Option<v1::Request> {
     let request = match call.request {
         Request::Put(put) => request::Request::Put(put),
         Request::Delete(delete) => request::Request::DeleteRange(delete),
@@ -24,7 +25,7 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
         Request::Auth(change) => request::Request::Auth(AuthChange {
             change: Some(change),
         }),
-        Request::LeaseExpire(_) => return None,
+        Request::LeaseExpire(_) | Request::Local(_) => return None,
     };
 
     let who = match call.caller {
@@ -42,6 +43,20 @@ pub fn request(number: u64, call: Call) -> Option<v1::Request> {
         number,
         request: Some(request),
         caller: Some(v1::Caller { who }),
+        session: id.map_or(0, |id| id.session),
+        session_number: id.map_or(0, |id| id.number),
+        oldest_session_number: id.map_or(0, |id| id.oldest),
+        is_retry: id.is_some_and(|id| id.is_retry),
+    })
+}
+
+/// Returns the ID under which the sender may repeat a request.
+pub fn request_id(message: &v1::Request) -> Option<RequestId> {
+    (message.session != 0).then_some(RequestId {
+        session: message.session,
+        number: message.session_number,
+        oldest: message.oldest_session_number,
+        is_retry: message.is_retry,
     })
 }
 
@@ -89,7 +104,7 @@ pub fn encode_response(number: u64, answer: Option<Result<Response>>) -> Option<
             Response::Alarm(alarm) => answer::Answer::Alarm(alarm),
             Response::Downgrade(revision) => answer::Answer::Downgrade(revision),
             Response::Auth(revision) => answer::Answer::Auth(revision),
-            Response::LeaseExpire(_) => return None,
+            Response::LeaseExpire(_) | Response::Local => return None,
         },
     };
     Some(Answer {
@@ -147,24 +162,29 @@ pub fn outcome(answer: Option<answer::Answer>, state: State) -> ForwardOutcome {
 mod tests {
     use super::*;
     use crate::pb::etcdserverpb::{
-        LeaseGrantRequest, PutRequest, PutResponse, RequestOp, ResponseHeader, ResponseOp,
-        TxnRequest, TxnResponse, request_op, response_op,
+        PutRequest, PutResponse, RequestOp, ResponseHeader, ResponseOp, TxnRequest, TxnResponse,
+        request_op, response_op,
     };
     use crate::pb::kvtool::peer::v1::Answers;
     use prost::Message;
 
-    /// Older versions leave it to the leader to assign the ID.
+    /// The leader and the forwarding server may be of different releases.
     #[test]
-    fn forwarded_lease_grant_without_id_gets_one() {
-        let grant = LeaseGrantRequest { ttl: 2, id: 0 };
-        let message = v1::Request {
-            request: Some(request::Request::LeaseGrant(grant)),
-            ..v1::Request::default()
+    fn request_id_has_its_released_encoding() {
+        let id = RequestId {
+            session: 5,
+            number: 7,
+            oldest: 6,
+            is_retry: true,
         };
-        match requested(message).unwrap().request {
-            Request::LeaseGrant(grant) => assert!(grant.id > 0),
-            other => panic!("{other:?}"),
-        }
+        let sent = request(1, Call::new(Caller::Nobody, Request::Compact(9)), Some(id)).unwrap();
+        let number_and_request = [0x08, 1, 0x28, 9, 0x52, 0];
+        let session = [0x71, 5, 0, 0, 0, 0, 0, 0, 0];
+        let rest_of_id = [0x78, 7, 0x80, 1, 6, 0x88, 1, 1];
+        let released = [&number_and_request[..], &session, &rest_of_id].concat();
+        assert_eq!(v1::Request::decode(&released[..]).unwrap(), sent);
+        assert_eq!(request_id(&sent), Some(id));
+        assert_eq!(request_id(&v1::Request::default()), None);
     }
 
     #[test]
@@ -191,7 +211,7 @@ mod tests {
             if !call.request.is_forwardable() {
                 break;
             }
-            let sent = request(1, call).unwrap();
+            let sent = request(1, call, None).unwrap();
             assert!(v1::Request::decode(&*sent.encode_to_vec()).is_ok());
             let responses = Answers {
                 answers: Vec::from_iter(encode_response(

@@ -97,7 +97,7 @@ impl Service {
     }
 
     fn instance(&self) -> Result<Instance, Status> {
-        let instance = self.receiver.newest_own();
+        let instance = self.receiver.own();
         instance.ok_or_else(|| Status::unavailable("the keyspace is not open"))
     }
 

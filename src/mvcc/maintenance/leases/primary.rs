@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::mvcc::keyspace::renewals::{Primary, Renewal};
 use crate::mvcc::keyspace::{LeaseRecord, lookup, successor};
 use crate::mvcc::lease::LEADER_CHANGE_GRACE;
-use crate::mvcc::write::internal::Internal;
+use crate::mvcc::write::local::LocalWrite;
 use crate::store::{Consistency, Direction, Leadership, PageLimit};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -140,7 +140,7 @@ impl Duties {
                 let previous = primary.id;
                 let write = writer
                     .sequencer
-                    .submit_internal(Internal::TakeOverLeases { previous });
+                    .submit_local(LocalWrite::TakeOverLeases { previous });
                 writer.wait_for(write).await?;
                 Ok(Some(Duration::ZERO))
             }
@@ -224,7 +224,7 @@ pub(super) async fn write_due(writer: &mut Writer<'_>) -> Duration {
 /// the leases that have left memory. Returns whether all checks were committed.
 async fn commit_checks(writer: &mut Writer<'_>, leases: &[i64]) -> bool {
     let sequencer = writer.sequencer;
-    let submit = |id: &i64| sequencer.submit_internal(Internal::CheckLease(*id));
+    let submit = |id: &i64| sequencer.submit_local(LocalWrite::CheckLease(*id));
     let writes = leases.iter().map(submit).collect();
     let outcomes = writer.wait_for_all(writes).await;
 

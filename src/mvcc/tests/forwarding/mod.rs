@@ -237,28 +237,6 @@ async fn idle_server_gets_summaries_and_misses_nothing_later() {
     assert_eq!(cached().await, 1);
 }
 
-#[tokio::test(start_paused = true)]
-async fn request_to_an_older_leader_is_not_retried() {
-    for (link_state, version) in [
-        (LinkState::LosesResponses, 1),
-        (LinkState::LosesRequests, 0),
-    ] {
-        let memory = Memory::shared();
-        let (wire, leader, other) = pair(&memory).await;
-        let id = other.grant(100).await;
-        other.store.set_rates(Rates::default());
-        wire.0.is_older.store(true, Ordering::Relaxed);
-        wire.set(link_state);
-        let lost = other.instance.put(put("k", "v".into())).await;
-        assert_eq!(lost.err(), Some(Error::LeaderLost));
-        let found = leader.get("k").await.unwrap();
-        assert_eq!(found.map_or(0, |kv| kv.version), version);
-        // An idempotent request is retried and does not count as lost.
-        assert_eq!(other.keep_alive(id).await, 100);
-        assert_eq!(other.instance.stats().forwards_lost.get(), 1);
-    }
-}
-
 /// The leader's machine loses power, and the leases' TTLs have elapsed by the time another server
 /// is elected.
 #[tokio::test(start_paused = true)]

@@ -32,8 +32,6 @@ pub(super) struct Shared {
     pub(super) capabilities: Capabilities,
     /// If set, an open link loses and delays some requests and responses.
     pub(super) losses: Mutex<Option<StdRng>>,
-    /// Whether the leaders act as those before 0.6.0, which know no request IDs.
-    pub(super) is_older: AtomicBool,
     /// A deliberate bug: the leaders only claim to detect duplicates.
     pub(super) drops_ids: AtomicBool,
 }
@@ -64,7 +62,6 @@ impl Wire {
             calls: AtomicUsize::new(0),
             capabilities,
             losses: Mutex::default(),
-            is_older: AtomicBool::default(),
             drops_ids: AtomicBool::default(),
         }))
     }
@@ -156,7 +153,7 @@ impl WireLink {
         let id = id.filter(|_| !self.wire.0.drops_ids.load(Ordering::Relaxed));
         let (to, places) = (self.to.clone(), self.places.clone());
         let outcome = async move {
-            match to.take_with_id(call, id, &places) {
+            match to.take(call, id, &places) {
                 Taken::Queued(queued) => queued.await,
                 Taken::Later(later) => later.await,
             }
@@ -181,15 +178,7 @@ impl WireLink {
 }
 
 impl Link for WireLink {
-    fn call(&self, call: Call) -> oneshot::Receiver<ForwardOutcome> {
-        self.call_with_id(call, None)
-    }
-
-    fn detects_duplicates(&self) -> bool {
-        !self.wire.0.is_older.load(Ordering::Relaxed)
-    }
-
-    fn call_with_id(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
+    fn call(&self, call: Call, id: Option<RequestId>) -> oneshot::Receiver<ForwardOutcome> {
         let (reply, outcome) = oneshot::channel();
         let forwarded = self.clone().forward(call, id);
         crate::runtime::task::spawn(async move { reply.send(forwarded.await) });

@@ -28,8 +28,8 @@ pub use pending::{Mode, Pending};
 use super::apply::standby::Update;
 use super::duplicates::RequestId;
 use super::forward::{self, NewestSeen};
-use super::internal::Internal;
-use super::request::{Call, Response};
+use super::local::LocalWrite;
+use super::request::{Call, Request, Response};
 use super::session::Session;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
@@ -162,9 +162,9 @@ impl Handle {
         self.await_in_time(self.route(call))
     }
 
-    /// Like [`submit`](Self::submit), for a write to this server's own sequencer.
-    pub(crate) async fn submit_internal(&self, write: Internal) -> Result<Response> {
-        let outcome = self.enqueue_internal(write, Some(self.slots.try_take()?))?;
+    /// Submits a write to this server's own sequencer, and waits for it until the timeout.
+    pub(crate) async fn submit_local(&self, write: LocalWrite) -> Result<Response> {
+        let outcome = self.enqueue_local(write, Some(self.slots.try_take()?))?;
         self.await_in_time(Routed::Local(Submission::Queued(outcome)))
             .await
     }
@@ -191,7 +191,7 @@ impl Handle {
 
     /// Queues the writes of a standby together, and waits for them. The caller limits their size.
     pub(crate) async fn update(&self, updates: Vec<Update>) -> Result<()> {
-        let enqueue = |update| self.enqueue_internal(Internal::Update(update), None);
+        let enqueue = |update| self.enqueue_local(LocalWrite::Update(update), None);
         let outcomes: Vec<_> = updates.into_iter().map(enqueue).collect::<Result<_>>()?;
         for outcome in outcomes {
             match outcome.await.map_err(|_| Error::Stopped)? {
@@ -202,20 +202,19 @@ impl Handle {
         Ok(())
     }
 
-    /// Queues an internal write, however many bytes the clients have queued.
-    fn enqueue_internal(
+    /// Queues a local write, however many bytes the clients have queued.
+    fn enqueue_local(
         &self,
-        write: Internal,
+        write: LocalWrite,
         slot: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Outcome>> {
         let (reply, outcome) = oneshot::channel();
         let queued = self.queue.try_send(Pending {
-            call: Call::no_op(),
+            call: Call::internal(Request::Local(Box::new(write))),
             id: None,
             staged: Vec::new(),
             compressed: Compressed::default(),
             mode: Mode::OneBatch,
-            internal: Some(Box::new(write)),
             reply,
             bytes: self.no_bytes()?,
             slot,
@@ -351,7 +350,6 @@ impl Handle {
             id,
             staged,
             mode: Mode::OneBatch,
-            internal: None,
             reply,
             bytes,
             slot: Some(slot),

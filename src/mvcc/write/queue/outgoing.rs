@@ -22,7 +22,7 @@ pub(super) struct Forwarded {
     outcome: oneshot::Receiver<ForwardOutcome>,
     /// Signals a change of the link to the leader.
     link: forward::Current,
-    /// Set if the leader detects a second copy of the request.
+    /// Set if the request may be sent again under its ID.
     numbered: Option<Numbered>,
     _slot: OwnedSemaphorePermit,
 }
@@ -61,11 +61,11 @@ impl Handle {
             Err(_) => return Err(Error::TooManyRequests),
         };
 
-        let needs_id = link.detects_duplicates() && !call.request.is_idempotent();
+        let needs_id = !call.request.is_idempotent();
         let numbered = if needs_id { self.session.next() } else { None };
         let id = numbered.as_ref().map(|numbered| numbered.id);
         Ok(Some(Forwarded {
-            outcome: link.call_with_id(call.clone(), id),
+            outcome: link.call(call.clone(), id),
             link: current,
             numbered,
             _slot: slot,
@@ -165,9 +165,7 @@ impl Handle {
         loop {
             self.wait_for_link(call).await;
             let link = current_link.borrow_and_update().clone();
-            // A leader that ignores the ID could execute the write a second time.
-            let link = link.filter(|link| link.detects_duplicates());
-            if let Some(outcome) = link.map(|link| link.call_with_id(call.clone(), id)) {
+            if let Some(outcome) = link.map(|link| link.call(call.clone(), id)) {
                 let outcome = tokio::select! {
                     biased;
                     outcome = outcome => outcome.ok(),

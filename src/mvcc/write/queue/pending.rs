@@ -3,7 +3,6 @@
 use crate::error::Result;
 use crate::mvcc::overlay::{Compressed, Overlay, Staged};
 use crate::mvcc::write::duplicates::RequestId;
-use crate::mvcc::write::internal::Internal;
 use crate::mvcc::write::request::{Call, Response};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
@@ -19,8 +18,6 @@ pub struct Pending {
     pub compressed: Compressed,
     /// How the request's changes are committed.
     pub mode: Mode,
-    /// A write that is executed in place of the call.
-    pub(crate) internal: Option<Box<Internal>>,
     pub(super) reply: oneshot::Sender<Outcome>,
     /// The request's share of the queue's byte limit, held until it has a response.
     pub(super) bytes: OwnedSemaphorePermit,

@@ -51,20 +51,17 @@ impl StepWriters {
 
 /// Returns whether a request can have many changes and has so far been tried in one batch.
 pub fn may_be_split(pending: &Pending) -> bool {
-    let request = &pending.call.request;
+    // A keep-alive revokes a lease that has expired, and a standby copies whole revisions.
     let may_have_many_changes = matches!(
-        request,
-        Request::Delete(_) | Request::Txn(_) | Request::LeaseRevoke(_)
+        pending.call.request,
+        Request::Delete(_)
+            | Request::Txn(_)
+            | Request::LeaseRevoke(_)
+            | Request::LeaseExpire(_)
+            | Request::LeaseKeepAlive(_)
+            | Request::Local(_)
     );
-    pending.mode == Mode::OneBatch && (may_have_many_changes || is_expiry(request))
-}
-
-/// Returns whether the request deletes keys only if their lease has expired.
-fn is_expiry(request: &Request) -> bool {
-    matches!(
-        request,
-        Request::LeaseExpire(_) | Request::LeaseKeepAlive(_)
-    )
+    pending.mode == Mode::OneBatch && may_have_many_changes
 }
 
 impl Sequencer {

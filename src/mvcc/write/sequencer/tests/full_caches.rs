@@ -77,7 +77,7 @@ async fn retry_does_not_repeat_a_write_of_a_batch_in_flight() {
             is_retry,
         };
         let call = Call::internal(Request::Put(put("k", "v".into())));
-        let Taken::Queued(queued) = server.instance.take_with_id(call, Some(id), &slots) else {
+        let Taken::Queued(queued) = server.instance.take(call, Some(id), &slots) else {
             panic!("the write was not queued");
         };
         queued.await.unwrap().unwrap();

@@ -1,7 +1,4 @@
 //! The writes that a server submits only to its own sequencer.
-//!
-//! They are not variants of `Request`, because that enum is public and programs match on all of its
-//! variants.
 
 use super::apply::standby::Update;
 use crate::error::Result;
@@ -10,8 +7,9 @@ use crate::mvcc::overlay::Overlay;
 use bytes::Bytes;
 
 /// A write that is never forwarded, and that neither alarms nor permissions forbid.
-pub(crate) enum Internal {
-    /// Changes a standby, the revision or the format.
+#[derive(Debug, Clone)]
+pub(crate) enum LocalWrite {
+    /// Changes a standby or the revision.
     Update(Update),
     /// Writes the deadline or a later bound of a lease in memory.
     CheckLease(i64),
@@ -19,7 +17,7 @@ pub(crate) enum Internal {
     TakeOverLeases { previous: u64 },
 }
 
-impl Internal {
+impl LocalWrite {
     /// Appends the first keys and leases that the write will read.
     pub(super) fn collect_reads(&self, keys: &mut Vec<Bytes>, leases: &mut Vec<i64>) {
         match self {
