@@ -39,7 +39,7 @@ stage all     tests-pairs        15 "Runs a sample of the pairs of standing faul
 stage all     tests-raft3        15 "Runs tests on three members" tests
 stage all     tests-fdb          30 "Runs tests on FoundationDB" tests
 stage all     tests-fdb-idle      5 "Runs tests on an idle FoundationDB" tests
-stage long    build-older       120 "Builds kine, older etcds and the last two releases, unless they are cached"
+stage long    build-older       120 "Builds kine, older etcds and the last release, unless they are cached"
 stage long    tests-older        30 "Runs the tests that need those programs" lints tests build-older
 mapfile -t test_stages < <(printf '%s\n' "${stages[@]}" | grep '^tests')
 stage all     accounting          1 "Checks that every test ran or is reported" "${test_stages[@]}"
@@ -188,11 +188,7 @@ stage_tests_fdb() {
 stage_tests_fdb_idle() { rerun fdb 'needs idle FoundationDB' '' RUST_TEST_THREADS=1 "${memory[@]}"; }
 
 stage_build_older() {
-    local release
-    # The stored samples cover earlier releases, whose upgrades run only if they are on the PATH.
-    for release in 2cff8151 2305fb2b; do
-        have "kvtool-$release" || tests/released/build "$cache/releases" "$release"
-    done
+    have kvtool-e86da0c5 || tests/released/build "$cache/releases" e86da0c5
     have etcd35 etcd359 etcd36 || build_once tests/etcd/build-older "$(older_etcd_directory)"
     have kine-current kine-old || build_once tests/kine/build "$(kine_directory)"
 }

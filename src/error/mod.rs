@@ -353,16 +353,14 @@ pub enum Error {
         /// The newest format this build reads.
         supported: u32,
     },
-    /// The request needs a newer format than one of the servers is known to support.
+    /// The keyspace was written by a build from before the first release.
     #[error(
-        "this request needs keyspace format {format}, but the server {server:?} runs an older kvtool \
-         or has not been reached: upgrade, start or remove that server; nothing was changed"
+        "the data has format {found}, which only builds from before kvtool 0.1.0 wrote: save a \
+         snapshot with kvtool 0.8.0, and restore it; nothing was changed"
     )]
-    OlderServer {
-        /// The name of the server, or the ID of a member that has never started.
-        server: String,
-        /// The format that the request needs.
-        format: u32,
+    UnreleasedFormat {
+        /// The format found in the data.
+        found: u32,
     },
     /// A stored record cannot be decoded.
     #[error("corrupted record in subspace '{subspace}': {detail}")]

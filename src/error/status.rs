@@ -34,7 +34,6 @@ impl Error {
             | Self::InstanceInUse
             | Self::InstanceSuspended
             | Self::TooManyChanges
-            | Self::OlderServer { .. }
             | Self::Standby
             | Self::StandbyBehind
             | Self::NotStandby
@@ -85,7 +84,10 @@ impl Error {
             | Self::NotElected
             | Self::NobodyElected
             | Self::NoLeaderKey => Code::Unknown,
-            Self::Corrupt | Self::CorruptRecord { .. } | Self::NewerFormat { .. } => Code::DataLoss,
+            Self::Corrupt
+            | Self::CorruptRecord { .. }
+            | Self::NewerFormat { .. }
+            | Self::UnreleasedFormat { .. } => Code::DataLoss,
             // A client should retry these. After Unavailable, an etcd client reopens its watch
             // stream, whereas it cancels its watchers on most other codes.
             Self::TooManyInstances

@@ -1,29 +1,38 @@
-//! The header in which servers announce their version to each other, in requests and responses.
+//! The version of the protocol between servers, which they announce in requests and responses
+//! (ADR 39). It covers the Raft messages and entries, and the forwarded writes.
 
-use crate::store::version::{OLDEST_PEER, UNANNOUNCED, VERSION};
 use hyper::HeaderMap;
 
 /// The name of the header. Its value is a decimal number.
 pub(super) const HEADER: &str = "kvtool-version";
+/// The version of this build.
+pub(super) const VERSION: u32 = 7;
+/// The oldest release that this build runs beside, and its version.
+const OLDEST_RELEASE: &str = "0.8.0";
+const OLDEST_VERSION: u32 = 6;
 
-/// Returns the version that another server announces in `headers`.
+/// Why this server does not work with another.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum VersionError {
+    #[error(
+        "one of the two servers runs a release before kvtool {OLDEST_RELEASE}, which cannot run \
+         beside kvtool {}: upgrade the cluster one release at a time",
+        env!("CARGO_PKG_VERSION")
+    )]
+    TooOld,
+    #[error("the header {HEADER} is not a number")]
+    Malformed,
+}
+
+/// Checks the version that another server announces in `headers`.
 ///
 /// A newer server is accepted, because only that server knows which versions it can work with.
-///
-/// # Errors
-///
-/// Returns the reason if the version is malformed or too old.
-pub(super) fn check(headers: &HeaderMap) -> Result<u32, String> {
-    let Some(value) = headers.get(HEADER) else {
-        return Ok(UNANNOUNCED);
-    };
+pub(super) fn check(headers: &HeaderMap) -> Result<(), VersionError> {
+    let value = headers.get(HEADER).ok_or(VersionError::TooOld)?;
     match value.to_str().ok().and_then(|text| text.parse().ok()) {
-        Some(version) if version >= OLDEST_PEER => Ok(version),
-        Some(version) => Err(format!(
-            "a server of version {version} cannot work with one of version {VERSION}: upgrade the \
-             older server to a release with version {OLDEST_PEER} or later"
-        )),
-        None => Err(format!("the header {HEADER} is not a number")),
+        Some(OLDEST_VERSION..) => Ok(()),
+        Some(_) => Err(VersionError::TooOld),
+        None => Err(VersionError::Malformed),
     }
 }
 
@@ -37,12 +46,12 @@ mod tests {
         let announced = |text| {
             let mut headers = HeaderMap::new();
             headers.insert(HEADER, HeaderValue::from_static(text));
-            check(&headers).ok()
+            check(&headers)
         };
-        assert_eq!(check(&HeaderMap::new()), Ok(UNANNOUNCED));
-        assert_eq!(announced("3"), Some(3));
-        assert_eq!(announced("200"), Some(200));
-        assert_eq!(announced("2"), None);
-        assert_eq!(announced("four"), None);
+        assert_eq!(announced("6"), Ok(()));
+        assert_eq!(announced("200"), Ok(()));
+        assert_eq!(announced("5"), Err(VersionError::TooOld));
+        assert_eq!(check(&HeaderMap::new()), Err(VersionError::TooOld));
+        assert_eq!(announced("four"), Err(VersionError::Malformed));
     }
 }

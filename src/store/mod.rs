@@ -42,7 +42,6 @@ pub mod raft;
 pub(crate) mod space;
 #[cfg(test)]
 pub(crate) mod testing;
-pub(crate) mod version;
 mod view;
 
 use crate::stats::Distribution;

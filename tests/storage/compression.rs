@@ -5,7 +5,6 @@ use crate::support;
 use crate::support::keyspace::{everything, put_request};
 use crate::support::raft_cluster::RaftCluster;
 use serde_json::Value;
-use std::time::{Duration, Instant};
 
 /// Runs `kvtool`, checks its exit code, and returns its output followed by its errors.
 #[track_caller]
@@ -46,8 +45,7 @@ pub fn write_pods(endpoint: &str, prefix: &str) -> (bool, u64) {
 }
 
 #[tokio::test]
-async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms() {
-    let started = Instant::now();
+async fn cluster_compresses_after_a_restart_and_a_new_member_copies_both_forms() {
     let mut cluster = RaftCluster::new(3, &["--cluster-size=3"]);
     for number in 0..3 {
         let mut command = cluster.command(number);
@@ -57,7 +55,8 @@ async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms(
     for number in 0..3 {
         assert!(cluster.server(number).wait_for_log("ready to serve"));
     }
-    // A restart with the default settings stands for an upgrade.
+    assert_eq!(write_pods(&cluster.endpoint(0), "before/"), (true, 1));
+
     for number in 0..3 {
         assert!(cluster.server(number).terminate().success());
         cluster.start(number);
@@ -65,31 +64,8 @@ async fn older_cluster_compresses_on_command_and_a_new_member_copies_both_forms(
     }
     let follower = (cluster.leader(&[0, 1, 2]).await + 1) % 3;
     let endpoint = &cluster.endpoint(follower);
-    assert_eq!(write_pods(endpoint, "before/"), (false, 1));
-    assert!(kvtool(endpoint, &["status"], 0).contains("enable-compression"));
-    assert!(kvtool(endpoint, &["enable-compression"], 2).contains("--yes"));
-    let other = (follower + 1) % 3;
-    assert!(cluster.server(other).terminate().success());
-    let refusal = kvtool(endpoint, &["enable-compression", "--yes"], 4);
-    assert!(refusal.contains(&format!("m{other}")), "{refusal}");
-    cluster.start(other);
-    assert!(cluster.server(other).wait_for_log("ready to serve"));
-    while !support::kvtool()
-        .args(["enable-compression", "--dry-run", "--endpoints", endpoint])
-        .output()
-        .unwrap()
-        .status
-        .success()
-    {
-        assert!(
-            started.elapsed() < Duration::from_secs(180),
-            "no connection"
-        );
-    }
-    let enable = |flag| kvtool(endpoint, &["enable-compression", flag, "-ojson"], 0);
-    assert!(enable("--dry-run").contains("\"dry-run\""));
-    assert!(enable("--yes").contains("\"enabled\""));
-    assert!(enable("--yes").contains("\"already-enabled\""));
+    let enabled = kvtool(endpoint, &["enable-compression", "-ojson"], 0);
+    assert!(enabled.contains("\"already-enabled\""), "{enabled}");
     assert_eq!(write_pods(endpoint, "after/"), (true, 6));
     assert!(kvtool(endpoint, &["status"], 0).contains("compression saves 8"));
 

@@ -290,7 +290,6 @@ impl tenants_server::Tenants for Control {
             bump: first.bump.clamp(0, BUMP_MAX),
             is_default_bump: first.is_default_bump,
             settings: first.settings.map(Settings::from),
-            compresses: self.own.state().compresses(),
         };
         restore.check().await?;
 

@@ -100,9 +100,11 @@ impl backend_server::Backend for Backend {
         let instance = self.0.open(&request).await?;
         let dry_run = request.get_ref().dry_run;
         let audit_entry = serde_json::json!({"action": "enable-compression", "dry_run": dry_run});
-        let operation = instance.enable_compression(dry_run);
-        let was_enabled = instance.audited(audit_entry, operation).await?;
-        Ok(Response::new(EnableCompressionResponse { was_enabled }))
+        let operation = instance.enable_compression();
+        instance.audited(audit_entry, operation).await?;
+        Ok(Response::new(EnableCompressionResponse {
+            was_enabled: true,
+        }))
     }
 }
 

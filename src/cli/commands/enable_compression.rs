@@ -10,15 +10,13 @@ use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use serde::Serialize;
-use tonic::Code;
 
 /// Let a cluster from an earlier release compress its values
 ///
-/// A new cluster compresses values from the start. One that kvtool 0.3.0 or older has created does not,
-/// so that it can go back to that release. After this command, the only way back is a snapshot.
+/// Only a cluster that still runs kvtool 0.8.0 can need this command. Later releases enable compression
+/// when they open the data, so the command reports that it is already enabled.
 ///
-/// The command applies to all present and future tenants. It changes nothing unless every server
-/// supports compression and every Raft member is running. Stored values stay as they are until they are overwritten.
+/// The command applies to all present and future tenants. Stored values stay as they are until they are overwritten.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -85,12 +83,7 @@ async fn send(dialer: &Dialer, message: EnableCompressionRequest) -> Result<bool
     let client = dialer.connect().await?;
     let request = client.request(message);
     let mut backend = BackendClient::new(client.transport.clone());
-    match backend.enable_compression(request).await {
-        Err(status) if status.code() == Code::Unimplemented => Err(status)
-            .context("the server is not kvtool 0.4.0 or later: upgrade every server first"),
-        response => {
-            let response = response.context("cannot enable compression")?;
-            Ok(response.get_ref().was_enabled)
-        }
-    }
+    let response = backend.enable_compression(request).await;
+    let response = response.context("cannot enable compression")?;
+    Ok(response.get_ref().was_enabled)
 }

@@ -4,7 +4,6 @@ use crate::bolt::Database;
 use crate::copy::upstream::snapshot::ends_with_hash;
 use crate::error::{Error, UsageError};
 use crate::files::output::check_writable;
-use crate::mvcc::keyspace::identity::starts_compressed;
 use crate::mvcc::snapshot::{Bump, Restored, has_copy_or_reserve, restore_with_progress};
 use crate::output::progress;
 use crate::server;
@@ -189,23 +188,13 @@ impl Target {
     pub async fn restore(&self, database: Arc<Database>, bump: Bump) -> Result<Restored> {
         let store = &self.store;
         let name = &self.instance;
-        let compresses = starts_compressed(store, name).await?;
         if let Store::Fdb(fdb) = store {
-            check_space_in_fdb(fdb, &database, compresses).await?;
+            check_space_in_fdb(fdb, &database).await?;
         }
 
         let bar = progress::sized("restoring");
         let show = |done, total| progress::advance(&bar, done, total);
-        Ok(restore_with_progress(
-            store,
-            name,
-            database,
-            bump,
-            compresses,
-            |unchanged| unchanged,
-            show,
-        )
-        .await?)
+        Ok(restore_with_progress(store, name, database, bump, |unchanged| unchanged, show).await?)
     }
 
     /// Returns how much more data FoundationDB takes, if that is the store and reports its space.

@@ -228,8 +228,7 @@ impl<'a> Replacer<'a> {
         let old = self.standby.record();
         let store = instance.store();
         let temp_dir = &instance.options().scratch;
-        let compresses = instance.state().compresses();
-        let mut record = seed::download(&mut source, store, name, temp_dir, compresses).await?;
+        let mut record = seed::download(&mut source, store, name, temp_dir).await?;
         // The source may still have the fences of this standby's aborted switches. The new record
         // continues the old one's numbering, so that it recognizes and removes them. A switch that
         // is in progress counts as aborted, which advances the number by one.

@@ -96,8 +96,7 @@ async fn copy(options: &Options, store: &Store, name: &str, temp_dir: &Path) -> 
         // The age of an existing copy is unknown.
         StandbyRecord::new(source.cluster, 0)
     } else {
-        let compresses = identity::starts_compressed(store, name).await?;
-        let downloaded = download(&mut source, store, name, temp_dir, compresses).await;
+        let downloaded = download(&mut source, store, name, temp_dir).await;
         if downloaded.is_err() && store.is_remote_full() {
             // This deletes the partial copy, which makes the other instances reject puts.
             has_copy(store, name).await?;
@@ -116,7 +115,6 @@ pub(super) async fn download(
     store: &Store,
     name: &str,
     temp_dir: &Path,
-    compresses: bool,
 ) -> Result<StandbyRecord> {
     ensure!(
         source.auth_state().await?.is_some() || source.is_known_as(ServerKind::Kine),
@@ -134,16 +132,7 @@ pub(super) async fn download(
     let (database, bytes) = source.snapshot(temp_dir).await?;
     tracing::info!(bytes, "restoring the keyspace");
     let bump = Bump::default();
-    restore_with_progress(
-        store,
-        name,
-        database,
-        bump,
-        compresses,
-        |database| database,
-        |_, _| {},
-    )
-    .await?;
+    restore_with_progress(store, name, database, bump, |database| database, |_, _| {}).await?;
     Ok(record)
 }
 

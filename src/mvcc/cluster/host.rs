@@ -1,10 +1,10 @@
 //! What the tenants of a server take from the server's own instance, so that an idle tenant does no
 //! work in the store: the election, the member list and the check that the store is available.
-//! The tenants also follow its format, and send their commits together.
+//! The tenants also send their commits together.
 
 use super::pacer::Pacer;
 use crate::error::Result;
-use crate::mvcc::keyspace::{Layout, State};
+use crate::mvcc::keyspace::Layout;
 use crate::mvcc::stats::Stats;
 use crate::store::{Consistency, Leadership, Store};
 use std::sync::Arc;
@@ -27,8 +27,6 @@ pub(crate) struct Host {
     /// Counts the batches and the forwarded writes of all instances.
     pub(crate) stats: Arc<Stats>,
     pub(crate) pacer: parking_lot::Mutex<Pacer>,
-    /// The state record of the server's own instance.
-    states: watch::Receiver<State>,
     /// The time and the result of the last availability check.
     checked: Mutex<Option<(Instant, Result<()>)>>,
 }
@@ -39,7 +37,6 @@ impl Host {
         leadership: watch::Receiver<Leadership>,
         layout: Layout,
         snapshots: Arc<Semaphore>,
-        states: watch::Receiver<State>,
         stats: Arc<Stats>,
     ) -> Self {
         Self {
@@ -48,15 +45,9 @@ impl Host {
             layout,
             snapshots,
             pacer: parking_lot::Mutex::default(),
-            states,
             stats,
             checked: Mutex::default(),
         }
-    }
-
-    /// Returns whether the cluster has the format with compressed values.
-    pub(crate) fn compresses(&self) -> bool {
-        self.states.borrow().compresses()
     }
 
     /// Checks that a linearizable read of the store succeeds. A recent result is reused.

@@ -13,11 +13,10 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::background::{Activity, Job, pause_after, with_shutdown_timeout};
 use crate::mvcc::keyspace::clock;
 use crate::mvcc::keyspace::{Layout, PeerRecord, successor};
-use crate::store::version::{UNANNOUNCED, VERSION};
 use crate::store::{
     ApplyError, Batch, Consistency, Direction, Guard, Op, PageLimit, Store, StoreError, View,
 };
-use bytes::{Buf, Bytes};
+use bytes::Bytes;
 use std::time::Duration;
 
 /// How often a server renews its record.
@@ -82,7 +81,7 @@ impl Registration {
             }
 
             existing = get(&self.job, &key).await?;
-            let was_applied = existing.as_ref() == Some(&encode(&self.record));
+            let was_applied = existing.as_ref() == Some(&self.record.encode());
             if was_applied {
                 return Ok(());
             }
@@ -161,37 +160,6 @@ impl Registration {
             _ => Ownership::Other,
         }
     }
-}
-
-/// Encodes this server's record, followed by its version. Older servers ignore the version.
-fn encode(record: &PeerRecord) -> Bytes {
-    [&record.encode()[..], &VERSION.to_be_bytes()]
-        .concat()
-        .into()
-}
-
-/// Returns the version that [`encode`] has appended to `record`, given the `stored` bytes from
-/// which it was decoded. Servers that predate this field append nothing.
-fn announced_version(stored: &[u8], record: &PeerRecord) -> u32 {
-    let mut version_bytes = stored.get(record.encode().len()..).unwrap_or_default();
-    version_bytes.try_get_u32().unwrap_or(UNANNOUNCED)
-}
-
-/// Returns the name of a registered server that does not support `version`, if there is one.
-pub async fn server_older_than(
-    view: &View,
-    layout: &Layout,
-    version: u32,
-) -> Result<Option<String>> {
-    let now_ms = clock::now_ms();
-    for (_, stored) in records(view, layout).await? {
-        let record = PeerRecord::decode(stored.clone())?;
-        let supported = announced_version(&stored, &record);
-        if supported < version && !is_stale(&record, now_ms) {
-            return Ok(Some(record.name));
-        }
-    }
-    Ok(None)
 }
 
 /// Returns a server's encoded record, which [`Registration::write`] can use as its guard.
@@ -281,7 +249,7 @@ async fn replace(
     record: Option<&PeerRecord>,
 ) -> Result<(), ApplyError> {
     let op = match record {
-        Some(record) => Op::Set(key.clone(), encode(record)),
+        Some(record) => Op::Set(key.clone(), record.encode()),
         None => Op::Clear(key.clone()),
     };
     let batch = Batch {

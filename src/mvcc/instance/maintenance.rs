@@ -6,7 +6,7 @@ use crate::error::{Error, Result};
 use crate::memory::Reservation;
 use crate::mvcc::auth::{Caller, Credentials};
 use crate::mvcc::keyspace::bump::{log_clock_warning, revision_at_least};
-use crate::mvcc::keyspace::{FENCED_FORMAT, Layout, State, clock, identity, lookup};
+use crate::mvcc::keyspace::{Layout, State, clock, identity, lookup};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::maintenance::{compaction, hash};
 use crate::mvcc::read::pinned::Views;
@@ -150,19 +150,6 @@ impl Instance {
         let available = self.inner.store.reading(Replica::Available);
         let view = available.view(Consistency::Serializable).await?;
         self.downgrade_at(&view).await
-    }
-
-    /// Raises the keyspace to the newest format now, which otherwise happens when a request first
-    /// needs that format. Older versions of kvtool can no longer open the keyspace afterwards.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the caller lacks permission, a server is not known to support the format, or
-    /// continuous writes leave no gap for the change.
-    pub async fn upgrade_format(&self) -> Result<()> {
-        self.check_operator().await?;
-        let job = &self.inner.registration.job;
-        format::require(job, self.inner.tailer.as_deref(), FENCED_FORMAT).await
     }
 
     async fn downgrade_at(&self, view: &View) -> Result<DowngradeInfo> {

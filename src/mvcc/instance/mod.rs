@@ -339,7 +339,6 @@ impl Instance {
             self.leadership(),
             self.layout().clone(),
             self.inner.options.snapshots.clone(),
-            self.inner.publisher.states(),
             self.inner.stats.clone(),
         );
         Resources {

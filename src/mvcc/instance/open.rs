@@ -1,16 +1,16 @@
-//! Prepares a keyspace when a server opens it: writes its first records, upgrades its format and
+//! Prepares a keyspace when a server opens it: writes its first records, checks its format and
 //! determines its cluster and member IDs. The IDs come from Raft, or are generated on first use.
 
 use crate::error::{Error, Result};
 use crate::mvcc::Resources;
 use crate::mvcc::keyspace::identity::{
-    MAX_ATTEMPTS, META_DENSE_UNTIL, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed,
-    format, format_guard, get_or_create, newest_format, number, random_id, starts_compressed,
+    MAX_ATTEMPTS, META_FORMAT, RESTORED, UNFINISHED, first_records, fixed, get_or_create, number,
+    random_id,
 };
-use crate::mvcc::keyspace::{DENSE_FORMAT, Layout, State, check_format, lookup, retention};
+use crate::mvcc::keyspace::{Layout, State, check_format, retention};
 use crate::mvcc::snapshot::initialize_restored;
 use crate::mvcc::tenant::catalog;
-use crate::store::{ApplyError, Batch, BatchId, Consistency, Op, Store, StoreError, View};
+use crate::store::{Consistency, Op, Store, StoreError, View};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
@@ -77,11 +77,10 @@ pub(crate) async fn repeat_if_deleted<'a, T>(
     Err(Error::InstanceDeleted)
 }
 
-/// Returns the identity of the server `member_name` in the instance `name`. Creates the first
-/// records of both, and upgrades the format, if necessary.
+/// Returns the identity of the server `member_name` in an instance. Creates the first
+/// records of both, if necessary.
 pub(super) async fn establish(
     store: &Store,
-    name: &str,
     mut found: Found,
     member_name: &str,
     resources: &Resources,
@@ -97,18 +96,16 @@ pub(super) async fn establish(
 
     let layout = &found.layout.clone();
     if found.format.is_none() {
-        create(store, name, layout, initial_compression(resources)).await?;
+        create(store, layout).await?;
         found = Found::read(store, layout).await?;
     }
 
-    // Each round prepares the keyspace by one step. Another server may be doing the same, so the
-    // format is read again to see what is left to do.
+    // Another server may be doing the same, so the format is read again to see whether it is done.
     for _ in 0..MAX_ATTEMPTS {
-        match found.format()? {
-            RESTORED => initialize_restored(store, layout).await?,
-            older if older < newest_format(store) => upgrade(store, layout, older).await?,
-            _ => break,
+        if found.format()? != RESTORED {
+            break;
         }
+        initialize_restored(store, layout).await?;
         found = Found::read(store, layout).await?;
     }
 
@@ -135,16 +132,6 @@ pub(super) async fn establish(
     })
 }
 
-/// Returns whether a new instance starts with compressed values, or `None` if that depends on the
-/// other instances of the store. A tenant follows its host, which is the server's own instance.
-fn initial_compression(resources: &Resources) -> Option<bool> {
-    match &resources.host {
-        Some(host) => Some(host.compresses()),
-        None if resources.compresses => None,
-        None => Some(false),
-    }
-}
-
 /// Returns the stored ID of the server `member`, which is generated on first use.
 async fn get_or_create_member_id(store: &Store, layout: &Layout, member: &str) -> Result<u64> {
     let key = layout.member(member);
@@ -153,22 +140,11 @@ async fn get_or_create_member_id(store: &Store, layout: &Layout, member: &str) -
     fixed(id, "member id").map(u64::from_be_bytes)
 }
 
-/// Writes the first records of the instance `name`, unless it has any. If `compresses` is `None`, the
-/// other instances of the store decide whether it has compressed values.
-pub(crate) async fn create(
-    store: &Store,
-    name: &str,
-    layout: &Layout,
-    compresses: Option<bool>,
-) -> Result<()> {
+/// Writes the first records of an instance, unless it has any.
+pub(crate) async fn create(store: &Store, layout: &Layout) -> Result<()> {
     let key = layout.meta(META_FORMAT);
-    let state = State::initial(match compresses {
-        Some(compresses) => compresses,
-        None => starts_compressed(store, name).await?,
-    });
-
     let initial_records = || {
-        let mut records = first_records(store, layout, &state);
+        let mut records = first_records(layout, &State::initial());
         records.push(retention::initial_progress(layout));
         records
     };
@@ -185,28 +161,4 @@ pub(crate) async fn is_stored(store: &Store, name: &str) -> Result<bool> {
     let (_, record) = store.view_and_get(&key, Consistency::Linearizable).await?;
     let stored_format = record.map(number).transpose()?;
     Ok(stored_format.is_some_and(|stored| stored != UNFINISHED))
-}
-
-/// Marks a keyspace from before the first release as having the format of a new one, because older
-/// builds would not find the versions written from now on. Later formats are set by `write::format`.
-async fn upgrade(store: &Store, layout: &Layout, old_format: u32) -> Result<()> {
-    let mut ops = vec![format(layout, newest_format(store))];
-    if old_format == DENSE_FORMAT {
-        // This format has an index record for every version, and later ones have fewer. Compaction
-        // needs to know up to which revision it must delete an index record with each version.
-        let (_, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
-        let until = Bytes::copy_from_slice(&state.revision.to_be_bytes());
-        ops.push(Op::Set(layout.meta(META_DENSE_UNTIL), until));
-    }
-
-    let batch = Batch {
-        id: BatchId::NOBODY,
-        guard: Some(format_guard(layout, old_format)),
-        ops,
-    };
-    match store.apply(batch).await {
-        // The caller reads the format again.
-        Ok(()) | Err(ApplyError::Conflict | ApplyError::Unknown) => Ok(()),
-        Err(error) => Err(error.into()),
-    }
 }

@@ -6,7 +6,8 @@
 //! 2. Register as a writer, and load the newest state.
 //! 3. Join the election, and announce this server to the others.
 //! 4. Connect the parts (`Inner::new`), and start their tasks (`Inner::start_tasks`).
-//! 5. Pass the *revision floor*, which is the least revision that the instance may serve after a
+//! 5. Raise the keyspace to the current format, if an earlier release has left an older one.
+//! 6. Pass the *revision floor*, which is the least revision that the instance may serve after a
 //!    recovery. Only then does lease expiry start, because it creates revisions.
 //!
 //! The *host* of a tenant is the server's own instance, whose leader election the tenant shares.
@@ -24,7 +25,7 @@ use crate::mvcc::cluster::registry::{self, Registration};
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::standby::StandbyRecord;
-use crate::mvcc::keyspace::{Layout, PeerRecord, clock, lookup, retention};
+use crate::mvcc::keyspace::{FORMAT, Layout, PeerRecord, clock, lookup, retention};
 use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
 use crate::mvcc::maintenance::compaction::{self, Deletion};
 use crate::mvcc::maintenance::gc;
@@ -41,6 +42,7 @@ use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::tenant::rate_limit::{KeptValues, Rates};
 use crate::mvcc::tenant::usage::Size;
 use crate::mvcc::watch::Hub;
+use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::forward::{self, Link};
 use crate::mvcc::write::renew::{self, Renewer};
 use crate::mvcc::write::{queue, sequencer};
@@ -174,7 +176,7 @@ impl Instance {
     ) -> Result<(Self, Option<Bytes>)> {
         let layout = found.layout.clone();
         store.begin_use(layout.prefix());
-        let identity = open::establish(&store, name, found, &options.name, &resources).await?;
+        let identity = open::establish(&store, found, &options.name, &resources).await?;
         let ((), registry_record, (writer, mut loaded)) = try_join!(
             // Another server may have deleted the instance while its first records were being
             // written. Those records then lie under a prefix that is no longer in use, and anything
@@ -210,6 +212,11 @@ impl Instance {
             remote: None,
         };
 
+        if let Err(error) = instance.raise_format().await {
+            instance.close().await;
+            return Err(error);
+        }
+
         let inner = &instance.inner;
         if inner.quota.is_some() && inner.store.member().is_some() {
             inner.spawn(instance.clone().watch_space());
@@ -224,6 +231,24 @@ impl Instance {
             inner.spawn(corruption_check::check_forever(instance.clone(), check));
         }
         Ok((instance, floor))
+    }
+
+    /// Gives the keyspace the current format, so that no request meets an older one.
+    ///
+    /// This goes through the sequencer, because another write could keep conflicting with those of
+    /// busy servers.
+    async fn raise_format(&self) -> Result<()> {
+        if self.inner.publisher.state().has_current_format() {
+            return Ok(());
+        }
+
+        self.inner.sequencer.update(vec![Update::Format]).await?;
+        tracing::info!(
+            instance = self.name(),
+            format = FORMAT,
+            "raised the keyspace format"
+        );
+        Ok(())
     }
 }
 
@@ -468,7 +493,7 @@ fn open_queue(
     let handle = handle
         .awaiting_links(publisher.link_deadline.subscribe())
         .limited_to(resources.memory.pool_bytes() / 6)
-        .compressing(resources.compresses.then(|| publisher.clone()))
+        .compressing(resources.compresses)
         .waiting_for(publisher.last_step.clone());
     (handle, receiver)
 }
@@ -518,18 +543,12 @@ pub(super) async fn load(
     let (view, state) = lookup::open_view(store, layout, Consistency::Linearizable).await?;
 
     let floor_key = [layout.prefix(), FLOOR_KEY].concat();
-    let standby = async {
-        if !state.may_be_standby() {
-            return Ok(None);
-        }
-        StandbyRecord::load(&view, layout).await
-    };
     let (complete, size, overrides, last_stamp, standby, floor) = try_join!(
         retention::complete(&view, layout),
         Size::load(&view, layout, &state),
         Overrides::load(&view, layout),
         writer_record::last_known(&view, layout, state.batch.writer),
-        standby,
+        StandbyRecord::load(&view, layout),
         view.get(&floor_key).map_err(Error::from),
     )?;
 

@@ -98,15 +98,14 @@ pub fn chunks(layout: &Layout, blob: &BlobRef, value: &Bytes) -> impl Iterator<I
         })
 }
 
-/// Like [`chunks`], and compresses each chunk if `compresses`.
-pub(crate) fn stored_chunks(
+/// Returns the ops that write the chunks of a blob, each of them compressed if that pays off.
+pub(crate) fn compressed_chunks(
     layout: &Layout,
     blob: &BlobRef,
     value: &Bytes,
-    compresses: bool,
 ) -> impl Iterator<Item = Op> {
-    chunks(layout, blob, value).map(move |op| match op {
-        Op::Set(key, chunk) if compresses => Op::Set(key, compression::compress(chunk)),
+    chunks(layout, blob, value).map(|op| match op {
+        Op::Set(key, chunk) => Op::Set(key, compression::compress(chunk)),
         op => op,
     })
 }

@@ -1,19 +1,15 @@
 //! The metadata records that hold an instance's format version and IDs. `instance::open` creates
-//! and upgrades them when a server opens the keyspace.
+//! them when a server opens the keyspace.
 
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{FORMAT, Layout, PACKED_FORMAT, State};
+use crate::mvcc::keyspace::{FORMAT, Layout, State};
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError, View};
 use bytes::Bytes;
 
 /// Attempts to create a record.
 pub(crate) const MAX_ATTEMPTS: u32 = 10;
-/// The number of state records that are read at a time.
-const STATES_AT_ONCE: usize = 256;
 /// The metadata record that holds the format version.
 pub(crate) const META_FORMAT: &str = "format";
-/// The metadata record behind [`dense_until`].
-pub(crate) const META_DENSE_UNTIL: &str = "dense index";
 /// The metadata record that names the cluster a keyspace is being copied from. It exists until the
 /// keyspace is first opened.
 pub const META_SOURCE: &str = "source";
@@ -31,48 +27,10 @@ pub(crate) const UNFINISHED: u32 = u32::MAX;
 /// open. Also looks like a newer format to older builds.
 pub(crate) const RESTORED: u32 = u32::MAX - 1;
 
-/// Returns the revision up to which every version may have an index record, as in
-/// [`DENSE_FORMAT`](super::DENSE_FORMAT). Returns 0 for a keyspace created in a later format.
-pub async fn dense_until(view: &View, layout: &Layout) -> Result<i64> {
-    match view.get(&layout.meta(META_DENSE_UNTIL)).await? {
-        None => Ok(0),
-        Some(record) => fixed(record, META_DENSE_UNTIL).map(i64::from_be_bytes),
-    }
-}
-
-/// Returns the format that a keyspace in `store` has at least, once it has been opened.
-pub(crate) fn newest_format(store: &Store) -> u32 {
-    if store.packs() { PACKED_FORMAT } else { FORMAT }
-}
-
-/// Returns whether a keyspace that is created as `name` starts with compressed values.
-///
-/// Older servers cannot read compressed values. If another keyspace of the store has none, such
-/// servers may still use the store, so the new keyspace starts without them too. Otherwise, as in a
-/// new cluster, it is compressed from the start.
-pub(crate) async fn starts_compressed(store: &Store, name: &str) -> Result<bool> {
-    let mut others = store.instances().await?;
-    others.retain(|(other, _)| other != name);
-
-    for chunk in others.chunks(STATES_AT_ONCE) {
-        let keys = chunk
-            .iter()
-            .map(|(_, prefix)| Layout::new(prefix.clone()).state());
-        let keys = Vec::from_iter(keys);
-        let view = store.view(Consistency::Linearizable).await?;
-        let mut states = view.get_many(&keys).await?.into_iter().flatten();
-        if states.any(|record| State::decode(record).is_ok_and(|state| !state.compresses())) {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
 /// Returns the ops that create a keyspace's format, cluster ID and `state` records.
-pub fn first_records(store: &Store, layout: &Layout, state: &State) -> Vec<Op> {
-    let format_number = state.fenced_format().unwrap_or(newest_format(store));
+pub fn first_records(layout: &Layout, state: &State) -> Vec<Op> {
     vec![
-        format(layout, format_number),
+        format(layout, FORMAT),
         Op::Set(layout.meta("cluster"), random_id()),
         Op::Set(layout.state(), state.encode()),
     ]
@@ -107,14 +65,6 @@ pub async fn is_unfinished(view: &View, layout: &Layout) -> Result<bool> {
 async fn has_format(view: &View, layout: &Layout, wanted: u32) -> Result<bool> {
     let record = view.get(&layout.meta(META_FORMAT)).await?;
     Ok(record.map(number).transpose()? == Some(wanted))
-}
-
-/// Returns a guard that holds only while the format record is `number`.
-pub(crate) fn format_guard(layout: &Layout, number: u32) -> Guard {
-    Guard {
-        key: layout.meta(META_FORMAT),
-        expected: Some(Bytes::copy_from_slice(&number.to_be_bytes())),
-    }
 }
 
 /// Decodes the format record.

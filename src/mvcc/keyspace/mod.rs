@@ -56,23 +56,12 @@ use crate::error::Error;
 use crate::store::APPENDED_SUBSPACE;
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// The record format of a new keyspace, for stores that do not
-/// [pack](crate::store::Store::packs) records.
-pub const FORMAT: u32 = 2;
+/// The format of the records that this build writes (ADR 39).
+pub(crate) const FORMAT: u32 = 6;
 
-/// The record format of a new keyspace for stores that pack. Records in `h` may be packs.
-pub const PACKED_FORMAT: u32 = 3;
-
-/// The first format that the state record itself names, which stops older servers that have the
-/// keyspace open. A keyspace gets it only on demand (`write::format`).
-pub(crate) const FENCED_FORMAT: u32 = 4;
-
-/// The first format whose blobs may be [compressed](compression). Only a new cluster has it from the
-/// start, and the state record always names it.
-pub(crate) const COMPRESSED_FORMAT: u32 = 6;
-
-/// The old format in which every version had a record in `k`.
-pub const DENSE_FORMAT: u32 = 1;
+/// The oldest format that a release has written. Each later one has only added kinds of records, so
+/// a keyspace gets [`FORMAT`] without a rewrite when a server opens it.
+const OLDEST_FORMAT: u32 = 2;
 
 /// Values larger than this are stored once, as a blob that `c` and `h` refer to (ADR 6). Readers
 /// must not rely on it: earlier releases stored values of up to 64 KiB in their records.

@@ -521,10 +521,8 @@ impl State {
 
     /// Encodes the record for subspace `m`.
     ///
-    /// Older builds reject a record of an unexpected length, and the optional fields rely on that.
-    /// The auth revision is appended only once auth is in use, so a build that would not enforce
-    /// auth can read the record until then, but not afterwards. Likewise, the format number is
-    /// appended once the keyspace has a format that older servers must not use.
+    /// The format is left out unless the batch number has it, and the auth revision until auth is
+    /// in use.
     pub fn encode(&self) -> Bytes {
         let mut out = BytesMut::with_capacity(STATE_BYTES + 12);
         out.put_i64(self.revision);

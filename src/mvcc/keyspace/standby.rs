@@ -5,7 +5,7 @@
 //! copies the last changes. The switch ends with the promotion, or is aborted, after which the
 //! standby follows again. The alarm is called the *fence*, and so is the number that identifies it.
 
-use super::{Layout, State, clock};
+use super::{Layout, clock};
 use crate::error::{Error, Result};
 use crate::runtime::timers;
 use crate::store::View;
@@ -21,8 +21,6 @@ pub(crate) const META: &str = "standby";
 pub(crate) const META_MEMBERS: &str = "source members";
 /// The name of the record that identifies the only new copy that may replace the keyspace.
 pub(crate) const META_NEW_COPY: &str = "new copy";
-/// The format of such a keyspace. An older server would accept writes, and expire the leases.
-pub(crate) const FORMAT: u32 = 5;
 /// The number of low bits of a fence that count the aborted switches. The high bits are random, and
 /// identify the standby. So each switch has a fence of its own, and [`StandbyRecord::owns`] can
 /// recognize all of them.
@@ -39,13 +37,6 @@ pub(crate) enum Step {
     Promote { fence: u64 },
     /// Promotes the standby in any phase. Unless `bump` is 0, its revision rises to `floor`.
     Force { bump: i64, floor: i64 },
-}
-
-impl State {
-    /// Returns whether the keyspace's format allows a standby record.
-    pub(crate) fn may_be_standby(&self) -> bool {
-        self.fenced_format() >= Some(FORMAT)
-    }
 }
 
 impl StandbyRecord {
@@ -154,8 +145,8 @@ impl StandbyRecord {
 
     /// Returns whether this record was written after `other`.
     pub(crate) fn is_after(&self, other: &Self) -> bool {
-        // The version alone is not enough. Release 0.2.0 does not know that field, so a leader that
-        // runs it writes the record back without a version. The other fields are compared first.
+        // The version alone is not enough. The records that release 0.2.0 has stored lack it, so
+        // the other fields are compared first.
         let order = |record: &Self| {
             (
                 record.fence,

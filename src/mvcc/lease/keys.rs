@@ -23,7 +23,7 @@ pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
         corruption: None,
     };
     while let Some(from) = deletion.next.clone() {
-        if is_batch_full(overlay) {
+        if overlay.is_too_large() {
             break;
         }
         if overlay.is_step_over() {
@@ -38,13 +38,6 @@ pub async fn delete(overlay: &mut Overlay, lease: i64) -> Result<bool> {
         Some(error) if !deletion.has_deleted => Err(error),
         corruption => Ok(corruption.is_none() && deletion.next.is_none()),
     }
-}
-
-/// Returns whether the remaining keys must be left to another batch.
-fn is_batch_full(overlay: &Overlay) -> bool {
-    let is_part_full =
-        overlay.options.expires_in_parts && overlay.bytes() > overlay.options.batch_bytes / 4;
-    is_part_full || overlay.is_too_large()
 }
 
 /// The progress of [`delete`].
@@ -78,7 +71,7 @@ impl Deletion {
 
             for key in chunk {
                 self.next = Some(key.clone());
-                if is_batch_full(overlay) || overlay.is_step_full() {
+                if overlay.is_too_large() || overlay.is_step_full() {
                     return Ok(());
                 }
                 match self.delete_key(overlay, key).await {

@@ -165,7 +165,7 @@ pub async fn start(overlay: &mut Overlay, id: i64) -> Result<()> {
 }
 
 /// Revokes a lease and deletes its keys in one revision. Returns `false` if the lease remains with
-/// some of its keys, because they are corrupt or it [expires in parts](Overlay::expires_in_parts).
+/// some of its keys, because they are corrupt.
 pub async fn revoke(overlay: &mut Overlay, id: i64) -> Result<bool> {
     let lease = overlay.lease(id).await?.ok_or(Error::LeaseNotFound)?;
     overlay.renewals().leave(id, overlay.state.batch.sequence);

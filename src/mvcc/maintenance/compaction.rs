@@ -438,7 +438,6 @@ async fn plan_deletions(
     let page = view
         .scan(&start, &layout.history(end), PAGE, Direction::Forward)
         .await?;
-    let dense_until = identity::dense_until(view, layout).await?;
     let mut changes = Vec::with_capacity(page.items.len());
     for (store_key, record) in page.items {
         let revision = layout.history_revision(&store_key)?;
@@ -467,8 +466,8 @@ async fn plan_deletions(
                 }
                 history_keys.push(layout.history(replaced.revision));
             }
-            // Only some versions have an index entry, except in the revisions up to `dense_until`.
-            if replaced.revision.main <= dense_until || change.may_replace_indexed() {
+            // Only some versions have an index entry.
+            if change.may_replace_indexed() {
                 ops.push(Op::Clear(layout.index(&change.key, replaced.revision)));
             }
         }

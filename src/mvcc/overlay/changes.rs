@@ -55,9 +55,9 @@ impl Overlay {
         // Copy the key: the batch retains it, and a slice would keep the whole page it was read
         // from alive.
         let key = Bytes::copy_from_slice(&key);
-        // Deletions use memory until their batch is applied. Writing in steps and expiring a lease
-        // in parts already limit the size of each batch, so only other deletions are counted.
-        if self.steps.is_none() && !self.options.expires_in_parts {
+        // Deletions use memory until their batch is applied. Writing in steps already limits the
+        // size of each batch, so only other deletions are counted.
+        if self.steps.is_none() {
             self.deleted_bytes += DELETION_BYTES + KEY_COPIES * key.len();
         }
 

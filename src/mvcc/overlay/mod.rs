@@ -38,7 +38,9 @@ use crate::mvcc::auth::Rules;
 use crate::mvcc::cache::{LeaseRecords, SessionRecords};
 use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::standby::StandbyRecord;
-use crate::mvcc::keyspace::{BlobRef, Current, KeyTransition, Layout, State, blob};
+use crate::mvcc::keyspace::{
+    BlobRef, Current, FORMAT, KeyTransition, Layout, State, blob, identity,
+};
 use crate::mvcc::stats::Tally;
 use crate::mvcc::watch::{Commit, MissingValues};
 use crate::store::{Op, StoreError};
@@ -85,8 +87,6 @@ pub struct Overlay {
     pub(crate) memory: Option<Reservation>,
     /// The record of a standby, once the batch has read it.
     pub(crate) standby: Option<StandbyRecord>,
-    /// The format to which the batch raises the keyspace.
-    pub(crate) new_format: Option<u32>,
     /// The revision of the base.
     base_revision: i64,
     /// Number of changes in the current transaction.
@@ -146,7 +146,6 @@ impl Overlay {
             options: Options::default(),
             memory: None,
             standby: None,
-            new_format: None,
             written: 0,
             response_bytes: 0,
             deleted_bytes: 0,
@@ -287,6 +286,14 @@ impl Overlay {
             && self.sessions.changed.is_empty()
             && !has_unused_chunks
             && self.state == *before
+    }
+
+    /// Raises the keyspace to the current format, unless it has that. The state record gets the
+    /// format with the batch's ID.
+    pub(crate) fn raise_format(&mut self) {
+        if !self.state.has_current_format() {
+            self.ops.push(identity::format(&self.layout, FORMAT));
+        }
     }
 
     /// Finishes the batch and builds its remaining ops.

@@ -32,7 +32,7 @@ pub struct Options {
     pub has_replicas: bool,
     /// What to add to each lease deadline. See `LeaseClock::margin_ms`.
     pub lease_margin_ms: i64,
-    /// Whether this server compresses values, if the keyspace's format allows that.
+    /// Whether this server compresses values.
     pub compresses: bool,
     /// Whether the store divides its keys among several machines.
     pub is_partitioned: bool,
@@ -42,8 +42,6 @@ pub struct Options {
     pub term: u64,
     /// Whether a request among those being prefetched reads the values of its keys.
     pub wants_values: bool,
-    /// Whether an expired lease may lose only some of its keys, so that the batch stays small.
-    pub expires_in_parts: bool,
 }
 
 impl Default for Options {
@@ -63,7 +61,6 @@ impl Default for Options {
             is_leader: false,
             term: 0,
             wants_values: false,
-            expires_in_parts: false,
         }
     }
 }

@@ -8,8 +8,7 @@
 use super::Overlay;
 use crate::error::Result;
 use crate::mvcc::keyspace::{
-    BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, COMPRESSED_FORMAT, Value, blob, compression,
-    identity, lookup,
+    BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, BlobRef, Value, blob, compression, lookup,
 };
 use crate::store::Op;
 use bytes::Bytes;
@@ -151,7 +150,6 @@ impl Overlay {
         self.last_blob = Some(blob);
 
         let layout = self.layout.clone();
-        let compresses = self.options.compresses && self.state.compresses();
         // `held` is what stays in memory: the stored chunk of a short blob, or else the whole
         // value. The saving is the length of the value minus that of each stored chunk.
         let mut held = value.clone();
@@ -159,7 +157,7 @@ impl Overlay {
         let mut compressed = compressed.into_iter();
         for mut op in blob::chunks(&layout, &blob, value) {
             if let Op::Set(_, chunk) = &mut op {
-                if compresses {
+                if self.options.compresses {
                     let compress = || compression::compress(chunk.clone());
                     *chunk = compressed.next().unwrap_or_else(compress);
                 }
@@ -172,19 +170,5 @@ impl Overlay {
             self.ops.push(op);
         }
         Value::Fresh(Box::new((blob, held)))
-    }
-
-    /// Lets the batch raise the keyspace to the format with compressed values, unless it has that.
-    pub(crate) fn enable_compression(&mut self) {
-        if self.state.compresses() {
-            return;
-        }
-
-        let is_first_raise = self.new_format.is_none();
-        self.new_format = Some(COMPRESSED_FORMAT);
-        if is_first_raise {
-            self.ops
-                .push(identity::format(&self.layout, COMPRESSED_FORMAT));
-        }
     }
 }

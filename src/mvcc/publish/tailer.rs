@@ -533,7 +533,7 @@ impl Tailer {
         // compressed length, which the change does not record. Otherwise they are left out, and
         // readers load the ones that they ask for.
         let counts_size = self.publisher.size.estimate().is_some() && self.job.store.is_on_disk();
-        let needs_values = self.publisher.is_watched() || (counts_size && state.compresses());
+        let needs_values = self.publisher.is_watched() || counts_size;
         while let Some(start) = next {
             let (page, next_start) = if needs_values {
                 changes::page_with_values(view, layout, &start, state.revision).await?

@@ -11,7 +11,7 @@ use crate::error::Result;
 use crate::mvcc::auth::new_secret;
 use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::bump::{log_clock_warning, revision_at_least};
-use crate::mvcc::keyspace::standby::{self, StandbyRecord};
+use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{
     Layout, LeaseRecord, State, clock, identity, lookup, retention, successor,
 };
@@ -45,7 +45,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     // running expects its own ID there, so its next commit fails. All servers compute the same
     // claimed state, so they do not lock each other out.
     let claimed = State {
-        batch: State::initial(state.compresses()).batch,
+        batch: State::initial().batch,
         ..state
     };
     if state != claimed {
@@ -57,9 +57,6 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
 
     let mut initialized = claimed;
     initialized.batch.sequence += 1;
-    if is_standby && !initialized.may_be_standby() {
-        initialized = initialized.with_format(standby::FORMAT, initialized.batch.writer);
-    }
 
     let sequence = initialized.batch.sequence;
     let start = writer_record::start_clock(store, layout, sequence, clock::now_ms());
@@ -70,9 +67,8 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
     }
 
     if let Some(record) = bump {
-        // The restore has already added the bump, in case an earlier release opens the keyspace and
-        // ignores this record. Subtract it to get the snapshot's own revision, and bump that again,
-        // this time with the clock.
+        // The restore has already added the bump. Subtract it to get the snapshot's own revision,
+        // and bump that again, this time with the clock.
         let added = i64::from_be_bytes(identity::fixed(record, "bump")?);
         let revision = revision_at_least(state.revision - added, added, clock::now_ms());
         log_clock_warning(revision);
@@ -80,7 +76,7 @@ pub async fn initialize_restored(store: &Store, layout: &Layout) -> Result<()> {
         initialized.compacted = revision;
     }
 
-    let mut final_ops = identity::first_records(store, layout, &initialized);
+    let mut final_ops = identity::first_records(layout, &initialized);
     final_ops.push(retention::initial_progress(layout));
     // Tokens issued by the source cluster must not be valid here.
     final_ops.push(Op::Set(layout.secret(), new_secret()));

@@ -63,9 +63,9 @@ fn choose_floor(state: Bytes, known: i64) -> i64 {
 
 /// Returns the records that raise the revision of the stopped instance with this prefix.
 ///
-/// They always include the floor. Release 0.3.0 does not read that record, so an operator who
-/// downgraded before the next start would get repeated revisions. To prevent that, the revision in
-/// the state record is raised too, wherever [`state_to_raise`] allows it.
+/// They always include the floor. Commands that read the stopped store, such as `snapshot save`,
+/// ignore that record. So the revision in the state record is raised too, wherever
+/// [`state_to_raise`] allows it.
 pub(crate) fn raise_revision(
     prefix: Bytes,
     get: Get<'_>,
@@ -147,7 +147,7 @@ mod tests {
         let (layout, earlier) = (Layout::new("p".into()), 1_i64 << 51);
         let key = Bytes::from([layout.prefix(), FLOOR_KEY].concat());
         let stored = HashMap::from([
-            (layout.state(), State::initial(false).encode()),
+            (layout.state(), State::initial().encode()),
             (key, earlier.to_be_bytes().to_vec().into()),
         ]);
         let mut records = raise_revision("p".into(), &|key| Ok(stored.get(key).cloned())).unwrap();
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn state_is_raised_unless_a_server_must_open_the_instance_first() {
-        let state = State::initial(false);
+        let state = State::initial();
         for phase in [None, Some(Phase::Promoted)] {
             let raised = raised(state, 2, phase).unwrap();
             assert!(raised.revision > BUMP_MARGIN && raised.compacted == raised.revision);

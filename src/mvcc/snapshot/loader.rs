@@ -8,7 +8,7 @@
 use super::corrupt_file;
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{
-    BLOB_THRESHOLD_BYTES, Change, Current, Layout, Replaced, Revision, State, Value,
+    BLOB_THRESHOLD_BYTES, Change, Current, FORMAT, Layout, Replaced, Revision, State, Value,
 };
 use crate::mvcc::keyspace::{blob, identity};
 use crate::pb::mvccpb::KeyValue;
@@ -65,6 +65,8 @@ impl<'a> KeyspaceLoader<'a> {
             None => (BATCH_BYTES_MAX.min(bytes), BATCH_OPS_MAX),
             Some(_) => (bytes, LARGE_BATCH_OPS_MAX),
         };
+        // An earlier release may have begun the copy in an older format.
+        let previous = state.map_or_else(State::initial, |state| state.with_format(FORMAT));
         Self {
             store,
             layout,
@@ -74,7 +76,7 @@ impl<'a> KeyspaceLoader<'a> {
             bytes: 0,
             id: BatchId {
                 writer: crate::runtime::random::random(),
-                sequence: state.map_or(0, |state| state.batch.sequence),
+                sequence: previous.batch.sequence,
             },
             state: state.map(State::encode),
             live: HashMap::new(),
@@ -84,12 +86,6 @@ impl<'a> KeyspaceLoader<'a> {
             newest: state.map_or(1, |state| state.revision),
             changes: 0,
         }
-    }
-
-    /// Lets a keyspace that starts empty have compressed values, if `compresses`.
-    pub fn compressing(mut self, compresses: bool) -> Self {
-        self.id.sequence = State::initial(compresses).batch.sequence;
-        self
     }
 
     /// Prepares `live` for the change `next`, and may commit the keyspace as incomplete.
@@ -211,8 +207,7 @@ impl<'a> KeyspaceLoader<'a> {
         } else {
             let blob_ref = blob::restored_ref(at, &stored.value);
             let layout = self.layout;
-            let compresses = State::new(self.id).compresses();
-            for chunk in blob::stored_chunks(layout, &blob_ref, &stored.value, compresses) {
+            for chunk in blob::compressed_chunks(layout, &blob_ref, &stored.value) {
                 self.add(chunk).await?;
             }
             Value::Blob(blob_ref)

@@ -5,9 +5,7 @@ use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
 use crate::mvcc::auth::Rules;
-use crate::mvcc::keyspace::identity::{
-    META_FORMAT, META_PENDING_BUMP, UNFINISHED, starts_compressed,
-};
+use crate::mvcc::keyspace::identity::{META_FORMAT, META_PENDING_BUMP, UNFINISHED};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
 use crate::mvcc::lease;
 use crate::mvcc::tenant::limits;
@@ -82,13 +80,11 @@ pub async fn restore(
     database: Arc<Database>,
     bump: Bump,
 ) -> Result<Restored> {
-    let compresses = starts_compressed(store, name).await?;
-    restore_with_progress(store, name, database, bump, compresses, identity, |_, _| {}).await
+    restore_with_progress(store, name, database, bump, identity, |_, _| {}).await
 }
 
 /// Like [`restore`], with more control:
 ///
-/// - `compresses` says whether values are stored compressed.
 /// - `raise` maps the file's revision to the one at which to continue, before `bump` is added. If
 ///   the file ends at 700, `raise` returns 900 and the bump is 50, the result is at revision 950.
 /// - `progress` is called with the bytes of changes restored so far, and their total.
@@ -97,7 +93,6 @@ pub(crate) async fn restore_with_progress(
     name: &str,
     database: Arc<Database>,
     bump: Bump,
-    compresses: bool,
     raise: impl FnOnce(i64) -> i64,
     progress: impl Fn(u64, u64),
 ) -> Result<Restored> {
@@ -119,7 +114,7 @@ pub(crate) async fn restore_with_progress(
 
     let total_bytes = check_limits(store, &layout, &database).await?;
 
-    let mut loader = KeyspaceLoader::new(store, &layout, None).compressing(compresses);
+    let mut loader = KeyspaceLoader::new(store, &layout, None);
     // Mark the keyspace as incomplete at once, so that no server opens it as a new, empty one.
     loader.commit_incomplete().await?;
     load_changes(&mut loader, &database, move |done_bytes| {
@@ -151,7 +146,7 @@ pub(crate) async fn restore_with_progress(
         revision,
         compacted,
         auth,
-        ..State::initial(compresses)
+        ..State::initial()
     };
     alarm::set_flags(&mut state, &alarms);
     let restored = Restored {

@@ -49,8 +49,6 @@ pub(crate) struct Restore {
     pub(crate) is_default_bump: bool,
     /// These replace the instance's settings, unless the instance has been written to.
     pub(crate) settings: Option<Settings>,
-    /// Whether the cluster has the format with compressed values.
-    pub(crate) compresses: bool,
 }
 
 impl Restore {
@@ -144,15 +142,7 @@ impl Restore {
             let requested = revision_at_least(newest, operator_bump, now_ms);
             above_clients.max(requested)
         };
-        let restore = restore_with_progress(
-            store,
-            copy,
-            database,
-            bump,
-            self.compresses,
-            raise,
-            |_, _| {},
-        );
+        let restore = restore_with_progress(store, copy, database, bump, raise, |_, _| {});
         let restored = restore.await?;
         log_clock_warning(restored.revision);
 
@@ -242,7 +232,6 @@ mod tests {
             bump: 0,
             is_default_bump: true,
             settings: None,
-            compresses: true,
         };
         let layout = restore.find_or_reserve().await.unwrap();
         let reserved = catalog::details(&store, "tenant", layout).await.unwrap();

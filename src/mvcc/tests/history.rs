@@ -1,9 +1,7 @@
-//! Tests of reads at old revisions, in both keyspace formats and before and after compaction. Keys
+//! Tests of reads at old revisions, before and after compaction. Keys
 //! have long histories and are deleted and recreated. Every read is compared with what was written.
 
-use crate::mvcc::keyspace::{
-    Change, DENSE_FORMAT, FORMAT, INDEX_STRIDE, Layout, PACKED_FORMAT, successor,
-};
+use crate::mvcc::keyspace::{INDEX_STRIDE, Layout, successor};
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::*;
@@ -170,52 +168,12 @@ impl Written {
         let page = view.scan(&start, &end, ALL, Direction::Forward).await;
         page.unwrap().items.len()
     }
-
-    /// Rewrites the keyspace in the dense format of older kvtool versions and reopens it.
-    async fn become_dense(&mut self) {
-        let view = self.store.view(Consistency::Linearizable).await.unwrap();
-        let layout = &self.layout;
-        let (start, end) = layout.subspace(b'h');
-        let page = view.scan(&start, &end, ALL, Direction::Forward).await;
-        let mut ops = Vec::new();
-        for (store_key, record) in page.unwrap().items {
-            let at = layout.history_revision(&store_key).unwrap();
-            let change = Change::decode(at, record).unwrap();
-            let kind = Bytes::copy_from_slice(&[u8::from(change.put.is_some())]);
-            ops.push(Op::Set(layout.index(&change.key, at), kind));
-        }
-        let format = DENSE_FORMAT.to_be_bytes();
-        ops.push(Op::Set(
-            layout.meta("format"),
-            Bytes::copy_from_slice(&format),
-        ));
-        let batch = Batch {
-            id: BatchId {
-                writer: 0,
-                sequence: 0,
-            },
-            guard: None,
-            ops,
-        };
-        self.store.apply(batch).await.unwrap();
-        self.reopen().await;
-        let view = self.store.view(Consistency::Linearizable).await.unwrap();
-        let format = view.get(&self.layout.meta("format")).await.unwrap();
-        let newest = match self.store.packs() {
-            true => PACKED_FORMAT,
-            false => FORMAT,
-        };
-        assert_eq!(format.as_deref(), Some(&newest.to_be_bytes()[..]));
-    }
 }
 
 /// A test case: writes, a compaction at some revision, and more writes.
 #[derive(Debug, Clone)]
 struct Scenario {
     before: Vec<Changes>,
-    /// Whether the writes in `before` use the older dense format.
-    is_dense: bool,
-    between: Vec<Changes>,
     /// The compaction revision, in thousandths of the history.
     compacted: i64,
     after: Vec<Changes>,
@@ -225,12 +183,10 @@ fn scenarios() -> impl Strategy<Value = Scenario> {
     // Deletions are rare, so that a key reaches dozens of versions between them.
     let value = prop_oneof![24 => any::<u8>().prop_map(Some), 1 => Just(None)];
     let changes = prop::collection::btree_map(0..KEYS, value, 1..3);
-    let some = || prop::collection::vec(changes.clone(), 0..40);
-    let all = (some(), any::<bool>(), some(), 0..=1000i64, some());
-    all.prop_map(|(before, is_dense, between, compacted, after)| Scenario {
+    let up_to = |count| prop::collection::vec(changes.clone(), 0..count);
+    let all = (up_to(80), 0..=1000i64, up_to(40));
+    all.prop_map(|(before, compacted, after)| Scenario {
         before,
-        is_dense,
-        between,
         compacted,
         after,
     })
@@ -239,15 +195,6 @@ fn scenarios() -> impl Strategy<Value = Scenario> {
 async fn check(store: Store, scenario: &Scenario) {
     let mut written = Written::open(store).await;
     for changes in &scenario.before {
-        written.write(changes).await;
-    }
-    let mut dense_until = 0;
-    if scenario.is_dense {
-        dense_until = written.newest();
-        written.become_dense().await;
-        written.check(1).await;
-    }
-    for changes in &scenario.between {
         written.write(changes).await;
     }
     written.check(1).await;
@@ -262,9 +209,7 @@ async fn check(store: Store, scenario: &Scenario) {
     written.write(&[(0, Some(0))].into()).await;
     written.compact(written.newest()).await;
     let live = written.at.last().unwrap();
-    let is_indexed = |(_, _, mod_revision, version): &&(u8, i64, i64, i64)| {
-        version % INDEX_STRIDE == 0 || *mod_revision <= dense_until
-    };
+    let is_indexed = |(.., version): &&(u8, i64, i64, i64)| version % INDEX_STRIDE == 0;
     let expected = live.values().filter(is_indexed).count();
     assert_eq!(written.index_records().await, expected);
     written.instance.close().await;

@@ -271,8 +271,7 @@ impl Dispatcher {
             // client that is waiting for revision 120 has seen 119, in a history that this server
             // does not have. Its watcher must not count as synced, so that it is canceled as
             // compacted.
-            let may_be_skipped =
-                state.may_be_standby() && first_missed < from && from < state.compacted;
+            let may_be_skipped = first_missed < from && from < state.compacted;
             let was_synced = !may_be_skipped;
             self.fall_behind(stream, watch_id, from, was_synced);
         }

@@ -94,7 +94,6 @@ impl Evaluation {
             self.overlay.options.deadline = Some(now + MAX_READ_TIME);
             self.overlay.add_staged(pending.staged.iter().cloned());
             self.overlay.compressed.clone_from(&pending.compressed);
-            self.overlay.options.expires_in_parts = pending.mode == Mode::Parts;
 
             let response = if should_skip(pending) {
                 Err(Error::Timeout)

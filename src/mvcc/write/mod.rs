@@ -15,8 +15,6 @@
 //!
 //! Most keep-alives need no write, and `renew` responds to them.
 //!
-//! A write that older servers would misread first raises the keyspace's `format`.
-//!
 //! A *state* is the value of the keyspace's [`State`](super::keyspace::State) record, which every
 //! batch rewrites. Each batch is *guarded* by the state that it was evaluated against: like an etcd
 //! transaction with one compare, it is applied only if that record is unchanged.
@@ -25,7 +23,6 @@ pub(crate) mod apply;
 pub mod authorize;
 pub(crate) mod batch;
 pub(crate) mod duplicates;
-pub(crate) mod format;
 pub mod forward;
 mod linger;
 pub(crate) mod local;

@@ -16,8 +16,7 @@ use crate::mvcc::write::forward::{Call, ForwardOutcome, Link, MAX_IN_FLIGHT, Pee
 use crate::net::transport::dialer::{Dialer, error_chain};
 use crate::net::transport::listener::Io;
 use crate::pb::kvtool::peer::v1::{Answers, Request, request};
-use crate::peer::version as peer_version;
-use crate::store::version::VERSION;
+use crate::peer::version::{self, VERSION, VersionError};
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use hyper::StatusCode;
@@ -106,16 +105,16 @@ async fn upgrade(stream: Box<dyn Io>, token: u128) -> Result<Upgraded, StdError>
         .header(CONNECTION, "upgrade")
         .header(UPGRADE, PROTOCOL)
         .header(TOKEN, format!("{token:032x}"))
-        .header(peer_version::HEADER, VERSION)
+        .header(version::HEADER, VERSION)
         .body(String::new())?;
     let response = sender.send_request(request).await?;
 
     match response.status() {
         StatusCode::SWITCHING_PROTOCOLS => {
-            let version = peer_version::check(response.headers())?;
+            version::check(response.headers())?;
             // This server repeats writes, which such a leader would execute twice.
             if !response.headers().contains_key(SESSIONS) {
-                return Err(peer_version::VersionError::TooOld(version).into());
+                return Err(VersionError::TooOld.into());
             }
             Ok(hyper::upgrade::on(response).await?)
         }

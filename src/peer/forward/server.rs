@@ -14,8 +14,7 @@ use super::{HEARTBEAT_INTERVAL, PATH, PROTOCOL, SESSIONS, TOKEN, wire};
 use crate::mvcc::{Instance, QueueSlots, Queued, RESPONSE_BYTES_MAX, Report, Taken};
 use crate::net::shutdown::Stopping;
 use crate::pb::kvtool::peer::v1::{self, Answer, Answers, answer, request};
-use crate::peer::version as peer_version;
-use crate::store::version::VERSION;
+use crate::peer::version::{self, VERSION};
 use axum::Router;
 use axum::extract::Request;
 use axum::http::header::{CONNECTION, UPGRADE};
@@ -115,7 +114,7 @@ impl ForwardReceiver {
             let why = "this server is not the leader, or not the one that was called\n";
             return (StatusCode::PRECONDITION_FAILED, why).into_response();
         };
-        if let Err(reason) = check_version(request.headers(), &instance) {
+        if let Err(reason) = check_protocol(request.headers()) {
             tracing::warn!("rejected a forwarding connection: {reason}");
             return (StatusCode::UPGRADE_REQUIRED, reason + "\n").into_response();
         }
@@ -141,7 +140,7 @@ impl ForwardReceiver {
         });
 
         let upgrade = [(CONNECTION, "upgrade"), (UPGRADE, PROTOCOL)];
-        let version = [(peer_version::HEADER, VERSION)];
+        let version = [(version::HEADER, VERSION)];
         let sessions = [(SESSIONS, "yes")];
         (StatusCode::SWITCHING_PROTOCOLS, version, sessions, upgrade).into_response()
     }
@@ -159,20 +158,13 @@ pub fn token(headers: &HeaderMap) -> Option<u128> {
     u128::from_str_radix(headers.get(TOKEN)?.to_str().ok()?, 16).ok()
 }
 
-/// Checks that the calling server can read the responses and the batches of `instance`.
-pub(super) fn check_version(headers: &HeaderMap, instance: &Instance) -> Result<(), String> {
+/// Checks that the calling server uses a protocol that this one supports.
+pub(super) fn check_protocol(headers: &HeaderMap) -> Result<(), String> {
     if headers.get(UPGRADE).is_none_or(|name| name != PROTOCOL) {
         return Err(format!("this server supports only the protocol {PROTOCOL}"));
     }
 
-    let version = peer_version::check(headers)?;
-    match instance.state().fenced_format() {
-        Some(format) if version < format => Err(format!(
-            "the keyspace has format {format}, but the calling server supports formats up to \
-             {version}: upgrade that server"
-        )),
-        _ => Ok(()),
-    }
+    version::check(headers).map_err(|error| error.to_string())
 }
 
 /// The in-flight requests of one connection.

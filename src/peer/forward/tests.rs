@@ -397,27 +397,15 @@ async fn write_on_a_broken_connection_is_applied_once() {
     }
 }
 
-#[tokio::test]
-async fn server_that_cannot_read_the_keyspace_is_refused() {
-    let (store, name) = (Store::Memory(Memory::shared()), "test");
-    let resources = crate::mvcc::Resources {
-        compresses: false,
-        ..Default::default()
-    };
-    let opened = Instance::open_with(store, name, Options::default(), resources);
-    let instance = opened.await.unwrap();
-    let is_accepted = |protocol: &str, version: Option<u32>| {
+#[test]
+fn server_with_another_protocol_or_an_old_version_is_refused() {
+    let is_accepted = |protocol: &str, version: u32| {
         let mut headers = hyper::HeaderMap::new();
         headers.insert(hyper::header::UPGRADE, protocol.parse().unwrap());
-        if let Some(version) = version {
-            headers.insert(crate::peer::version::HEADER, version.into());
-        }
-        super::server::check_version(&headers, &instance).is_ok()
+        headers.insert(crate::peer::version::HEADER, version.into());
+        super::server::check_protocol(&headers).is_ok()
     };
-    assert!(is_accepted("kvtool-peer-1", None));
-    assert!(!is_accepted("kvtool-peer-2", None));
-    instance.upgrade_format().await.unwrap();
-    assert!(!is_accepted("kvtool-peer-1", None));
-    assert!(is_accepted("kvtool-peer-1", Some(4)));
-    instance.close().await;
+    assert!(is_accepted("kvtool-peer-1", 6));
+    assert!(!is_accepted("kvtool-peer-2", 6));
+    assert!(!is_accepted("kvtool-peer-1", 5));
 }

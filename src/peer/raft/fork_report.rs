@@ -5,7 +5,6 @@ use super::{FORKED, Route};
 use crate::net::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::Frame;
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
-use crate::peer::version as peer_version;
 use crate::store::raft::Raft;
 use futures_util::stream;
 use std::time::Duration;
@@ -53,9 +52,5 @@ async fn report_to(dialer: &Dialer, route: Route, url: &str) -> Result<(), Strin
     request.metadata_mut().insert(FORKED, yes);
 
     let response = client.carry(request).await;
-    let response = response.map_err(|status| failure(&status))?;
-    if !response.metadata().contains_key(peer_version::HEADER) {
-        return Err("the member runs an older kvtool, which ignores the report".to_owned());
-    }
-    Ok(())
+    response.map(drop).map_err(|status| failure(&status))
 }

@@ -63,8 +63,6 @@ struct LinkState {
     /// When the streams were opened.
     open_since: Mutex<Option<Instant>>,
     disk: Mutex<DiskReport>,
-    /// The version that the peer announced when a stream was last opened.
-    version: Mutex<Option<u32>>,
 }
 
 /// What the peer said about its disk in its last response to a probe. A new link begins with a
@@ -106,7 +104,6 @@ impl Link {
                 asked_at: Instant::now(),
                 is_full: false,
             }),
-            version: Mutex::default(),
         });
 
         let link_task = LinkTask {
@@ -171,11 +168,6 @@ impl Link {
     pub(super) fn has_room(&self) -> Option<bool> {
         let report = *self.shared.disk.lock();
         (report.asked_at.elapsed() < DISK_REPORT_TTL).then_some(!report.is_full)
-    }
-
-    /// Returns the version that the member last announced, or `None` if it has not been reached.
-    pub(super) fn version(&self) -> Option<u32> {
-        *self.shared.version.lock()
     }
 
     /// Sends a snapshot to the member on a separate connection.
@@ -316,7 +308,6 @@ impl LinkTask {
     /// Sends queued messages until either stream ends, and returns the reason. Meanwhile it probes
     /// the peer, and keeps an offer open in case the peer cannot connect to this member.
     async fn send_and_probe(&mut self, streams: Streams) -> String {
-        *self.shared.version.lock() = Some(streams.version);
         self.shared.set_open(true);
 
         let channel = streams.channel.clone();
@@ -358,7 +349,6 @@ impl LinkTask {
         offer: &Offer,
         offers: &mut watch::Receiver<Option<Offer>>,
     ) -> Result<Streams, String> {
-        *self.shared.version.lock() = Some(offer.version);
         self.shared.set_open(true);
 
         let reconnect = async {

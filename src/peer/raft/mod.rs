@@ -47,9 +47,8 @@ pub use network::{Network, describe};
 pub(crate) use report::{Described, Report};
 pub(crate) use waiting::serve_waiting;
 
-use crate::peer::version as peer_version;
+use crate::peer::version::{self, VERSION};
 use crate::store::raft::Members;
-use crate::store::version::VERSION;
 use std::time::Duration;
 use tonic::metadata::{MetadataMap, MetadataValue};
 
@@ -97,7 +96,7 @@ struct Route {
 impl Route {
     /// Writes the route and the sender's version.
     fn write(&self, headers: &mut MetadataMap) {
-        headers.insert(peer_version::HEADER, VERSION.into());
+        headers.insert(version::HEADER, VERSION.into());
         let ids = [(CLUSTER, self.cluster_id), (FROM, self.from), (TO, self.to)];
         for (name, id) in ids {
             let id = format!("{id:x}").parse();

@@ -180,10 +180,6 @@ impl RaftTransport for Network {
     fn has_room(&self, id: u64) -> Option<bool> {
         self.links.lock().get(&id)?.has_room()
     }
-
-    fn version_of(&self, id: u64) -> Option<u32> {
-        self.links.lock().get(&id)?.version()
-    }
 }
 
 /// Fetches the cluster membership from the member at `url`.

@@ -12,12 +12,11 @@ use crate::pb::kvtool::raft::pull::v1::pull_client::PullClient;
 use crate::pb::kvtool::raft::v1::Frame;
 use crate::peer::stats::PeerStats;
 use crate::store::raft::Raft;
-use std::future::pending;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Status};
+use tonic::{Request, Status};
 
 /// Delay before a stream that has ended is opened again.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -30,15 +29,13 @@ pub(super) type Inbox = Arc<OnceLock<Weak<Raft>>>;
 #[derive(Clone)]
 pub(super) struct Offer {
     frames: mpsc::Sender<Frame>,
-    /// The version that the member has announced.
-    pub(super) version: u32,
 }
 
 impl Offer {
     /// Returns an offer and the frames that are sent through it.
-    pub(super) fn new(version: u32) -> (Self, mpsc::Receiver<Frame>) {
+    pub(super) fn new() -> (Self, mpsc::Receiver<Frame>) {
         let (frames, receiver) = mpsc::channel(FRAMES_WAITING);
-        (Self { frames, version }, receiver)
+        (Self { frames }, receiver)
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -59,11 +56,9 @@ impl Offer {
 pub(super) async fn receive(channel: Channel, route: Route, inbox: &Inbox, stats: &PeerStats) -> ! {
     let mut client = PullClient::new(channel).max_decoding_message_size(FRAME_BYTES_MAX);
     loop {
-        match receive_once(&mut client, route, inbox, stats).await {
-            // The peer runs a release without this service, so asking again would be useless.
-            Err(status) if status.code() == Code::Unimplemented => pending().await,
-            _ => tokio::time::sleep(PAUSE).await,
-        }
+        // The link reports a peer that is unreachable.
+        let _ = receive_once(&mut client, route, inbox, stats).await;
+        tokio::time::sleep(PAUSE).await;
     }
 }
 

@@ -16,10 +16,9 @@ use crate::pb::kvtool::raft::v1::{
 };
 use crate::peer::forward::ForwardReceiver;
 use crate::peer::stats::PeerStats;
-use crate::peer::version as peer_version;
+use crate::peer::version::{self, VERSION};
 use crate::store::raft::eraftpb::Message;
 use crate::store::raft::{Members, Raft};
-use crate::store::version::VERSION;
 use futures_util::{StreamExt, stream};
 use protobuf::Message as _;
 use pull_server::PullServer;
@@ -83,8 +82,8 @@ impl Service {
             format!("this is the member {own:x}, and {to:x} was meant")
         } else if members.was_removed(from) {
             return Err(Status::permission_denied(removal(from)));
-        } else if let Err(reason) = peer_version::check(request.metadata().as_ref()) {
-            reason
+        } else if let Err(error) = version::check(request.metadata().as_ref()) {
+            error.to_string()
         } else {
             return Ok(route);
         };
@@ -220,8 +219,7 @@ impl pull_server::Pull for Service {
         request: Request<PullRequest>,
     ) -> Result<Response<Self::PullStream>, Status> {
         let route = self.admit(&request)?;
-        let version = peer_version::check(request.metadata().as_ref());
-        let (offer, frames) = Offer::new(version.map_err(Status::failed_precondition)?);
+        let (offer, frames) = Offer::new();
         if let Some(network) = self.network.upgrade() {
             network.offer(route.from, offer);
         }
@@ -238,7 +236,7 @@ impl pull_server::Pull for Service {
 fn with_version(stream: BoxStream<End>) -> Response<BoxStream<End>> {
     let mut response = Response::new(stream);
     let headers = response.metadata_mut();
-    headers.insert(peer_version::HEADER, VERSION.into());
+    headers.insert(version::HEADER, VERSION.into());
     response
 }
 

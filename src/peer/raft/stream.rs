@@ -9,7 +9,7 @@ use crate::net::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::pb::kvtool::raft::v1::{End, Frame};
 use crate::peer::stats::PeerStats;
-use crate::peer::version as peer_version;
+use crate::peer::version;
 use crate::store::raft::{Members, MessageReceiver};
 use bytes::Bytes;
 use protobuf::Message as _;
@@ -71,18 +71,17 @@ impl Caller {
 
     async fn connect_to(&self, url: &str) -> Result<Streams, String> {
         let channel = self.dialer.open(url).await?;
-        let (entries, _) = self.open_stream(channel.clone()).await?;
-        let (others, version) = self.open_stream(channel.clone()).await?;
+        let entries = self.open_stream(channel.clone()).await?;
+        let others = self.open_stream(channel.clone()).await?;
         Ok(Streams {
             channel,
-            version,
             entries,
             others,
         })
     }
 
-    /// Opens one stream on a connection, and returns it with the peer's version.
-    async fn open_stream(&self, channel: Channel) -> Result<(Stream, u32), String> {
+    /// Opens one stream on a connection.
+    async fn open_stream(&self, channel: Channel) -> Result<Stream, String> {
         let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
         let (frames, outgoing) = mpsc::channel(FRAMES_WAITING);
         let mut request = Request::new(ReceiverStream::new(outgoing));
@@ -98,9 +97,9 @@ impl Caller {
 
         match tokio::time::timeout(self.dialer.timeout(), client.carry(request)).await {
             Ok(Ok(end)) => {
-                let version = peer_version::check(end.metadata().as_ref())?;
+                version::check(end.metadata().as_ref()).map_err(|error| error.to_string())?;
                 let end = end.into_inner();
-                Ok((Stream { frames, end }, version))
+                Ok(Stream { frames, end })
             }
             Ok(Err(status)) => {
                 // A proxy may also deny calls, so check the message too.
@@ -125,8 +124,6 @@ impl Caller {
 /// The two streams to a member and their connection.
 pub(super) struct Streams {
     pub(super) channel: Channel,
-    /// The version that the member has announced.
-    pub(super) version: u32,
     entries: Stream,
     others: Stream,
 }

@@ -587,17 +587,17 @@ fn membership_texts_are_those_of_the_release() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn members_exchange_versions_and_refuse_one_that_is_too_old() {
-    use crate::store::version::VERSION;
+async fn member_that_is_too_old_is_refused() {
     let cluster = TestCluster::open().await;
-    cluster.assert_replicates("1").await;
-    let leader = cluster.leader().await;
-    assert_eq!(leader.member_older_than(VERSION), None);
-    assert!(leader.member_older_than(VERSION + 1).is_some());
     let too_old = |headers: &mut MetadataMap| {
         route(CLUSTER_ID, 2, 1)(headers);
-        headers.insert(crate::peer::version::HEADER, 2_u32.into());
+        headers.insert(crate::peer::version::HEADER, 5_u32.into());
     };
     let refused = send(&cluster.urls[0], too_old, Vec::new()).await;
-    assert!(refused.unwrap_err().message().contains("version 2"));
+    assert!(
+        refused
+            .unwrap_err()
+            .message()
+            .contains("before kvtool 0.8.0")
+    );
 }

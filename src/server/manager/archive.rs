@@ -471,15 +471,8 @@ async fn load_instance(
 ) -> Result<()> {
     let bump = Bump::COMPACTED;
     let raise_revision = |newest: i64| revision_after(newest.max(highest), BUMP_MARGIN, now_ms());
-    let loaded = restore_with_progress(
-        store,
-        name,
-        Arc::new(data),
-        bump,
-        true,
-        raise_revision,
-        |_, _| {},
-    );
+    let loaded =
+        restore_with_progress(store, name, Arc::new(data), bump, raise_revision, |_, _| {});
     let revision = loaded.await?.revision;
 
     log_clock_warning(revision);

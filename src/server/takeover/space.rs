@@ -78,11 +78,7 @@ pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatV
 
 /// Fails if a copy of `database` would fill FoundationDB, whose other instances would then reject
 /// puts. A copy that passes may still run out of space, because only its history is counted.
-pub(crate) async fn check_space_in_fdb(
-    fdb: &Fdb,
-    database: &Arc<Database>,
-    compresses: bool,
-) -> Result<()> {
+pub(crate) async fn check_space_in_fdb(fdb: &Fdb, database: &Arc<Database>) -> Result<()> {
     let file_bytes = database.file.metadata()?.len();
     let room_bytes = fdb.room_bytes().await;
     let Some(mut room_bytes) = room_bytes.filter(|room_bytes| *room_bytes < file_bytes) else {
@@ -90,7 +86,7 @@ pub(crate) async fn check_space_in_fdb(
     };
 
     let database = database.clone();
-    let measure = move || history_bytes(&database, compresses);
+    let measure = move || history_bytes(&database);
     let needed_bytes = crate::runtime::task::spawn_blocking(measure).await??;
 
     let deadline = Instant::now() + RELEASE_WAIT;
@@ -110,7 +106,7 @@ pub(crate) async fn check_space_in_fdb(
 }
 
 /// Returns the size of the keys and values of all versions in `database`, as kvtool stores them.
-fn history_bytes(database: &Database, compresses: bool) -> Result<u64, Error> {
+fn history_bytes(database: &Database) -> Result<u64, Error> {
     let Some(keys) = database.bucket(KEYS)? else {
         return Ok(0);
     };
@@ -120,7 +116,7 @@ fn history_bytes(database: &Database, compresses: bool) -> Result<u64, Error> {
         let KeyValue { key, value, .. } =
             KeyValue::decode(version).map_err(|_| BoltError::Damaged("a key and its value"))?;
         bytes += revision_key.len() + key.len();
-        if compresses && value.len() > BLOB_THRESHOLD_BYTES {
+        if value.len() > BLOB_THRESHOLD_BYTES {
             for chunk in value.chunks(BLOB_CHUNK_BYTES) {
                 bytes += compress(value.slice_ref(chunk)).len();
             }

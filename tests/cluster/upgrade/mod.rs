@@ -1,34 +1,22 @@
-//! Rolling upgrades from each release under load, with the checks of the fault tests.
+//! Rolling upgrades from the last release under load, with the checks of the fault tests.
 //!
-//! The releases must be on the `PATH` as `kvtool-COMMIT`. `tests/released/build` builds them.
+//! The release must be on the `PATH` as `kvtool-COMMIT`. `tests/released/build` builds it.
 
 mod tenants;
 
-use crate::storage::compression::{kvtool, write_pods};
+use crate::storage::compression::write_pods;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
 use crate::support::drill::{Deployment, Drill};
-use crate::support::keyspace::put_request;
 use crate::support::raft_cluster::RaftCluster;
 use crate::support::server::{Server, free_port, version_of};
 use crate::support::{self, needs, skip};
-use kvtool::error::Error;
-use kvtool::mvcc::keyspace::Layout;
-use kvtool::mvcc::{Instance, Options};
-use kvtool::pb::etcdserverpb::RangeRequest;
-use kvtool::store::{Batch, BatchId, Op, Store, fdb};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-const FIRST_RELEASE: &str = "6bc1a0a";
-const SECOND_RELEASE: &str = "6b4aa21";
-const THIRD_RELEASE: &str = "6e229727";
-const FOURTH_RELEASE: &str = "6e578f9e";
-const FIFTH_RELEASE: &str = "cf98221e";
-const SIXTH_RELEASE: &str = "c5c5efa0";
-const SEVENTH_RELEASE: &str = "2305fb2b";
-const LAST_RELEASE: &str = "2cff8151";
+/// The commit of 0.8.0.
+const LAST_RELEASE: &str = "e86da0c5";
 const SERVERS: usize = 3;
 const INSTANCE: &str = "upgraded";
 
@@ -36,10 +24,10 @@ fn current() -> &'static Path {
     Path::new(support::KVTOOL)
 }
 
-/// Returns the binary of `release`, or `None` if the test is skipped.
-fn released(test: &str, release: &str) -> Option<PathBuf> {
+/// Returns the binary of the last release, or `None` if the test is skipped.
+fn released(test: &str) -> Option<PathBuf> {
     needs("slow build");
-    let program = PathBuf::from(format!("kvtool-{release}"));
+    let program = PathBuf::from(format!("kvtool-{LAST_RELEASE}"));
     if version_of(&program, "--version").is_none() {
         skip(test, &format!("{} is not on the PATH", program.display()));
         return None;
@@ -103,52 +91,13 @@ impl Upgradable for Members {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_members_are_upgraded_from_the_first_release() {
-    upgrade_members(FIRST_RELEASE, &[]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_members_are_upgraded_from_the_second_release() {
-    upgrade_members(SECOND_RELEASE, &[]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_members_are_upgraded_from_the_third_release() {
-    upgrade_members(THIRD_RELEASE, &[]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn managed_members_are_upgraded_from_the_fourth_release() {
-    upgrade_members(FOURTH_RELEASE, &["--cluster-size=3"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn managed_members_are_upgraded_from_the_fifth_release() {
-    upgrade_members(FIFTH_RELEASE, &["--cluster-size=3"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn managed_members_are_upgraded_from_the_sixth_release() {
-    upgrade_members(SIXTH_RELEASE, &["--cluster-size=3"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn managed_members_are_upgraded_from_the_seventh_release() {
-    upgrade_members(SEVENTH_RELEASE, &["--cluster-size=3"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn managed_members_are_upgraded_from_the_last_release() {
-    upgrade_members(LAST_RELEASE, &["--cluster-size=3"]).await;
-}
-
-async fn upgrade_members(release: &str, flags: &[&str]) {
     const TEST: &str = "rolling upgrade of three members";
-    let Some(released) = &released(TEST, release) else {
+    let Some(released) = &released(TEST) else {
         return;
     };
     let start = async {
-        let mut members = Members(RaftCluster::new(SERVERS, flags));
+        let mut members = Members(RaftCluster::new(SERVERS, &["--cluster-size=3"]));
         (0..SERVERS).for_each(|number| members.start(number, released));
         Some(members)
     };
@@ -201,48 +150,9 @@ impl Upgradable for Servers {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_first_release() {
-    upgrade_servers(FIRST_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_second_release() {
-    upgrade_servers(SECOND_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_third_release() {
-    upgrade_servers(THIRD_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_fourth_release() {
-    upgrade_servers(FOURTH_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_fifth_release() {
-    upgrade_servers(FIFTH_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_sixth_release() {
-    upgrade_servers(SIXTH_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn foundationdb_servers_are_upgraded_from_the_seventh_release() {
-    upgrade_servers(SEVENTH_RELEASE).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn foundationdb_servers_are_upgraded_from_the_last_release() {
-    upgrade_servers(LAST_RELEASE).await;
-}
-
-async fn upgrade_servers(release: &str) {
     const TEST: &str = "rolling upgrade on FoundationDB";
-    let Some(released) = &released(TEST, release) else {
+    let Some(released) = &released(TEST) else {
         return;
     };
     let start = async {
@@ -256,96 +166,25 @@ async fn upgrade_servers(release: &str) {
     }
 }
 
+/// With `--compress-values=false`, the release creates a keyspace in an older format.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn released_server_delays_a_new_format_or_is_stopped_by_it() {
-    const TEST: &str = "format fence on FoundationDB";
-    let Some(released) = &released(TEST, FIRST_RELEASE) else {
+async fn release_keeps_serving_when_an_upgraded_member_raises_the_format() {
+    let Some(released) = &released("an older format during an upgrade") else {
         return;
     };
-    let Some(cluster) = Cluster::own(TEST) else {
-        return;
-    };
-    let mut old = ready(serve(&cluster, released, free_port()));
-    let mut client = Client::connect(&old.endpoint()).await.expect("connects").kv;
-    let put = put_request("key", "");
-    let range = RangeRequest {
-        key: "key".into(),
-        ..RangeRequest::default()
-    };
-    let options = fdb::Options {
-        cluster_file: Some(cluster.file()),
-        ..fdb::Options::default()
-    };
-    let store = Store::Fdb(fdb::Fdb::open(&options).await.unwrap());
-    let opened = Instance::open(store.clone(), INSTANCE, Options::default()).await;
-    let instance = opened.unwrap();
-    let refused = instance.upgrade_format().await;
-    assert!(
-        matches!(refused, Err(Error::OlderServer { .. })),
-        "{refused:?}"
-    );
-    let header = client.put(put.clone()).await.unwrap().into_inner().header;
-
-    // A server that was frozen for long enough has lost its record.
-    let layout = Layout::new(store.instance_prefix(INSTANCE).await.unwrap());
-    let forget = Batch {
-        id: BatchId::NOBODY,
-        guard: None,
-        ops: vec![Op::Clear(layout.peer(header.unwrap().member_id))],
-    };
-    store.apply(forget).await.unwrap();
-    instance.upgrade_format().await.unwrap();
-    assert!(client.range(range.clone()).await.is_err());
-    assert!(client.put(put).await.is_err());
-    assert!(!old.wait_exit().success());
-    let mut again = serve(&cluster, released, free_port());
-    assert!(!again.wait_exit().success() && again.log().contains("format 4"));
-    assert_eq!(instance.range(range).await.unwrap().kvs[0].version, 1);
-    instance.close().await;
-    store.close().await.unwrap();
-}
-
-/// Upgrades all servers, and checks that the command refuses until the last one has been upgraded.
-fn enable_compression(site: &mut impl Upgradable, endpoint: &str) {
-    (0..SERVERS - 1).for_each(|number| site.restart(number, current()));
-    let enable = ["enable-compression", "--yes"];
-    assert!(kvtool(endpoint, &enable, 4).contains("older kvtool"));
-    assert_eq!(write_pods(endpoint, "before/"), (false, 1));
-    site.restart(SERVERS - 1, current());
-    assert_eq!(write_pods(endpoint, "upgraded/"), (false, 1));
-    kvtool(endpoint, &enable, 0);
-    assert_eq!(write_pods(endpoint, "after/"), (true, 6));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn compression_waits_for_the_last_server_and_then_keeps_the_release_out() {
-    const TEST: &str = "compression after an upgrade";
-    let Some(released) = &released(TEST, FOURTH_RELEASE) else {
-        return;
-    };
-    let mut members = Members(RaftCluster::new(SERVERS, &["--cluster-size=3"]));
+    let flags = ["--cluster-size=3", "--compress-values=false"];
+    let mut members = Members(RaftCluster::new(SERVERS, &flags));
     (0..SERVERS).for_each(|number| members.start(number, released));
-    (0..SERVERS).for_each(|it| assert!(members.0.server(it).wait_for_log("ready to serve")));
-    let endpoint = members.0.endpoint(0);
-    enable_compression(&mut members, &endpoint);
-    assert!(members.0.server(1).terminate().success());
-    let mut command = Command::new(released);
-    let output = command
-        .args(members.0.command(1).get_args())
-        .output()
-        .unwrap();
-    assert!(String::from_utf8_lossy(&output.stderr).contains("format 6"));
-    members.start(1, current());
-    assert!(members.0.server(1).wait_for_log("ready to serve"));
-    assert_eq!(write_pods(&members.0.endpoint(1), "again/"), (true, 6));
+    for number in 0..SERVERS {
+        assert!(members.0.server(number).wait_for_log("ready to serve"));
+    }
+    assert_eq!(write_pods(&members.0.endpoint(1), "before/"), (false, 1));
 
-    let Some(cluster) = Cluster::own(TEST) else {
-        return;
-    };
-    let servers = (0..SERVERS).map(|_| ready(serve(&cluster, released, free_port())));
-    let servers = Vec::from_iter(servers);
-    let (endpoint, mut site) = (servers[0].endpoint(), Servers { servers, cluster });
-    enable_compression(&mut site, &endpoint);
-    let mut old = serve(&site.cluster, released, free_port());
-    assert!(!old.wait_exit().success() && old.log().contains("format 6"));
+    for (program, prefix) in [(current(), "upgraded/"), (released, "rolled-back/")] {
+        members.restart(0, program);
+        assert!(members.0.server(0).wait_for_log("ready to serve"));
+        for number in 0..SERVERS {
+            assert_eq!(write_pods(&members.0.endpoint(number), prefix), (true, 1));
+        }
+    }
 }

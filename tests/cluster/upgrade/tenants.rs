@@ -1,6 +1,6 @@
 //! Upgrades servers with tenants. One tenant has the load, and another one has a quota and is idle.
 
-use super::{LAST_RELEASE, SERVERS, Upgradable, current, ready, released, upgrade};
+use super::{SERVERS, Upgradable, current, ready, released, upgrade};
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::cluster::{Cluster, Tls};
@@ -49,7 +49,7 @@ impl Tenants {
         let mut idle = site.connect(0, "idle");
         let put = PutRequest {
             key: "key".into(),
-            // The value is large enough to be compressed, which the release could not read.
+            // The value is large enough to be compressed.
             value: vec![7; 8 << 10].into(),
             ..PutRequest::default()
         };
@@ -141,7 +141,7 @@ impl Upgradable for Tenants {
 }
 
 async fn upgrade_tenants(test: &'static str, is_on_foundationdb: bool) {
-    let Some(released) = &released(test, LAST_RELEASE) else {
+    let Some(released) = &released(test) else {
         return;
     };
     let start = async {
@@ -169,7 +169,7 @@ async fn foundationdb_servers_are_upgraded_from_the_last_release() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn release_continues_with_the_revisions_of_force_new_cluster() {
-    let Some(released) = &released("rollback after a recovery", LAST_RELEASE) else {
+    let Some(released) = &released("rollback after a recovery") else {
         return;
     };
     let mut site = Tenants::start(released, None).await;

@@ -177,7 +177,7 @@ async fn records_under_a_deleted_prefix_are_not_served() {
     let change = async {
         catalog::delete(store, "one").await.unwrap();
         store.sweep().await.unwrap();
-        open::create(store, "one", &old, None).await.unwrap();
+        open::create(store, &old).await.unwrap();
     };
     let tenant = server.open_during(1, change).await.unwrap();
     assert_ne!(tenant.layout().prefix(), old.prefix());

@@ -181,11 +181,11 @@ fn is_damage(error: &anyhow::Error) -> bool {
     if let Some(crate::copy::backup::ArchiveError::NewerFormat(_)) = error.downcast_ref() {
         return false;
     }
-    let is_newer = matches!(
+    let is_unsupported = matches!(
         error.downcast_ref::<Error>(),
-        Some(Error::NewerFormat { .. })
+        Some(Error::NewerFormat { .. } | Error::UnreleasedFormat { .. })
     );
-    crate::cli::exit::exit_code(error) == EXIT_DATA && !is_newer
+    crate::cli::exit::exit_code(error) == EXIT_DATA && !is_unsupported
 }
 
 async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Result<()> {

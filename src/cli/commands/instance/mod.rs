@@ -287,7 +287,7 @@ async fn create_in_store(name: String, fdb: &FdbArgs, if_not_exists: bool) -> Re
 
     if !open::is_stored(&store, &name).await? {
         let layout = Layout::new(store.instance_prefix(&name).await.map_err(Error::from)?);
-        open::create(&store, &name, &layout, None).await?;
+        open::create(&store, &layout).await?;
     } else if !if_not_exists {
         return Err(Status::from(Error::InstanceExists).into());
     }

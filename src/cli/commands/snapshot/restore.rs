@@ -7,7 +7,7 @@ use crate::copy::upstream::snapshot::open;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term, revision_at_least};
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, COMPRESSED_FORMAT};
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
 use crate::server::member;
@@ -285,7 +285,7 @@ async fn digest_of(mut file: File, bump: Bump, instance: String) -> Result<u64> 
         hash.update(instance.as_bytes());
         // Releases that store values differently restore different records from the same file.
         hash.update(&(BLOB_THRESHOLD_BYTES as u64).to_be_bytes());
-        hash.update(&COMPRESSED_FORMAT.to_be_bytes());
+        hash.update(&FORMAT.to_be_bytes());
 
         let hash = hash.finish();
         let first = hash.as_ref().iter().take(8);

@@ -64,8 +64,8 @@ async fn stored_bytes(memory: &Memory) -> usize {
 #[tokio::test]
 async fn value_is_stored_once_and_compacted() {
     const KEYS: usize = 20;
-    let memory = older(Memory::new()).await;
-    let server = Server::open(&memory, "one", LEADS).await;
+    let memory = Memory::new();
+    let server = without_compression(&memory, Options::default()).await;
     let copies = async || stored_bytes(&memory).await / (KEYS * VALUE_BYTES);
     write(&server.instance, KEYS, 0).await;
     assert_eq!(copies().await, 1);
@@ -80,8 +80,7 @@ async fn value_is_stored_once_and_compacted() {
 #[tokio::test]
 async fn cache_keeps_headers_when_values_do_not_fit() {
     const KEYS: usize = 500;
-    let store = Store::Memory(older(Memory::new()).await);
-    let server = Server::open_with(store, Some(LEADS), with_cache(400_000)).await;
+    let server = without_compression(&Memory::new(), with_cache(400_000)).await;
     let instance = &server.instance;
     write(instance, KEYS, 0).await;
     write(instance, KEYS, KEYS).await;
@@ -138,7 +137,7 @@ async fn stalled_list_releases_its_view() {
 /// Earlier releases stored values of up to 64 KiB in both of their records.
 #[tokio::test]
 async fn long_inline_value_is_read_replaced_and_compacted() {
-    let memory = older(Memory::new()).await;
+    let memory = Memory::new();
     let server = Server::open(&memory, "one", LEADS).await;
     let revision = server.put("key", "short", 0).await.header.unwrap().revision;
     server.instance.close().await;

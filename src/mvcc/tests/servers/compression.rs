@@ -1,10 +1,7 @@
-//! Tests of compressed values (ADR 6), and of how a keyspace gets their format (ADR 39).
+//! Tests of compressed values (ADR 6).
 
 use super::*;
 use crate::bench::samples::{Resource, samples};
-use crate::mvcc::Resources;
-use crate::mvcc::keyspace::{COMPRESSED_FORMAT, identity, lookup};
-use crate::mvcc::write::apply::standby::Update;
 use crate::store::raft::tests::Trio;
 
 fn pod(number: usize) -> Bytes {
@@ -18,23 +15,18 @@ async fn chunk_bytes(memory: &Memory) -> usize {
     page.unwrap().items.iter().map(|(_, it)| it.len()).sum()
 }
 
-/// Returns the formats in the state record and in the record `format`.
-async fn formats(memory: &Memory) -> (Option<u32>, u32) {
-    let (store, layout) = (Store::Memory(memory.clone()), layout(memory).await);
-    let opened = lookup::open_view(&store, &layout, Consistency::Linearizable).await;
-    let (view, state) = opened.unwrap();
-    let record = view.get(&layout.meta(identity::META_FORMAT)).await.unwrap();
-    let number = identity::number(record.unwrap()).unwrap();
-    (state.fenced_format(), number)
-}
-
 #[tokio::test(start_paused = true)]
 async fn clients_see_the_same_with_and_without_compression() {
     let long = Bytes::from(samples(Resource::Pod)[..10].concat());
     let values = [pod(0), long, pod(100)];
     let (mut seen, mut sizes) = (Vec::new(), Vec::new());
-    for memory in [Memory::shared(), older(Memory::shared()).await] {
-        let one = Server::open(&memory, "one", LEADS).await;
+    for compresses in [true, false] {
+        let memory = Memory::shared();
+        let one = if compresses {
+            Server::open(&memory, "one", LEADS).await
+        } else {
+            without_compression(&memory, Options::default()).await
+        };
         let other = Server::open(&memory, "other", FOLLOWS).await;
         let mut watches = vec![one.watch().await, other.watch().await];
         for value in &values {
@@ -114,84 +106,18 @@ async fn corrupt_chunk_is_an_error_until_its_key_is_overwritten() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn keyspace_beside_an_older_one_starts_without_compression() {
-    for (memory, expected) in [(Memory::new(), true), (older(Memory::new()).await, false)] {
-        for name in ["second", "third"] {
-            let opened = Instance::open(Store::Memory(memory.clone()), name, Options::default());
-            assert_eq!(opened.await.unwrap().state().compresses(), expected);
-        }
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn setting_stops_compression_but_not_expansion() {
     let memory = Memory::new();
     let first = Server::open(&memory, "one", LEADS).await;
     first.instance.put(put("one", pod(0))).await.unwrap();
     first.instance.close().await;
-    let resources = Resources {
-        compresses: false,
-        ..Resources::default()
-    };
-    let (store, before) = (Store::Memory(memory.clone()), chunk_bytes(&memory).await);
-    let opened = Instance::open_with(store, INSTANCE, Options::default(), resources).await;
+    let before = chunk_bytes(&memory).await;
+    let second = without_compression(&memory, Options::default()).await;
     let request = PutRequest {
         prev_kv: true,
         ..put("one", pod(1))
     };
-    let response = opened.unwrap().put(request).await.unwrap();
+    let response = second.instance.put(request).await.unwrap();
     assert_eq!(response.prev_kv.unwrap().value, pod(0));
     assert_eq!(chunk_bytes(&memory).await, before + pod(1).len());
-}
-
-/// An operator gives up on the command at a random moment, while two servers write and commits fail.
-/// An older server must never find a compressed value, and no acknowledged write may be lost.
-#[tokio::test(start_paused = true)]
-async fn no_value_is_compressed_before_the_format_says_so() {
-    let mut outcomes = [0; 2];
-    for seed in 0..20 {
-        let memory = older(Memory::shared()).await;
-        let one = Server::open(&memory, &"x".repeat(seed + 1), LEADS).await;
-        let other = Server::open(&memory, "other", FOLLOWS).await;
-        for server in [&one, &other] {
-            server.store.delay_commits(Duration::from_millis(2));
-            server.store.set_rates(Rates {
-                conflict: 0.2,
-                unknown_applied: 0.1,
-                unknown_lost: 0.3,
-                zombie: 0.1,
-                ..Rates::default()
-            });
-        }
-        if seed == 0 {
-            // The operator gives up before any attempt can succeed.
-            one.store.script([Some(Fault::Conflict); 3]);
-        }
-        let write = async |server: &Server, key| {
-            for number in 0..8 {
-                server.instance.put(put(key, pod(number))).await.unwrap();
-            }
-        };
-        let operator = async {
-            let enabling = [&one, &other][seed % 2]
-                .instance
-                .update(vec![Update::Compress]);
-            let _ = timeout(Duration::from_millis(seed as u64), enabling).await;
-        };
-        tokio::join!(operator, write(&one, "one"), write(&other, "other"));
-        let plain_bytes: usize = (0..8).map(|it| 2 * pod(it).len()).sum();
-        let has_compressed = chunk_bytes(&memory).await < plain_bytes;
-        let found = formats(&memory).await;
-        let is_raised = found == (Some(COMPRESSED_FORMAT), COMPRESSED_FORMAT);
-        assert!(
-            is_raised || found == (None, 2) && !has_compressed,
-            "{seed}: {found:?}"
-        );
-        outcomes[usize::from(is_raised)] += 1;
-        for key in ["one", "other"] {
-            let stored = one.get(key).await.unwrap().unwrap();
-            assert!(stored.version == 8 && stored.value == pod(7), "{seed}");
-        }
-    }
-    assert!(outcomes.iter().all(|it| *it > 0), "{outcomes:?}");
 }

@@ -2,7 +2,7 @@
 //! keys need many steps.
 
 use super::*;
-use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, PeerRecord, lookup};
+use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, lookup};
 use tokio::time::Instant;
 
 /// A step holds 13 deleted keys.
@@ -256,32 +256,6 @@ async fn large_lease_ends_in_one_revision() {
             assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
         }
     }
-}
-
-/// The older server would show the steps to its clients.
-#[tokio::test(start_paused = true)]
-async fn older_server_rules_out_steps() {
-    let memory = older(Memory::shared_with_limits(LIMITS)).await;
-    let server = filled(&memory, 10).await;
-    let old = PeerRecord {
-        token: 1,
-        written_ms: clock::now_ms(),
-        name: "old".to_owned(),
-        client_urls: Vec::new(),
-        peer_urls: Vec::new(),
-    };
-    let at = layout(&memory).await.peer(7);
-    apply(&memory, vec![Op::Set(at, old.encode())]);
-    let (stored, revision) = (records(&memory).await, server.instance.state().revision);
-    let refused = server.instance.txn(mixed()).await.unwrap_err();
-    assert!(matches!(refused, Error::OlderServer { .. }), "{refused}");
-    assert!(records(&memory).await == stored);
-    // The lease still expires, over several revisions.
-    sleep(Duration::from_secs(12)).await;
-    for subspace in *b"acdl" {
-        assert_eq!(keys(&memory, subspace).await, Vec::<Bytes>::new());
-    }
-    assert!(server.instance.state().revision > revision + 1);
 }
 
 /// The delete takes longer than the request timeout and the TTL of the lease.

@@ -4,27 +4,26 @@
 //! - `blobs`: values that are stored apart from their records, also on a single server.
 //! - `clusters`: concurrent writes, also on FoundationDB and Raft.
 //! - `compaction`: what compaction deletes and which server deletes it.
-//! - `compression`: compressed values, and how a keyspace gets their format.
+//! - `compression`: compressed values.
+//! - `formats`: opening a keyspace that has an older or a newer format.
 //! - `large`: transactions that are written in steps.
 //! - `leases`: leases that are granted, renewed and revoked on different servers.
-//! - `versions`: raising the format while servers of different versions have the keyspace open.
 
 mod blobs;
 mod clusters;
 mod compaction;
 mod compression;
+mod formats;
 mod large;
 mod leases;
-mod versions;
 
 use crate::error::Error;
 use crate::mvcc::cluster::writer_record;
-use crate::mvcc::instance::open;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{Layout, Revision, clock};
 use crate::mvcc::overlay::MAX_PREFETCH_KEYS;
 use crate::mvcc::tenant::catalog;
-use crate::mvcc::{Instance, Options};
+use crate::mvcc::{Instance, Options, Resources};
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
@@ -276,21 +275,24 @@ pub(crate) async fn without_cache(memory: &Memory) -> Server {
     Server::open_with(store, Some(LEADS), options).await
 }
 
+/// Opens a leader with `--compress-values=false`.
+async fn without_compression(memory: &Memory, options: Options) -> Server {
+    let store = Faulty::new(Store::Memory(memory.clone()), 0, Rates::default());
+    store.elect(LEADS);
+    let resources = Resources {
+        compresses: false,
+        ..Resources::default()
+    };
+    let opened = Instance::open_with(Store::Faulty(store.clone()), INSTANCE, options, resources);
+    let instance = opened.await.unwrap();
+    // Let the background jobs run once.
+    sleep(Duration::from_millis(1)).await;
+    Server { store, instance }
+}
+
 pub(crate) async fn layout(memory: &Memory) -> Layout {
     let store = Store::Memory(memory.clone());
     Layout::new(store.instance_prefix(INSTANCE).await.unwrap())
-}
-
-/// Creates the instance in `store` as 0.3.0 would have.
-pub(crate) async fn create_older(store: &Store) {
-    let layout = Layout::new(store.instance_prefix(INSTANCE).await.unwrap());
-    let created = open::create(store, INSTANCE, &layout, Some(false)).await;
-    created.unwrap();
-}
-
-pub(crate) async fn older(memory: Memory) -> Memory {
-    create_older(&Store::Memory(memory.clone())).await;
-    memory
 }
 
 /// Returns the keys of a subspace.

@@ -5,7 +5,7 @@
 //!
 //! The leader does the copying, and a former leader may still have updates queued. Each update
 //! therefore checks that it still applies, so that no revision is copied twice and nothing is
-//! copied after the promotion. Only [`Update::Bump`] and [`Update::Compress`] also apply to a
+//! copied after the promotion. Only [`Update::Bump`] and [`Update::Format`] also apply to a
 //! keyspace that is not a standby.
 
 use crate::error::{Error, Result};
@@ -62,8 +62,8 @@ pub(crate) enum Update {
     /// Skips revisions in a keyspace that accepts writes: `by` of them, and at least those up to
     /// `floor`. Several servers may pass the same floor.
     Bump { by: i64, floor: i64 },
-    /// Raises the format, so that later batches can compress their values.
-    Compress,
+    /// Raises the keyspace to the current format.
+    Format,
 }
 
 impl Update {
@@ -85,8 +85,8 @@ impl Update {
 
     /// Applies the update on top of the batch's earlier changes.
     pub(crate) async fn apply(&self, overlay: &mut Overlay) -> Result<()> {
-        if let Self::Compress = self {
-            overlay.enable_compression();
+        if let Self::Format = self {
+            overlay.raise_format();
             return Ok(());
         }
         if let Self::Bump { by, floor } = *self {
@@ -147,13 +147,13 @@ impl Update {
             }
             Self::StartLease(id) => lease::start(overlay, id).await?,
             Self::LeasesStarted => record.leases_started = true,
-            // These no longer apply, because another update came first. `Bump` and `Compress` were
+            // These no longer apply, because another update came first. `Bump` and `Format` were
             // handled above.
             Self::Skip { .. }
             | Self::Checkpoint { .. }
             | Self::FormerSource(_)
             | Self::Bump { .. }
-            | Self::Compress => {}
+            | Self::Format => {}
         }
 
         if record != before {

@@ -35,7 +35,7 @@ use crate::error::{Error, Result};
 use crate::mvcc::keyspace::State;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::overlay::{Compressed, Staged};
-use crate::mvcc::publish::{LastStep, Publisher};
+use crate::mvcc::publish::LastStep;
 use crate::mvcc::stats::Stats;
 use capacity::{MAX_BACKLOG_BYTES, MAX_QUEUED_BYTES, waits_for_capacity};
 use outgoing::Forwarded;
@@ -91,7 +91,7 @@ pub struct Handle {
     /// Slots for requests that are being forwarded to the leader.
     forwards: Arc<Semaphore>,
     link: forward::Current,
-    /// See [`Publisher::link_deadline`].
+    /// See `Publisher::link_deadline`.
     link_deadline: watch::Receiver<Option<Instant>>,
     pub(crate) session: Arc<Session>,
     newest_seen: Arc<NewestSeen>,
@@ -101,8 +101,8 @@ pub struct Handle {
     /// When a large transaction last made progress. All other writes wait for such a transaction,
     /// so each of its steps restarts their timeout.
     last_step: LastStep,
-    /// Shows whether the keyspace has compressed values, if this server may write such values.
-    compressing: Option<Arc<Publisher>>,
+    /// Whether this server compresses values.
+    compresses: bool,
     stats: Arc<Stats>,
 }
 
@@ -134,7 +134,7 @@ pub fn open(
         job: job.clone(),
         timeout,
         last_step: LastStep::default(),
-        compressing: None,
+        compresses: false,
         stats,
     };
     (handle, receiver)

@@ -32,9 +32,6 @@ pub enum Mode {
     OneBatch,
     /// In several batches that become visible as one revision.
     Steps,
-    /// As far as they fit in one batch. Only for lease expiry, while an older server rules out
-    /// steps.
-    Parts,
 }
 
 /// The sequencer's reply to a request.

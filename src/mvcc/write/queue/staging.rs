@@ -6,26 +6,18 @@ use crate::error::Result;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, blob, clock};
 use crate::mvcc::overlay::{Compressed, Staged};
-use crate::mvcc::publish::Publisher;
 use crate::mvcc::write::request::{Call, Request};
-use std::sync::Arc;
 
 impl Handle {
-    /// Compresses values while the state of the publisher allows that.
-    pub fn compressing(self, compressing: Option<Arc<Publisher>>) -> Self {
-        Self {
-            compressing,
-            ..self
-        }
+    /// Sets whether values are compressed.
+    pub fn compressing(self, compresses: bool) -> Self {
+        Self { compresses, ..self }
     }
 
     /// Compresses the request's values that are not staged.
     pub(super) fn compress(&self, call: &Call) -> Compressed {
         let mut values = Vec::new();
-        if call.size_bytes > BLOB_THRESHOLD_BYTES
-            && let Some(publisher) = &self.compressing
-            && publisher.state().compresses()
-        {
+        if self.compresses && call.size_bytes > BLOB_THRESHOLD_BYTES {
             call.request.values(&mut values);
         }
         values.retain(|value| value.len() <= self.staging_threshold());

@@ -6,7 +6,7 @@ use super::unpublished::Unpublished;
 use super::{Sequencer, Step, large, respond};
 use crate::error::{Error, Result};
 use crate::mvcc::auth::Change;
-use crate::mvcc::keyspace::State;
+use crate::mvcc::keyspace::{FORMAT, State};
 use crate::mvcc::write::batch::Evaluation;
 use crate::mvcc::write::queue::{Pending, Receiver};
 use crate::mvcc::write::request::Request;
@@ -95,7 +95,7 @@ impl Sequencer {
                 self.unresolved.extend(later.map(|sent| sent.attempt));
                 Ok(Step::RetryAfterPause)
             }
-            Err(ApplyError::TooLarge) => self.handle_too_large(oversize, waiting).await,
+            Err(ApplyError::TooLarge) => Ok(self.handle_too_large(oversize, waiting)),
             Err(ApplyError::NoLeader) => {
                 // An earlier attempt may still be applied, so the error must not imply that the
                 // write failed.
@@ -151,18 +151,10 @@ impl Sequencer {
         // The evaluation of a batch that is too large has stopped early, so it must not be applied.
         let is_incomplete = overlay.is_too_large();
 
-        let host = self.context.host.clone();
-        if host.as_ref().is_some_and(|host| host.compresses()) {
-            overlay.enable_compression();
-        }
-
-        // The high bits of a sequence number hold the keyspace's format, so a batch that raises the
-        // format is numbered from a state that has it. Only that number is used, not the writer 0.
-        let previous = match overlay.new_format {
-            Some(format) => before.with_format(format, 0),
-            None => before,
-        };
-        let id = self.next_id(&previous);
+        // A background task may write before the open has raised the format. So every batch leads
+        // to the current one, which the high bits of its sequence number hold.
+        overlay.raise_format();
+        let id = self.next_id(&before.with_format(FORMAT));
         let round_trips = overlay.count_round_trip();
         self.context.totals().batch_round_trips.note(round_trips);
         let (attempt, batch) = Attempt::new(&self.context, id, before, overlay, responses);
@@ -171,7 +163,7 @@ impl Sequencer {
         // of other tenants.
         let now = Instant::now();
         let store = self.context.job.store.clone();
-        let paced_until = match host {
+        let paced_until = match &self.context.host {
             Some(host) if store.is_on_disk() && is_first => {
                 host.pacer.lock().wait_until(now, now - self.committed_at)
             }
@@ -250,11 +242,7 @@ impl Sequencer {
     }
 
     /// Shrinks a batch that is too large. A single request is written in steps or rejected.
-    async fn handle_too_large(
-        &mut self,
-        batch: Oversize,
-        waiting: &mut VecDeque<Pending>,
-    ) -> Result<Step> {
+    fn handle_too_large(&mut self, batch: Oversize, waiting: &mut VecDeque<Pending>) -> Step {
         if batch.requests > 1 {
             self.max_requests = if batch.is_last_large {
                 // Leave out the last request. It then starts the next batch and fills it alone.
@@ -262,15 +250,18 @@ impl Sequencer {
             } else {
                 batch.requests / 2
             };
-            return Ok(Step::Retry);
+            return Step::Retry;
         }
-        if batch.response_error.is_none() && waiting.front().is_some_and(large::may_be_split) {
-            return self.raise_format_and_split(0, waiting).await;
+        if batch.response_error.is_none()
+            && let Some(first) = waiting.front_mut()
+            && large::may_be_split(first)
+        {
+            return self.split(first);
         }
         // The request is rejected only if it is also too large on the newest state. For example,
         // another server may have changed the key that a transaction compares.
         if batch.may_be_stale {
-            return Ok(Step::Retry);
+            return Step::Retry;
         }
 
         let error = match waiting.front().map(|pending| &pending.call.request) {
@@ -282,6 +273,6 @@ impl Sequencer {
             _ => Error::TooManyChanges,
         };
         respond(vec![Err(batch.response_error.unwrap_or(error))], waiting);
-        Ok(Step::Done)
+        Step::Done
     }
 }

@@ -39,7 +39,7 @@ pub struct Context {
     pub count_loader: Arc<CountLoader>,
     /// The memory that the responses of a batch may take. Its deletions have the same limit.
     pub response_bytes_max: usize,
-    /// Whether this server compresses values, if the keyspace's format allows that.
+    /// Whether this server compresses values.
     pub compresses: bool,
     /// The server's own instance, if this one is a tenant's.
     pub host: Option<Arc<Host>>,

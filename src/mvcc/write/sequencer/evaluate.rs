@@ -38,7 +38,7 @@ impl Sequencer {
             Error::Store(StoreError::ViewExpired)
                 if overlay.read_until() - started >= LONG_EVALUATION =>
             {
-                self.handle_slow(evaluation, waiting).await?
+                self.handle_slow(evaluation, waiting)
             }
             Error::Store(StoreError::ViewExpired | StoreError::Unavailable(_))
                 if overlay.is_readable() =>
@@ -57,11 +57,7 @@ impl Sequencer {
 
     /// Handles an evaluation that outlasted its view: shrinks the batch, and splits or defers the
     /// request that was being evaluated.
-    async fn handle_slow(
-        &mut self,
-        evaluation: &Evaluation,
-        waiting: &mut VecDeque<Pending>,
-    ) -> Result<Step> {
+    fn handle_slow(&mut self, evaluation: &Evaluation, waiting: &mut VecDeque<Pending>) -> Step {
         let index = evaluation.responses.len();
         // A smaller batch may finish before its view expires.
         self.max_requests = (index / 2).max(1);
@@ -70,13 +66,14 @@ impl Sequencer {
         // reordered.
         if self.unresolved.is_empty() {
             if evaluation.overlay.written() >= MANY_CHANGES
-                && waiting.get(index).is_some_and(large::may_be_split)
+                && let Some(slow) = waiting.get_mut(index)
+                && large::may_be_split(slow)
             {
-                return self.raise_format_and_split(index, waiting).await;
+                return self.split(slow);
             }
             self.deferred.defer_if_slow(evaluation, waiting);
         }
-        Ok(Step::Retry)
+        Step::Retry
     }
 
     /// Handles keys that cannot be read at present, while the request at `index` was evaluated.

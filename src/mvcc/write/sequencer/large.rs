@@ -5,11 +5,10 @@
 
 use super::{Sequencer, Step, respond, undo};
 use crate::error::{Error, Result};
-use crate::mvcc::keyspace::{FENCED_FORMAT, State};
+use crate::mvcc::keyspace::State;
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::overlay::steps::Steps;
 use crate::mvcc::write::batch::{BatchLimits, Evaluation};
-use crate::mvcc::write::format;
 use crate::mvcc::write::queue::{Mode, Pending};
 use crate::mvcc::write::request::Request;
 use crate::store::StoreError;
@@ -65,41 +64,11 @@ pub fn may_be_split(pending: &Pending) -> bool {
 }
 
 impl Sequencer {
-    /// Arranges for the request at `index` to be written in steps, or rejects it if it cannot be.
-    ///
-    /// Steps need a format that older servers cannot open, so this may raise the keyspace's format,
-    /// which cannot be undone.
-    pub(super) async fn raise_format_and_split(
-        &mut self,
-        index: usize,
-        waiting: &mut VecDeque<Pending>,
-    ) -> Result<Step> {
-        let job = &self.context.job;
-        let tailer = self.context.tailer.as_deref();
+    /// Arranges for a request to be written in steps.
+    pub(super) fn split(&self, pending: &mut Pending) -> Step {
         self.context.publisher.last_step.record();
-        let format_raised = format::require(job, tailer, FENCED_FORMAT).await;
-
-        let Some(pending) = waiting.get_mut(index) else {
-            return Ok(Step::Retry);
-        };
-        match format_raised {
-            Ok(()) => pending.mode = Mode::Steps,
-            // An older server rules out steps, but a lease must still expire. Its keys are then
-            // deleted as far as they fit in one batch.
-            Err(Error::OlderServer { .. }) if is_expiry(&pending.call.request) => {
-                pending.mode = Mode::Parts;
-            }
-            // Any other request is rejected, unless an attempt is unresolved. Its responses are
-            // matched to requests by position, so none may be removed from the queue.
-            Err(error @ Error::OlderServer { .. }) if self.unresolved.is_empty() => {
-                if let Some(pending) = waiting.remove(index) {
-                    pending.respond(Err(error));
-                }
-                return Ok(Step::Done);
-            }
-            Err(error) => return retry_unless_fatal(error),
-        }
-        Ok(Step::Retry)
+        pending.mode = Mode::Steps;
+        Step::Retry
     }
 
     /// Evaluates the first request and commits all but the last of its steps, which is left in

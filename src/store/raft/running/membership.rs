@@ -3,10 +3,9 @@
 use super::driver::DriverRequest;
 use super::failure::{already_started, bootstrapped_again};
 use crate::store::Leadership;
-use crate::store::raft::RaftTransport;
 use crate::store::raft::directory::marker::{self, ALREADY_STARTED};
 use crate::store::raft::protocol::transfer::Reason;
-use crate::store::raft::{Change, Member, NotChanged, Raft, Refused};
+use crate::store::raft::{Change, NotChanged, Raft, Refused};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
@@ -18,31 +17,6 @@ const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(1);
 const CHANGE_PAUSE: Duration = Duration::from_millis(100);
 
 impl Raft {
-    /// Returns another member that is not known to support `version`, if there is one. A member that
-    /// has not been reached since this one started may have any version.
-    pub(crate) fn member_older_than(&self, version: u32) -> Option<Member> {
-        self.member_unless(|transport, id| transport.version_of(id) >= Some(version))
-    }
-
-    /// Returns another member to which this one has no connection, if there is one.
-    pub(crate) fn disconnected_member(&self) -> Option<Member> {
-        self.member_unless(|transport, id| !transport.connected_for(id).is_zero())
-    }
-
-    /// Returns another member for which `is_fit` does not hold. Once the transport is gone, it
-    /// holds for none.
-    fn member_unless(&self, is_fit: impl Fn(&dyn RaftTransport, u64) -> bool) -> Option<Member> {
-        let transport = self.transport.upgrade();
-        // The transport takes locks of its own, so the membership is copied instead of borrowed.
-        let members = self.driver.members.borrow().members.clone();
-        let mut others = members.into_values().filter(|member| member.id != self.id);
-        others.find(|member| {
-            !transport
-                .as_ref()
-                .is_some_and(|transport| is_fit(&**transport, member.id))
-        })
-    }
-
     /// Changes the membership through the leader. Returns once the change is visible in
     /// [`members`](Self::members).
     ///

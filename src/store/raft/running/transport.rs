@@ -24,11 +24,6 @@ pub trait RaftTransport: Send + Sync {
     fn has_room(&self, _: u64) -> Option<bool> {
         Some(true)
     }
-
-    /// Returns the version that a member last announced, or `None` if it has not been reached.
-    fn version_of(&self, _: u64) -> Option<u32> {
-        None
-    }
 }
 
 /// A transport that drops everything, for single-member clusters.

@@ -46,11 +46,6 @@ impl RaftTransport for Hub {
         raft.map(|raft| raft.receive(message)).is_some()
     }
 
-    fn version_of(&self, id: u64) -> Option<u32> {
-        let is_running = self.members.lock().contains_key(&id);
-        is_running.then_some(crate::store::version::VERSION)
-    }
-
     fn send_state(&self, state: Outgoing) {
         let all = self.members.lock();
         let Some(to) = all.get(&state.message().to).cloned() else {
