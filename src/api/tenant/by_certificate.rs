@@ -249,7 +249,7 @@ impl CertificateTenancy {
     /// Opens the instances that other servers ask for, while this server leads and has a free slot.
     async fn open_wanted(&self) {
         let own = &self.0.operators;
-        let mut names = pin!(wanted::follow(self.0.store.clone(), own.layout()));
+        let mut requests = pin!(wanted::follow(self.0.store.clone(), own.layout()));
         let mut leadership = own.leadership();
         leadership.mark_changed();
 
@@ -265,17 +265,14 @@ impl CertificateTenancy {
         };
 
         loop {
-            let asked_for = tokio::select! {
-                name = names.next() => name,
-                Ok(()) = leadership.changed() => None,
-            };
+            tokio::select! {
+                _ = requests.next() => {}
+                Ok(()) = leadership.changed() => {}
+            }
             if !leadership.borrow().is_leader {
                 continue;
             }
 
-            if let Some(name) = asked_for {
-                open(&name);
-            }
             if let Err(error) = wanted::take(&self.0.store, own.layout(), open).await {
                 tracing::debug!(%error, "could not read which instances other servers ask for");
             }

@@ -50,8 +50,10 @@ fn initial_stamp(sequence: u64, now_ms: i64) -> Stamp {
         time_ms: now_ms,
         leads: false,
     };
-    let lease_ms = Some(now_ms);
-    Stamp { record, lease_ms }
+    Stamp {
+        record,
+        lease_ms: now_ms,
+    }
 }
 
 /// Starts the lease clock of a restored keyspace, whose last batch is number `sequence`, and
@@ -73,7 +75,7 @@ pub async fn start_clock(
         )]
     };
     let (_, record) = get_or_create(store, &key, initial_ops).await?;
-    Ok(Stamp::decode(record)?.lease_ms.unwrap_or(now_ms))
+    Ok(Stamp::decode(record)?.lease_ms)
 }
 
 /// Returns the op that records `stamp` as the latest batch of `writer`.

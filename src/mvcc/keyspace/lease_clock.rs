@@ -39,25 +39,16 @@ const OVERDUE_MAX_MS: i64 = 20_000;
 pub struct Stamp {
     /// The batch, and its times on the other clocks.
     pub record: WriterRecord,
-    /// The time on the lease clock. It is `None` if an older version wrote the record, because
-    /// those versions use the keyspace clock for leases.
-    pub lease_ms: Option<i64>,
+    /// The time on the lease clock.
+    pub lease_ms: i64,
 }
 
 impl Stamp {
-    /// Returns the time that the writer's lease deadlines refer to.
-    pub(crate) fn time_ms(&self) -> i64 {
-        self.lease_ms.unwrap_or(self.record.time_ms)
-    }
-
-    /// Encodes the record for subspace `w`. Older versions take the time for leases from `time_ms`,
-    /// so that field holds the lease clock, and the keyspace time is appended.
+    /// Encodes the record for subspace `w`. The field `time_ms` holds the lease clock there, and the
+    /// keyspace time is appended.
     pub fn encode(&self) -> Bytes {
-        let Some(time_ms) = self.lease_ms else {
-            return self.record.encode();
-        };
         let with_lease_time = WriterRecord {
-            time_ms,
+            time_ms: self.lease_ms,
             ..self.record
         };
         let appended = self.record.time_ms.to_be_bytes();
@@ -72,10 +63,9 @@ impl Stamp {
         const WRITER_RECORD_BYTES: usize = 25;
         let mut record = WriterRecord::decode(encoded.clone())?;
         let mut appended = encoded.get(WRITER_RECORD_BYTES..).unwrap_or_default();
-        // If the keyspace time is appended, then the record's own field holds the lease clock.
-        let mut lease_ms = None;
+        let lease_ms = record.time_ms;
+        // The first release had one clock for both, and appended nothing.
         if let Ok(keyspace_ms) = appended.try_get_i64() {
-            lease_ms = Some(record.time_ms);
             record.time_ms = keyspace_ms;
         }
         Ok(Self { record, lease_ms })
@@ -100,8 +90,6 @@ struct Inner {
     /// The latest time that this clock was allowed to show when it saw that stamp, or `None` if the
     /// leader has changed since.
     allowed_ms: Option<i64>,
-    /// Whether that stamp comes from an older version, which has no lease clock.
-    follows_older: bool,
     /// When this server last stamped a batch.
     stamped: Instant,
     /// Whether a server has connected since then, whose clock may be behind.
@@ -163,7 +151,6 @@ impl LeaseClock {
             confirmed: now,
             observed: 0,
             allowed_ms: None,
-            follows_older: false,
             stamped: now,
             is_stamp_wanted: false,
             grace_until: now,
@@ -235,8 +222,7 @@ impl LeaseClock {
     pub fn resume(&self, stamp: &Stamp) {
         let mut inner = self.0.lock();
         inner.observed = stamp.record.sequence;
-        inner.follows_older = stamp.lease_ms.is_none();
-        inner.set(stamp.time_ms());
+        inner.set(stamp.lease_ms);
     }
 
     /// Adjusts the clock to another server's `stamp`. `published` is the sequence number of the
@@ -254,9 +240,8 @@ impl LeaseClock {
         }
 
         inner.observed = stamp.record.sequence;
-        inner.follows_older = stamp.lease_ms.is_none();
 
-        let time_ms = stamp.time_ms();
+        let time_ms = stamp.lease_ms;
         let leads = stamp.record.leads;
         // A server that believes that it leads adds no margin to its deadlines, even if it has been
         // replaced, so its stamp gets no tolerance.
@@ -289,18 +274,6 @@ impl LeaseClock {
         let mut inner = self.0.lock();
         if inner.now_ms() > time_ms {
             inner.set(time_ms);
-        }
-    }
-
-    /// Returns what a server other than the leader must add to a deadline, in milliseconds, because
-    /// the leader's clock may be ahead. A leader of an older version expires leases by the keyspace
-    /// clock, which is at `keyspace_ms`, so the margin then also covers the distance to that clock.
-    pub fn margin_ms(&self, keyspace_ms: i64) -> i64 {
-        let inner = self.0.lock();
-        if inner.follows_older {
-            TOLERANCE_MS.max(keyspace_ms.saturating_sub(inner.now_ms()))
-        } else {
-            TOLERANCE_MS
         }
     }
 
@@ -367,18 +340,16 @@ mod tests {
             time_ms: 2,
             leads,
         };
-        let lease_ms = Some(lease_ms);
         Stamp { record, lease_ms }
     }
 
-    /// During a rolling upgrade, servers of different versions share a keyspace.
     #[test]
-    fn older_versions_read_the_lease_clock_from_a_stamp() {
+    fn stamp_has_the_lease_clock_in_the_record_with_or_without_the_keyspace_time() {
         let new = stamp(7, 3, true);
         assert_eq!(Stamp::decode(new.encode()).unwrap(), new);
         assert_eq!(WriterRecord::decode(new.encode()).unwrap().time_ms, 3);
         let old = Stamp::decode(new.record.encode()).unwrap();
-        assert_eq!((old.record, old.time_ms()), (new.record, 2));
+        assert_eq!((old.record, old.lease_ms), (new.record, 2));
     }
 
     #[tokio::test(start_paused = true)]

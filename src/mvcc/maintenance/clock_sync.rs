@@ -53,8 +53,6 @@ pub async fn sync_clock_forever(job: Job, publisher: Arc<Publisher>, sequencer: 
         {
             let record = stamp.record;
             let until_ms = clock.now_ms();
-            // Releases up to 0.6.0 relay their batches without a stamp.
-            publisher.observe(&stamp, &job);
             if !is_leader && (record.leads || job.runs_everywhere) {
                 clock.synchronize(record.time_ms, since_ms, until_ms);
             } else if is_leader && Clock::contradicts(record.time_ms, since_ms, until_ms) {

@@ -30,7 +30,7 @@ pub struct Options {
     pub kept_bytes_max: u64,
     /// Whether other servers hold replicas, which may be intact where this copy is corrupt.
     pub has_replicas: bool,
-    /// What to add to each lease deadline. See `LeaseClock::margin_ms`.
+    /// What to add to each lease deadline, because the leader's clock may be ahead.
     pub lease_margin_ms: i64,
     /// Whether this server compresses values.
     pub compresses: bool,

@@ -153,7 +153,7 @@ impl Publisher {
             time_ms: self.clock.now_ms(),
             leads: is_leader,
         };
-        let lease_ms = Some(self.lease_clock.stamp_ms());
+        let lease_ms = self.lease_clock.stamp_ms();
         Stamp { record, lease_ms }
     }
 
@@ -161,8 +161,7 @@ impl Publisher {
     /// batch is published, because its deadlines count from then on.
     pub(crate) fn observe(&self, stamp: &Stamp, job: &Job) {
         let is_follower = !job.leadership.borrow().is_leader;
-        // The stamp of an older version depends on its wall clock.
-        let follows_all = job.runs_everywhere || (is_follower && stamp.lease_ms.is_some());
+        let follows_all = job.runs_everywhere || is_follower;
         self.lease_clock
             .observe(stamp, self.state().batch.sequence, follows_all);
     }

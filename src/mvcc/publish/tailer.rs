@@ -285,12 +285,8 @@ impl Tailer {
             return;
         }
 
-        // Fall back to the store in two cases. If the batch does not start at the published
-        // revision, an earlier one was missed. If this server is now the leader, the batch comes
-        // from its predecessor. A leader needs the batch's stamp to adjust its clocks, and releases
-        // up to 0.6.0 do not relay that.
-        let is_leader = self.job.leadership.borrow().is_leader;
-        if is_leader || batch.from != self.publisher.state().revision {
+        // If the batch does not start at the published revision, an earlier one was missed.
+        if batch.from != self.publisher.state().revision {
             self.end_relay();
             return;
         }
@@ -417,7 +413,7 @@ impl Tailer {
             && saved.record.sequence == state.batch.sequence
         {
             // The writer has shut down. It may have been a leader, whose deadlines have no margin.
-            self.publisher.lease_clock.set_back(saved.time_ms());
+            self.publisher.lease_clock.set_back(saved.lease_ms);
         }
         Ok(())
     }

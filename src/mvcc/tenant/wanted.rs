@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures_util::future::ready;
 use futures_util::{Stream, StreamExt};
 
-/// A random `u64` and the name in the last request. Servers before 0.6.0 use only this record.
+/// A random `u64` and the name in the last request.
 const META: &str = "wanted";
 /// The range of the requests, whose keys end in the tenant's name.
 const REQUESTS: [&str; 2] = ["wanted/", "wanted0"];
@@ -59,22 +59,13 @@ async fn write(store: &Store, ops: Vec<Op>) -> Result<()> {
     Ok(store.apply(batch).await?)
 }
 
-/// Yields the name in the last request whenever further ones have been made.
-pub(crate) fn follow(store: Store, host_layout: &Layout) -> impl Stream<Item = String> + use<> {
+/// Yields whenever further requests have been made.
+pub(crate) fn follow(store: Store, host_layout: &Layout) -> impl Stream<Item = ()> + use<> {
     // The record as last seen. The first value of the stream is not a change, so it is skipped.
     let mut last = None;
     follow_record(store, host_layout.meta(META)).filter_map(move |record| {
         let previous = last.replace(record.clone());
         let is_new = previous.is_some_and(|previous| previous != record);
-        if !is_new {
-            return ready(None);
-        }
-        ready(record.as_deref().and_then(requested_name))
+        ready(is_new.then_some(()))
     })
-}
-
-/// Returns the tenant's name in the record [`META`].
-fn requested_name(record: &[u8]) -> Option<String> {
-    let name = record.get(size_of::<u64>()..)?;
-    String::from_utf8(name.to_vec()).ok()
 }

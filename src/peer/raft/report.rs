@@ -1,8 +1,7 @@
 //! What a server reports to the peers that manage the membership.
 //!
 //! The `Describe` call returns the membership. A caller that also wants a `Report` sends its own
-//! member ID in a header, and gets the report in a header of the response. Releases that have no
-//! reports ignore both headers.
+//! member ID in a header, and gets the report in a header of the response.
 //!
 //! A *waiting* server runs no member yet. It responds too, and describes a cluster whose ID is
 //! `NO_CLUSTER` and whose only member is the one that it wants to become.
@@ -23,8 +22,7 @@ const REPORT: &str = "kvtool-report-bin";
 /// The cluster ID in the description of a server that waits to become a member.
 const NO_CLUSTER: u64 = 0;
 
-/// The state of one server. A server of an earlier release does not send the newer fields, which
-/// then have their defaults. For example, release 0.3.0 sends only the first eight.
+/// The state of one server.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(crate) struct Report {
     /// A hash of the servers that this one desires, or 0 if it does not manage its membership.
@@ -77,14 +75,14 @@ pub(crate) struct Report {
     pub(crate) is_stopping: bool,
     #[prost(bool, tag = "20")]
     pub(crate) is_leaving: bool,
-    /// The next three fields come from [`Management::liveness`]. 0.4.0 sends none of them.
+    /// The next three fields come from [`Management::liveness`].
     #[prost(fixed64, repeated, tag = "21")]
     pub(crate) contacts: Vec<u64>,
     #[prost(int64, optional, tag = "22")]
     pub(crate) served_ms: Option<i64>,
     #[prost(bool, tag = "23")]
     pub(crate) is_archive_written: bool,
-    /// [`Management::revision`], which 0.4.0 does not send either.
+    /// [`Management::revision`].
     #[prost(int64, optional, tag = "24")]
     pub(crate) revision: Option<i64>,
 }

@@ -175,10 +175,6 @@ impl Manager {
         *self.status.committed_elsewhere.lock() = (0, 0);
 
         let mut identity = loop {
-            while request::is_held_by_old_command(&self.path) {
-                sleep(POLL_INTERVAL).await;
-            }
-
             self.on_disk(replaced::finish).await?;
             let contents = self.on_disk(Contents::of).await?;
             self.status.liveness.lock().served_ms = load_served(&self.path);

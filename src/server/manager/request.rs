@@ -184,14 +184,6 @@ pub(super) async fn while_awaited<T>(
     }
 }
 
-/// Returns whether the `force-new-cluster --online` of an earlier release is using `path`. That
-/// command sends no request, but keeps an empty `RELEASE` file locked. The server must stay out of
-/// the directory until the lock is gone.
-pub(super) fn is_held_by_old_command(path: &Path) -> bool {
-    let release = path.join(RELEASE);
-    release.metadata().is_ok_and(|metadata| metadata.len() == 0) && is_locked(&release)
-}
-
 /// Returns whether a process has locked this file or directory.
 pub(crate) fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| is_held(&file))

@@ -57,8 +57,7 @@ struct Merged {
 /// Lists the instances, with the sum of their load on all servers.
 ///
 /// If any server has listed an instance, the failures of the others are only warnings. Otherwise
-/// the first failure decides: a server before 0.3.0 lacks this call and is asked through the
-/// `Instances` service instead, and any other error is returned.
+/// the first failure is returned.
 pub(super) async fn run(common: &Common) -> Result<()> {
     let servers = common.connect_all().await?;
     let samples = join_all(servers.iter().map(|server| take_sample(common, server))).await;
@@ -73,11 +72,7 @@ pub(super) async fn run(common: &Common) -> Result<()> {
     }
 
     if merged.tenants.is_empty() && !failures.is_empty() {
-        let first = failures.swap_remove(0);
-        if first.code() == Code::Unimplemented {
-            return list_from_old_server(common).await;
-        }
-        return Err(first.into());
+        return Err(failures.swap_remove(0).into());
     }
     for status in failures {
         let reason = printable(status.message().as_bytes(), REASON_CHARS_MAX);
@@ -148,21 +143,6 @@ fn is_open(tenant: &Tenant) -> bool {
         .instance
         .as_ref()
         .is_some_and(|instance| instance.open)
-}
-
-/// Lists the instances of a server that is older than 0.3.0.
-async fn list_from_old_server(common: &Common) -> Result<()> {
-    let mut service = common
-        .instances()
-        .await?
-        .max_decoding_message_size(MESSAGE_LIMIT_BYTES);
-    let listed = service.list(common.request(ListRequest {})).await;
-
-    let instances = listed.map_err(explain)?.into_inner().instances.into_iter();
-    let instances = instances
-        .map(|instance| row(instance, None, None))
-        .collect();
-    common.output.print(&Report { instances }, draw)
 }
 
 pub(super) fn print_one(

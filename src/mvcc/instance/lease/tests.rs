@@ -45,7 +45,7 @@ async fn with_leases() -> (Server, Instance) {
 fn shift_lease_clock(server: &Server, by_ms: i64) {
     let publisher = &server.instance.inner.publisher;
     let now = publisher.stamp(0, false);
-    let lease_ms = now.lease_ms.map(|now_ms| now_ms + by_ms);
+    let lease_ms = now.lease_ms + by_ms;
     publisher.lease_clock.resume(&Stamp { lease_ms, ..now });
 }
 
@@ -83,7 +83,7 @@ async fn lease_keeps_its_remaining_time_across_a_restart() {
     }
 }
 
-/// An older release does not take over leases in memory, and would wait for their bounds.
+/// A server that knows only the stored records would wait for the bounds of the leases.
 #[tokio::test(start_paused = true)]
 async fn grant_that_is_queued_at_a_shutdown_gets_its_real_deadline() {
     let memory = Memory::shared();

@@ -97,7 +97,7 @@ async fn keep_alive_fails_after_one_request_timeout_if_the_store_hangs() {
     }
 }
 
-/// An earlier release would keep a lease without a real deadline until its bound.
+/// The stored record of a lease in memory has only a bound, and no real deadline.
 #[tokio::test(start_paused = true)]
 async fn closing_writes_the_deadlines_on_a_slow_disk() {
     let memory = Memory::new();

@@ -67,7 +67,7 @@ impl Attempt {
             // of its evaluation plus the tolerance. The lease's deadline counts from there. The
             // batch may have waited for another commit since, so a stamp with the current time
             // would shorten the lease. The stamp gets the time of the evaluation instead.
-            stamp.lease_ms = stamp.lease_ms.min(Some(time_ms - TOLERANCE_MS));
+            stamp.lease_ms = stamp.lease_ms.min(time_ms - TOLERANCE_MS);
         }
         let mark = writer_record::mark(layout, id.writer, &stamp);
         outcome.ops.push(mark);

@@ -3,6 +3,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::cluster::host::Host;
 use crate::mvcc::keyspace::background::Job;
+use crate::mvcc::keyspace::lease_clock::TOLERANCE_MS;
 use crate::mvcc::keyspace::{State, lookup};
 use crate::mvcc::overlay::base::Base;
 use crate::mvcc::publish::Publisher;
@@ -119,8 +120,7 @@ impl Context {
         options.is_leader = leadership.is_leader;
         options.term = leadership.term;
         if self.is_store_shared() && !leadership.is_leader {
-            let keyspace_ms = self.publisher.clock.now_ms();
-            options.lease_margin_ms = self.publisher.lease_clock.margin_ms(keyspace_ms);
+            options.lease_margin_ms = TOLERANCE_MS;
         }
         evaluation
     }

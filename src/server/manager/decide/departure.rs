@@ -7,10 +7,9 @@
 use super::survey::{Peer, Survey};
 use crate::store::raft::quorum;
 
-/// Returns whether `one` can send to the member `other`. A server of release 0.3.0 reports no
-/// connections at all, and is assumed to reach every member.
+/// Returns whether `one` can send to the member `other`.
 fn reaches(one: Peer<'_>, other: u64) -> bool {
-    one.report.connected.is_empty() || one.report.connected.contains(&other)
+    one.report.connected.contains(&other)
 }
 
 /// Returns the other voters that respond and belong to this server's history.

@@ -199,8 +199,8 @@ fn outranks(survey: &Survey<'_>, other: Peer<'_>, own: Peer<'_>) -> bool {
 fn has_outlived(survey: &Survey<'_>, old: Peer<'_>, forced: Peer<'_>) -> bool {
     let side = || survey.side_of(old);
 
-    // Both sides must agree on which of them stops. A server of release 0.4.0 ranks the sides
-    // without this rule, and can be recognized because it reports no `served_ms`.
+    // Both sides must agree on which of them stops. A server without `--cluster-size` does not
+    // apply this rule, and can be recognized because it reports no `served_ms`.
     let do_all_know_rule = side()
         .chain([forced])
         .all(|peer| peer.report.served_ms.is_some());

@@ -27,7 +27,7 @@ impl<'a> Reply<'a> {
         let outcome = outcome.and_then(|described| {
             // An outdated DNS record can lead to another server, whose reply would then be counted
             // twice. So a reply names the URLs of its sender. One without URLs is accepted, because
-            // a server of release 0.3.0 names them only while it waits to become a member.
+            // a member without `--cluster-size` knows its URLs only from the cluster's state.
             let waiting = described.waiting().map(|member| &member.peer_urls);
             let urls = waiting.unwrap_or(&described.report.urls);
             if urls.is_empty() || urls.iter().any(|url| server.urls.contains(url)) {
@@ -70,7 +70,7 @@ impl<'a> Peer<'a> {
         self.report.is_forked || self.report.is_outdated
     }
 
-    /// Returns `None` for a server of 0.3.0, and for one without a state.
+    /// Returns `None` for a server without a state.
     pub(super) fn generation(self) -> Option<&'a Generation> {
         Some(&self.described.report.history.as_ref()?.generation)
     }
@@ -88,16 +88,9 @@ impl<'a> Peer<'a> {
         (self.report.last_term, self.report.last_index)
     }
 
-    /// Returns the member ID, or 0 if it is unknown. A server of release 0.3.0 does not report its
-    /// ID, which is then looked up in its membership by its address.
+    /// Returns the ID of the member that the server runs, or waits to become.
     pub(super) fn id(self) -> u64 {
-        match self.report.id {
-            0 => self
-                .server
-                .member_in(&self.cluster)
-                .map_or(0, |member| member.id),
-            id => id,
-        }
+        self.described.caller_id()
     }
 
     /// Returns how this member's history relates to that of `other`. Members of different clusters

@@ -68,7 +68,7 @@ impl Condition {
     }
 
     /// Reverses [`encode`](Self::encode). Returns `None` if the number holds no known health, as
-    /// with the 0 that a member of an earlier release sends.
+    /// with the 0 of a member that has not determined its condition yet.
     pub(in crate::store::raft) fn decode(number: u64, priority: i64) -> Option<Self> {
         use Health::*;
         let [health, reach, voters, steady_reach, ..] = number.to_le_bytes();

@@ -9,8 +9,7 @@
 //! | Message | Field | Meaning |
 //! |---|---|---|
 //! | Heartbeat response | `priority` | The priority |
-//! | | `reject_hint` | The rest of the [`Condition`], or 0 before release 0.7.0 |
-//! | | `index` | For earlier releases, the reach of a sound member, or else 0 |
+//! | | `reject_hint` | The rest of the [`Condition`] |
 //! | `MsgTimeoutNow` | `index` | 1 if the successor is to ignore the priorities for a while |
 //! | | `reject_hint` | [`Leader::recurrences`] |
 
@@ -176,9 +175,6 @@ impl Transfers {
                     ..own
                 };
                 message.reject_hint = reported.encode();
-                if own.health == Health::Sound {
-                    message.index = own.reach.into();
-                }
             }
             (MessageType::MsgTimeoutNow, _) => {
                 // An operator has picked the successor, or has removed this leader. The successor
@@ -251,7 +247,7 @@ impl Transfers {
     /// it has what was committed half an election timeout ago.
     fn read_report(&mut self, message: &Message, matched: u64) {
         let condition = Condition::decode(message.reject_hint, message.priority)
-            .unwrap_or_else(|| self.assumed_condition(message.index, message.priority));
+            .unwrap_or_else(|| self.unknown_condition(message.priority));
 
         let leading = &mut self.leading;
         let previous = leading.reports.get(&message.from);
@@ -282,32 +278,13 @@ impl Transfers {
     }
 
     /// Returns the condition that is assumed of a follower which has not sent one.
-    ///
-    /// Releases before 0.7.0 send only a priority and a `reach`, which is 0 unless the member is
-    /// sound. A follower that has not responded at all is treated like one that has sent zeros.
-    fn assumed_condition(&self, reach: u64, priority: i64) -> Condition {
-        let own = self.own();
-        let Ok(reach @ 1..) = u8::try_from(reach) else {
-            return Condition {
-                health: Health::Unknown,
-                priority,
-                steady_reach: 0,
-                round_trip_ms: 0,
-                ..own
-            };
-        };
-
-        // The follower does not say how many of the members that it reaches are voters, so the
-        // missing ones are assumed to be learners first. If the leader reaches 3 voters and 1
-        // learner, a reach of 3 counts as 3 voters, and a reach of 2 as 2 voters.
-        let learners = own.reach - own.voters;
+    fn unknown_condition(&self, priority: i64) -> Condition {
         Condition {
-            health: Health::Sound,
+            health: Health::Unknown,
             priority,
-            reach,
-            voters: reach.min(own.voters).max(reach.saturating_sub(learners)),
-            steady_reach: reach,
+            steady_reach: 0,
             round_trip_ms: 0,
+            ..self.own()
         }
     }
 }
@@ -460,8 +437,7 @@ impl<L: Log> Node<L> {
             let advantage = report.and_then(|report| report.advantage);
             Follower {
                 id: *id,
-                condition: report
-                    .map_or(transfers.assumed_condition(0, 0), |report| report.condition),
+                condition: report.map_or(transfers.unknown_condition(0), |report| report.condition),
                 advantage: advantage
                     .map(|Advantage { reason, since }| (reason, transfers.ticks - since)),
                 attempts: transfers.attempts.get(id).map_or(0, |recent| recent.count),
