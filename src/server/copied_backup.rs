@@ -23,7 +23,7 @@ use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::raise_revision;
 use crate::store::local::Local;
 use crate::store::local::scratch::Scratch;
-use crate::store::raft::directory::force_new_cluster::{Force, force, force_with};
+use crate::store::raft::directory::force_new_cluster::{Force, force, force_new_cluster};
 use crate::store::raft::directory::marker;
 use crate::store::raft::directory::mixed::{Candidate, Directory, Sign};
 use crate::store::raft::{ForcedCluster, Raft};
@@ -117,7 +117,7 @@ fn use_backup(path: &Path, mixed: Mixed) -> Result<(), Error> {
         term: recovery_term(),
         ..Force::default()
     };
-    force_with(path, options)?;
+    force_new_cluster(path, options)?;
 
     tracing::warn!(
         kept = %kept.display(),
@@ -133,7 +133,7 @@ fn use_backup(path: &Path, mixed: Mixed) -> Result<(), Error> {
 /// directory is marked as rolled back. Otherwise it keeps the newer state.
 pub(crate) fn force_stopped(path: &Path, options: Force) -> Result<Option<ForcedCluster>, Error> {
     let Some(mut mixed) = Mixed::find(path) else {
-        return Ok(force_with(path, options)?);
+        return Ok(force_new_cluster(path, options)?);
     };
     let options = Force {
         even_if_alone: true,
@@ -160,7 +160,7 @@ pub(crate) fn force_stopped(path: &Path, options: Force) -> Result<Option<Forced
 
     // The temporary directories keep the member from being opened.
     drop(mixed);
-    Ok(force_with(path, options)?)
+    Ok(force_new_cluster(path, options)?)
 }
 
 impl Mixed {

@@ -115,7 +115,7 @@ pub(super) async fn start(
     let transport = network.clone();
     // Opening reads the disk and can be slow after a crash, so it runs on a blocking thread.
     let opened = crate::runtime::task::spawn_blocking(move || {
-        let opened = Raft::open_with(&path, &options, transport, may_repair).map_err(Error::from);
+        let opened = Raft::open(&path, &options, transport, may_repair).map_err(Error::from);
         opened.with_context(|| format!("cannot open the data directory {}", path.display()))
     });
     let raft = opened

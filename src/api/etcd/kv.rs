@@ -156,7 +156,7 @@ impl KvHandler for Kv {
                             return Err(Error::NotSupportedForLearner);
                         }
                         if may_take_long(&request) {
-                            instance.list_for(request, slots).await.map(Reply::from)
+                            instance.list(request, slots).await.map(Reply::from)
                         } else {
                             range(&instance, request).await
                         }

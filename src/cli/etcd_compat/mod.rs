@@ -29,7 +29,7 @@ use crate::server::settings::{
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::Raft;
-use crate::store::raft::directory::force_new_cluster::{Force, force_with};
+use crate::store::raft::directory::force_new_cluster::{Force, force_new_cluster};
 use crate::units::duration;
 use anyhow::{Result, anyhow};
 use discovery::DiscoveryFlags;
@@ -682,7 +682,7 @@ impl EtcdConfig {
         if let Backend::Raft(path) = &settings.backend
             && self.forces_new_cluster
             && Raft::is_member(path)
-            && let Some(forced) = force_with(path, force).map_err(Error::from)?
+            && let Some(forced) = force_new_cluster(path, force).map_err(Error::from)?
         {
             tracing::warn!(
                 removed = forced.removed.len(),

@@ -133,45 +133,26 @@ impl Instance {
         }
     }
 
-    /// Reads a range that may be large. A large result is returned in a form that can be encoded
-    /// incrementally.
+    /// Reads a range that may be large, on the threads for long work, for the connection with
+    /// `slots`. A large result is returned in a form that can be encoded incrementally. The caller
+    /// must call [`EncodedRange::poll_ready`] before it encodes a chunk.
     ///
     /// # Errors
     ///
     /// Fails for the same reasons as [`range`](Self::range).
-    pub async fn list(&self, request: RangeRequest) -> Result<RangeOutput> {
-        // To save memory, a large list can *defer* its blobs, and read them only while its response
-        // is encoded. This caller encodes without waiting, which works only if the blobs are on a
-        // local disk. A member of a larger cluster may have to read them from a peer.
-        let store = &self.inner.store;
-        let may_defer = store.is_on_disk() && !store.has_other_members();
-        self.list_with(request, None, may_defer).await
-    }
-
-    /// Like [`list`](Self::list), on the threads for long work, for the connection with `slots`.
-    /// The caller must call [`EncodedRange::poll_ready`] before it encodes a chunk.
-    pub(crate) async fn list_for(
-        self,
-        request: RangeRequest,
-        slots: ReadSlots,
-    ) -> Result<RangeOutput> {
+    pub(crate) async fn list(self, request: RangeRequest, slots: ReadSlots) -> Result<RangeOutput> {
         let threads = self.inner.resources.long.clone();
-        let list = async move { self.list_with(request, Some(slots), true).await };
+        let list = async move { self.read_list(request, slots).await };
         threads.run(list).await
     }
 
-    async fn list_with(
-        &self,
-        request: RangeRequest,
-        slots: Option<ReadSlots>,
-        may_defer: bool,
-    ) -> Result<RangeOutput> {
-        let mut attempts = self.attempts(slots);
+    async fn read_list(&self, request: RangeRequest, slots: ReadSlots) -> Result<RangeOutput> {
+        let mut attempts = self.attempts(Some(slots));
         let mut admitted = self.admit_read(&request)?;
         loop {
             let (cursor, newest) = self.admitted_cursor(admitted, &request).await?;
             let memory = &mut attempts.memory;
-            let attempt = self.list_from(cursor, &request, newest, memory, may_defer);
+            let attempt = self.list_from(cursor, &request, newest, memory);
             match attempt.await {
                 Ok(RangeOutput::Listing(range)) => {
                     return Ok(RangeOutput::Listing(range.holding(attempts.memory)));
@@ -191,7 +172,6 @@ impl Instance {
         request: &RangeRequest,
         newest: i64,
         memory: &mut Reservation,
-        may_defer: bool,
     ) -> Result<RangeOutput> {
         let Inner {
             store,
@@ -217,7 +197,7 @@ impl Instance {
         // If the blobs are large, they are read only while the response is encoded.
         let loaded_at_once_bytes_max = resources.memory.pool_bytes() / 24;
         let deferred = deferred::memory_if_worthwhile(&selection.items, loaded_at_once_bytes_max);
-        if may_defer && let Some(bytes) = deferred {
+        if let Some(bytes) = deferred {
             memory.add(bytes)?;
             let revision = cursor.revision();
             let view = cursor.view_of_blobs().await?;

@@ -306,7 +306,7 @@ impl Instance {
                 (request, permitted)
             }
         });
-        watch::serve_within(context, account, requests)
+        watch::serve(context, account, requests)
     }
 
     /// Returns the instance's name.

@@ -552,7 +552,7 @@ pub(super) async fn load(
         view.get(&floor_key).map_err(Error::from),
     )?;
 
-    let hub = Arc::new(Hub::of(state, store, layout, &resources));
+    let hub = Arc::new(Hub::new(state, store, layout, &resources));
     let cache = resources.caches.open(options.cache_bytes, state.revision);
     let publisher = Arc::new(Publisher::new(cache, hub.clone(), size));
     if let Some(stamp) = last_stamp {

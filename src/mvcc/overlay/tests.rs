@@ -43,7 +43,7 @@ fn overlay_with_keys(keys: u32) -> Overlay {
     };
     store.apply(batch).unwrap();
     let state = State::new(BatchId::NOBODY);
-    let (cache, hub) = (Cache::new(0, state.revision), Hub::new(state));
+    let (cache, hub) = (Cache::new(0, state.revision), Hub::without_history(state));
     let publisher = Publisher::new(Arc::new(cache), Arc::new(hub), Size::default());
     let view = View::Memory(store.view().unwrap());
     Overlay::new(

@@ -142,7 +142,7 @@ impl Publisher {
         } = batch;
         self.cache
             .apply(from, state.revision, changes, transitions, admission);
-        self.hub.publish_with(state, batch.commits, batch.missing);
+        self.hub.publish(state, batch.commits, batch.missing);
     }
 
     /// Returns the stamp for this server's batch `sequence`, with the current time on each clock.

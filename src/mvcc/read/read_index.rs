@@ -190,7 +190,7 @@ mod tests {
     }
 
     fn publisher() -> Arc<Publisher> {
-        let (cache, hub) = (Cache::new(0, 1), Hub::new(state(1)));
+        let (cache, hub) = (Cache::new(0, 1), Hub::without_history(state(1)));
         Arc::new(Publisher::new(
             Arc::new(cache),
             Arc::new(hub),

@@ -57,8 +57,8 @@ fn all_at(revision: i64) -> RangeRequest {
 }
 
 /// Returns the response that a connection would send.
-async fn list(instance: &Instance, request: RangeRequest) -> RangeResponse {
-    let listed = instance.clone().list_for(request, ReadSlots::default());
+pub(super) async fn list(instance: &Instance, request: RangeRequest) -> RangeResponse {
+    let listed = instance.clone().list(request, ReadSlots::default());
     let mut body = pin!(match listed.await.unwrap() {
         RangeOutput::Listing(range) => RangeBody::new(range),
         RangeOutput::Whole(response) => return response,
@@ -103,8 +103,6 @@ async fn lists_and_streams_keep_values_of_all_forms_in_order() {
             };
             let expected = instance.range(request.clone()).await.unwrap();
             assert!(list(&instance, request.clone()).await == expected);
-            let read_at_once = instance.list(request.clone()).await.unwrap();
-            assert!(read_at_once.into_message() == expected);
             assert!(stream(&instance, request).await == expected);
         }
         instance.close().await;
@@ -117,7 +115,7 @@ async fn list_at_an_older_revision_reads_only_the_blobs_of_changed_keys() {
     let request = all_at(instance.state().revision);
     let expected = instance.range(request.clone()).await.unwrap();
     put(&instance, 0, samples(Resource::Pod)[1].clone()).await;
-    let listed = instance.clone().list_for(request, ReadSlots::default());
+    let listed = instance.clone().list(request, ReadSlots::default());
     let listed = listed.await.unwrap();
     store.take_records_read();
     assert!(listed.into_message().kvs == expected.kvs);

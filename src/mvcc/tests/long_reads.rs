@@ -115,7 +115,14 @@ async fn page_in_a_writing_transaction_does_not_scan_the_range() {
 async fn read_that_can_never_fit_is_rejected_and_its_transaction_writes_nothing() {
     let (instance, _) = open(2000, 1000).await;
     let too_large = Some(Error::ReadTooLarge { max: POOL_BYTES });
-    assert_eq!(instance.list(page(0)).await.err(), too_large);
+    assert_eq!(
+        instance
+            .clone()
+            .list(page(0), ReadSlots::default())
+            .await
+            .err(),
+        too_large
+    );
     let read = || Request::RequestRange(page(0));
     assert_eq!(instance.txn(txn([read()])).await.err(), too_large);
     let revision = instance.state().revision;
@@ -133,8 +140,12 @@ async fn read_that_can_never_fit_is_rejected_and_its_transaction_writes_nothing(
 #[tokio::test(start_paused = true)]
 async fn list_waits_until_an_unsent_one_is_dropped_and_a_get_does_not() {
     let (instance, _) = open(700, 1000).await;
-    let unsent = instance.list(page(0)).await.unwrap();
-    let mut waiting = pin!(instance.list(page(0)));
+    let unsent = instance
+        .clone()
+        .list(page(0), ReadSlots::default())
+        .await
+        .unwrap();
+    let mut waiting = pin!(instance.clone().list(page(0), ReadSlots::default()));
     assert!(
         tokio::time::timeout(Duration::from_secs(5), &mut waiting)
             .await
@@ -152,7 +163,7 @@ async fn list_larger_than_the_memory_is_streamed_from_a_remote_store() {
     let (instance, store) = open(1000, 4000).await;
     store.slow_down(Duration::from_millis(1));
     store.expire_after(20);
-    let listed = instance.clone().list_for(page(0), ReadSlots::default());
+    let listed = instance.clone().list(page(0), ReadSlots::default());
     let RangeOutput::Listing(mut range) = listed.await.unwrap() else {
         panic!("the list was read at once");
     };

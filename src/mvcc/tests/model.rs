@@ -449,8 +449,7 @@ async fn try_apply(instance: &Instance, step: &Step) -> Result<StepResult, Error
     Ok(match step.clone() {
         Step::Range(range) => {
             let whole = instance.range(range.clone()).await?;
-            let listed = instance.list(range).await?;
-            assert_eq!(listed.into_message(), whole);
+            assert_eq!(super::lists::list(instance, range).await, whole);
             StepResult::Range(whole)
         }
         Step::Put(put) => StepResult::Put(instance.put(put).await?),

@@ -120,12 +120,7 @@ pub struct Hub {
 impl Hub {
     /// Creates a hub whose watchers start after `state.revision`. Its task runs on the current
     /// Tokio runtime until [`Hub::close`] is called or the hub and its streams are dropped.
-    pub fn new(state: State) -> Self {
-        Self::with_limits(state, Limits::default())
-    }
-
-    /// Like [`Hub::new`], for an instance in `store` on a server with `resources`.
-    pub(crate) fn of(state: State, store: &Store, layout: &Layout, resources: &Resources) -> Self {
+    pub(crate) fn new(state: State, store: &Store, layout: &Layout, resources: &Resources) -> Self {
         let mut hub = Self::start(state, Limits::default(), resources.clone());
         hub.history = Some(History {
             store: store.clone(),
@@ -134,6 +129,13 @@ impl Hub {
         hub
     }
 
+    /// Creates a hub that belongs to no store.
+    #[cfg(test)]
+    pub(crate) fn without_history(state: State) -> Self {
+        Self::with_limits(state, Limits::default())
+    }
+
+    #[cfg(test)]
     pub(super) fn with_limits(state: State, limits: Limits) -> Self {
         Self::start(state, limits, Resources::default())
     }
@@ -167,13 +169,8 @@ impl Hub {
     ///
     /// Concurrent calls are allowed. A state that is not newer than the last one is ignored. If the
     /// commits do not cover every revision since the last state, they are dropped and watchers read
-    /// them from the store.
-    pub fn publish(&self, state: State, commits: Vec<Commit>) {
-        self.publish_with(state, commits, Vec::new());
-    }
-
-    /// Like [`Hub::publish`], for commits whose events lack the `missing` previous values.
-    pub(crate) fn publish_with(&self, state: State, commits: Vec<Commit>, missing: MissingValues) {
+    /// them from the store. The events of the commits lack the `missing` previous values.
+    pub(crate) fn publish(&self, state: State, commits: Vec<Commit>, missing: MissingValues) {
         // The closure runs under the channel's lock, so the dispatcher receives states in order.
         self.published.send_if_modified(|last| {
             if state.batch.sequence <= last.batch.sequence {

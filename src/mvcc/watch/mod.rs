@@ -33,8 +33,7 @@ pub use hub::{Hub, WatcherCounts};
 pub(crate) use previous::{MissingValues, Previous};
 pub use response::WatchOutput;
 pub(crate) use response::{WatchPiece, join};
-pub use stream::serve;
-pub(crate) use stream::serve_within;
+pub(crate) use stream::serve;
 
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::stats::Stats;

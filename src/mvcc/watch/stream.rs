@@ -36,18 +36,12 @@ const WATCHER_BYTES: usize = 1 << 10;
 /// item is the hub's error. A client that half-closes the stream keeps its watchers. If the memory
 /// budget is exhausted, the only item is `TooManyRequests`.
 ///
+/// The watchers also count against the `account` of the client's connection. An oversized revision
+/// comes in pieces.
+///
 /// Each request is paired with the result of its permission check. Must be called on a Tokio
 /// runtime.
-pub fn serve(
-    context: WatchContext,
-    requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,
-) -> impl Stream<Item = Result<WatchOutput, Error>> + Send + 'static {
-    join(serve_within(context, None, requests))
-}
-
-/// Like [`serve`], but the watchers also count against the `account` of the client's connection,
-/// and an oversized revision comes in pieces.
-pub(crate) fn serve_within(
+pub(crate) fn serve(
     context: WatchContext,
     account: Option<Arc<Account>>,
     requests: impl Stream<Item = (WatchRequest, Permitted)> + Send + 'static,

@@ -142,7 +142,7 @@ fn open_with(
     };
     let traffic = Arc::new(Traffic::default());
     let network = Arc::new(Network::new(Dialer::default(), traffic.clone()));
-    let raft = Raft::open(&root.join(id.to_string()), &options, network.clone()).unwrap();
+    let raft = Raft::open(&root.join(id.to_string()), &options, network.clone(), false).unwrap();
     let members = raft.members();
     let heard = members.borrow().clone();
     crate::runtime::task::spawn(network.clone().follow(id, heard, members));

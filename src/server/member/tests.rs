@@ -76,7 +76,7 @@ fn open_port(root: &Path, name: &str, group: &ClusterConfig, listener: Listener)
     };
     let traffic = Arc::new(Traffic::default());
     let network = Arc::new(Network::new(Dialer::default(), traffic.clone()));
-    let raft = Raft::open(&root.join(name), &options, network.clone()).unwrap();
+    let raft = Raft::open(&root.join(name), &options, network.clone(), false).unwrap();
     PeerPort::open(vec![listener], &raft, &network, traffic)
 }
 

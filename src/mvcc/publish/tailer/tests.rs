@@ -39,7 +39,7 @@ async fn behind(key_bytes: usize) -> Tailer {
     let at = |revision| job.layout.history(Revision::first_of(revision));
     let ops = (2..=6).map(|revision| Op::Set(at(revision), record.clone()));
     write(&job, ops.collect()).await;
-    let (cache, hub) = (Cache::new(0, 1), Hub::new(state(1)));
+    let (cache, hub) = (Cache::new(0, 1), Hub::without_history(state(1)));
     let publisher = Publisher::new(Arc::new(cache), Arc::new(hub), Size::default());
     Tailer::new(job, Arc::new(publisher), Relay::new())
 }

@@ -93,7 +93,11 @@ impl Fixture {
             .1,
         };
         let cache = Arc::new(Cache::new(cache_bytes, state.revision));
-        let publisher = Publisher::new(cache, Arc::new(Hub::new(state)), Size::default());
+        let publisher = Publisher::new(
+            cache,
+            Arc::new(Hub::without_history(state)),
+            Size::default(),
+        );
         (job, Arc::new(publisher))
     }
 

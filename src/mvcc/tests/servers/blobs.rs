@@ -1,6 +1,7 @@
 //! Tests of values that are stored as blobs (ADR 6).
 
 use super::*;
+use crate::memory::ReadSlots;
 use crate::mvcc::RangeOutput;
 use crate::mvcc::keyspace::{Change, Current, Value};
 use crate::store::local::{BlockCache, Local};
@@ -103,7 +104,11 @@ async fn large_list_is_read_while_it_is_sent() {
         let instance = Instance::open(store, INSTANCE, with_cache(cache_bytes));
         let instance = instance.await.unwrap();
         write(&instance, KEYS, 0).await;
-        let listed = instance.list(all_keys()).await.unwrap();
+        let listed = instance
+            .clone()
+            .list(all_keys(), ReadSlots::default())
+            .await
+            .unwrap();
         assert!(matches!(listed, RangeOutput::Listing(_)));
         compact(&instance, write(&instance, KEYS, KEYS).await).await;
         assert!(values(listed.into_message()) == Vec::from_iter((0..KEYS).map(value)));
@@ -120,8 +125,17 @@ async fn stalled_list_releases_its_view() {
     let instance = Instance::open(store, INSTANCE, with_cache(0));
     let instance = instance.await.unwrap();
     write(&instance, KEYS, 0).await;
-    let early = instance.list(all_keys()).await.unwrap();
-    let RangeOutput::Listing(mut late) = instance.list(all_keys()).await.unwrap() else {
+    let early = instance
+        .clone()
+        .list(all_keys(), ReadSlots::default())
+        .await
+        .unwrap();
+    let RangeOutput::Listing(mut late) = instance
+        .clone()
+        .list(all_keys(), ReadSlots::default())
+        .await
+        .unwrap()
+    else {
         panic!("the list was read at once");
     };
     tokio::time::pause();

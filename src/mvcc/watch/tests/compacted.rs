@@ -64,7 +64,10 @@ async fn each_deletion_in_a_txn_has_the_pre_txn_prev_kv() {
     let mut world = World::new(Limits::default(), None);
     world.put("a", "2");
     world.write(&[("a", None), ("a", Some("3")), ("a", None)]);
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     let mut client = world.open();
     client.create(WatchCreateRequest {
         prev_kv: true,
@@ -93,7 +96,10 @@ async fn synced_watcher_gets_prev_kv_at_the_compacted_revision() {
     // Nothing is deleted yet.
     world.state.compacted = 3;
     world.apply(Vec::new());
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     other.create(request(3));
     let (missed, created_there) = tokio::join!(client.response(), other.response());
     assert_eq!(created_there, created(0, 3));
@@ -169,7 +175,10 @@ async fn compaction_cancels_only_watchers_whose_events_are_deleted() {
     // This second compaction has not deleted anything yet.
     world.state.compacted = 5;
     world.apply(Vec::new());
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     let compacted = WatchResponse {
         compact_revision: 5,
         ..canceled(0, 0)
@@ -198,6 +207,9 @@ async fn caught_up_watcher_survives_an_unpublished_compaction() {
     assert_eq!(early.response().await.compact_revision, 13);
     assert_eq!(revisions(&late.response().await), [9, 10, 11, 12]);
     late.assert_idle().await;
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     assert_eq!(revisions(&late.response().await), [13]);
 }

@@ -163,7 +163,9 @@ impl World {
 
     fn commit(&mut self, changes: &[(&str, Option<&str>)]) {
         let commit = self.write(changes);
-        self.context.hub.publish(self.state, vec![commit]);
+        self.context
+            .hub
+            .publish(self.state, vec![commit], Vec::new());
     }
 
     fn put(&mut self, key: &str, value: &str) {
@@ -185,7 +187,7 @@ impl World {
         self.state.compacted = revision;
         ops.push(compaction::finished(&self.layout, revision));
         self.apply(ops);
-        self.context.hub.publish(self.state, Vec::new());
+        self.context.hub.publish(self.state, Vec::new(), Vec::new());
     }
 
     fn open(&self) -> Client {
@@ -236,7 +238,7 @@ impl Client {
         let asked = UnboundedReceiverStream::new(receiver).map(|request| (request, Ok(())));
         Self {
             requests: Some(requests),
-            responses: serve(context, asked)
+            responses: join(serve(context, None, asked))
                 .map(|output| output.map(WatchResponse::from))
                 .boxed(),
         }
@@ -759,8 +761,8 @@ async fn later_state_wins_between_two_publishers() {
     let second = world.write(&[("a", Some("2"))]);
     let newest = world.state;
     // The newer state is published first, by a publisher that lacks the first commit.
-    hub.publish(newest, vec![second]);
-    hub.publish(after_first, vec![first]);
+    hub.publish(newest, vec![second], Vec::new());
+    hub.publish(after_first, vec![first], Vec::new());
     assert_eq!(hub.state(), newest);
     assert_eq!(revisions(&client.response().await), [2, 3]);
     client.assert_idle().await;

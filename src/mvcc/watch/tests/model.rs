@@ -223,7 +223,7 @@ async fn check(actions: Vec<Action>) -> Result<(), TestCaseError> {
                 if !changes.is_empty() {
                     let commit = world.write(&changes);
                     let commits = if published { vec![commit] } else { Vec::new() };
-                    world.context.hub.publish(world.state, commits);
+                    world.context.hub.publish(world.state, commits, Vec::new());
                 }
             }
             Action::Create(client, mut request) => {

@@ -13,7 +13,10 @@ fn deleted(limits: Limits) -> World {
     world.write(&Vec::from_iter(
         each(None).chain([("a000", Some("new")), ("a000", None)]),
     ));
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     world
 }
 
@@ -85,7 +88,10 @@ async fn large_events_wait_for_memory() {
     let (mut world, value) = (World::new(TINY, None), "v".repeat(40_000));
     world.put("b", "");
     world.write(&["a1", "a2", "a3"].map(|key| (key, Some(value.as_str()))));
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     world.context.max_response_bytes = 1000;
     let memory = world.context.hub.resources().memory.clone();
     let mut client = world.open();
@@ -117,7 +123,7 @@ async fn compacted_revision_is_owed_and_readable_until_it_has_been_sent() {
     world.put("b", "later");
     world.state.compacted = 4;
     world.apply(Vec::new());
-    hub.publish(world.state, Vec::new());
+    hub.publish(world.state, Vec::new(), Vec::new());
     while events < KEYS + 2 {
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert!(hub.owes(4).await && !hub.owes(2).await);

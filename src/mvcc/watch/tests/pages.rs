@@ -292,7 +292,10 @@ async fn watcher_of_other_keys_does_not_wait_for_a_large_revision() {
     world.write(&[("other", Some("before"))]);
     world.write(&changes(None));
     world.write(&[("other", Some("after"))]);
-    world.context.hub.publish(world.state, Vec::new());
+    world
+        .context
+        .hub
+        .publish(world.state, Vec::new(), Vec::new());
     assert_eq!(revisions(&other.response().await), [3]);
     assert_eq!(revisions(&other.response().await), [5]);
     large.assert_idle().await;

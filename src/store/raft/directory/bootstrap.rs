@@ -17,16 +17,12 @@ const FIRST_WITH_STATE: u64 = FIRST + 1;
 const HAS_MEMBER: &str = "the data directory already belongs to a cluster member";
 
 /// Turns a directory that holds data into the data directory of the initial member `id`. All
-/// initial members must have the same data and the same cluster membership.
+/// initial members must have the same data and the same cluster membership. The cluster's ID
+/// has been in use up to `term`.
 ///
 /// # Errors
 ///
 /// Fails if the directory already belongs to a member or cannot be read or written.
-pub fn bootstrap_with_state(path: &Path, id: u64, cluster: Members) -> Result<(), StoreError> {
-    bootstrap_in_term(path, id, cluster, 0)
-}
-
-/// Like [`bootstrap_with_state`], for a cluster whose ID has been in use up to `term`.
 pub(crate) fn bootstrap_in_term(
     path: &Path,
     id: u64,

@@ -46,7 +46,7 @@ pub struct ForcedCluster {
 /// Returns the records that raise the revision of the instance with this prefix.
 type RaiseRevision = fn(Bytes, Get<'_>) -> Result<Vec<(Bytes, Bytes)>, StoreError>;
 
-/// How [`force_with`] starts the new generation.
+/// How [`force_new_cluster`] starts the new generation.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Force {
     pub(crate) dry_run: bool,
@@ -69,23 +69,17 @@ pub(crate) struct Force {
 ///
 /// A member that refused to start because it had forked or was rolled back can start again.
 ///
-/// With `dry_run`, the result is reported and nothing is changed. Returns `None`, and changes
+/// With [`Force::dry_run`], the result is reported and nothing is changed. Returns `None`, and changes
 /// no data, if the member knows of no other members.
 ///
 /// # Errors
 ///
 /// Fails if `path` is not the data directory of a current member, is in use, or cannot be read or
 /// written.
-pub fn force_new_cluster(path: &Path, dry_run: bool) -> Result<Option<ForcedCluster>, StoreError> {
-    let options = Force {
-        dry_run,
-        ..Force::default()
-    };
-    force_with(path, options)
-}
-
-/// Like [`force_new_cluster`], with more options.
-pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
+pub(crate) fn force_new_cluster(
+    path: &Path,
+    options: Force,
+) -> Result<Option<ForcedCluster>, StoreError> {
     if !Raft::is_member(path) {
         let directory = path.display();
         let message = format!("{directory} is not the data directory of a cluster member");
@@ -110,7 +104,7 @@ pub(crate) fn force_with(path: &Path, options: Force) -> Result<Option<ForcedClu
     })
 }
 
-/// Does the work of [`force_with`]. It opens `path` itself, and not a copy, even for a dry run.
+/// Does the work of [`force_new_cluster`]. It opens `path` itself, and not a copy, even for a dry run.
 pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>, StoreError> {
     let stopped = Stopped::open(path)?;
     let DataDir {

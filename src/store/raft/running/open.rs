@@ -71,21 +71,14 @@ impl Raft {
     /// joining member. The directory of a standalone server becomes a single-member cluster and
     /// keeps its data.
     ///
+    /// With `may_repair`, the member replaces a corrupt state with the leader's, whether it finds
+    /// the corruption now or later.
+    ///
     /// # Errors
     ///
     /// Fails if the directory is in use, corrupt, inconsistent with `options`, or cannot be read or
     /// written.
     pub fn open(
-        path: &Path,
-        options: &Options,
-        transport: Arc<dyn RaftTransport>,
-    ) -> Result<Self, StoreError> {
-        Self::open_with(path, options, transport, false)
-    }
-
-    /// Like [`open`](Self::open). With `may_repair`, the member replaces a corrupt state with the
-    /// leader's, whether it finds the corruption now or later.
-    pub(crate) fn open_with(
         path: &Path,
         options: &Options,
         transport: Arc<dyn RaftTransport>,

@@ -20,7 +20,7 @@ type Contents = BTreeMap<Bytes, Bytes>;
 type Open = fn(&Path) -> Result<Store, StoreError>;
 
 fn open_member(path: &Path) -> Result<Store, StoreError> {
-    Raft::open(path, &options(1, 1), Arc::new(NullTransport)).map(Store::Raft)
+    Raft::open(path, &options(1, 1), Arc::new(NullTransport), false).map(Store::Raft)
 }
 
 fn open_local(path: &Path) -> Result<Store, StoreError> {

@@ -133,7 +133,7 @@ async fn removed_member_stops() {
     assert_eq!(leader.close().await, Err(ended));
     assert!(leader.was_removed());
     let path = root.path().join(id.to_string());
-    let again = Raft::open(&path, &options(id, 3), Arc::new(NullTransport)).unwrap();
+    let again = Raft::open(&path, &options(id, 3), Arc::new(NullTransport), false).unwrap();
     let reason = tokio::time::timeout(WAIT_MAX, again.failed())
         .await
         .unwrap();
@@ -221,7 +221,7 @@ async fn force_new_cluster_finds_members_in_the_log() {
     copy(&path, &crashed);
     raft.close().await.unwrap();
     for (path, is_done) in [(&path, true), (&crashed, true), (&crashed, false)] {
-        let forced = force_new_cluster(path, false).unwrap();
+        let forced = force_new_cluster(path, Force::default()).unwrap();
         let removed = forced.map(|forced| forced.removed);
         let ids = removed.map(|removed| removed.iter().map(|gone| gone.id).collect());
         assert_eq!(ids, is_done.then(|| vec![2]));
@@ -253,7 +253,7 @@ async fn initial_member_that_lost_its_peers_stops_permanently() {
     assert!(reason.contains("already been bootstrapped"), "{reason}");
     let ended = tokio::time::timeout(WAIT_MAX, raft.failed()).await;
     assert_eq!(*ended.unwrap(), *reason);
-    let again = Raft::open(&restored, &options(1, 1), Arc::new(NullTransport));
+    let again = Raft::open(&restored, &options(1, 1), Arc::new(NullTransport), false);
     assert_eq!(again.err(), Some(StoreError::Fatal(reason.into())));
 }
 
@@ -285,7 +285,7 @@ async fn failed_start_does_not_initialize_member() {
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
-    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport));
+    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport), false);
     assert!(three.is_err() && !Raft::is_member(root.path()));
     let raft = alone(root.path());
     assert!(Raft::is_member(root.path()));
@@ -330,18 +330,20 @@ async fn force_new_cluster_recovers_from_quorum_loss() {
     let term = leader.leadership().borrow().term;
     trio.stop(id).await;
     let in_the_way = break_flush(&path);
-    let failed = force_new_cluster(&path, false).unwrap_err().to_string();
+    let failed = force_new_cluster(&path, Force::default())
+        .unwrap_err()
+        .to_string();
     assert!(failed.contains("forcing a new cluster"), "{failed}");
     fs::remove_dir(in_the_way).unwrap();
-    let half_made = Raft::open(&path, &options(id, 3), Arc::new(NullTransport));
+    let half_made = Raft::open(&path, &options(id, 3), Arc::new(NullTransport), false);
     let refused = half_made.err().unwrap().to_string();
     assert!(refused.contains("run it again"), "{refused}");
-    let forced = force_new_cluster(&path, false).unwrap().unwrap();
+    let forced = force_new_cluster(&path, Force::default()).unwrap().unwrap();
     assert_eq!((forced.cluster_id, forced.member.id), (CLUSTER, id));
     assert_eq!(forced.last_term, term);
     assert_eq!(forced.removed.len(), 2);
     assert!(forced.uncertain >= 1, "{forced:?}");
-    assert_eq!(force_new_cluster(&path, false), Ok(None));
+    assert_eq!(force_new_cluster(&path, Force::default()), Ok(None));
     trio.open(id);
     let alone = trio.get(id);
     let kept = [
@@ -363,7 +365,7 @@ async fn force_new_cluster_recovers_from_quorum_loss() {
     joined.apply(batch("a", "new")).await.unwrap();
     let seen = read(&alone, "a", Consistency::Linearizable).await;
     assert_eq!(seen.unwrap(), "new");
-    let empty = force_new_cluster(root.path(), false)
+    let empty = force_new_cluster(root.path(), Force::default())
         .unwrap_err()
         .to_string();
     assert!(empty.contains("not the data directory"), "{empty}");

@@ -11,6 +11,7 @@ mod peer_views;
 mod repair;
 mod snapshot;
 
+use super::directory::force_new_cluster::{Force, force_new_cluster};
 use super::running::wal::Wal;
 use super::*;
 use crate::store::local::tests::disk::SmallDisk;
@@ -93,7 +94,7 @@ fn options(id: u64, initial_members: u64) -> Options {
 
 /// Opens a single-member cluster.
 pub fn alone(path: &Path) -> Raft {
-    Raft::open(path, &options(1, 1), Arc::new(NullTransport)).unwrap()
+    Raft::open(path, &options(1, 1), Arc::new(NullTransport), false).unwrap()
 }
 
 /// A three-member cluster.
@@ -130,6 +131,7 @@ impl Trio {
             &path,
             &options(id, if id <= 3 { 3 } else { 0 }),
             self.hub.clone(),
+            false,
         )
         .unwrap();
         self.hub.members.lock().insert(id, raft);
@@ -276,7 +278,7 @@ async fn log_missing_acknowledged_entries_fails_open() {
     bytes[end / 2..end * 3 / 4].fill(0);
     fs::write(&log, &bytes).unwrap();
     for _ in 0..2 {
-        let refused = Raft::open(&crashed, &options(1, 1), Arc::new(NullTransport));
+        let refused = Raft::open(&crashed, &options(1, 1), Arc::new(NullTransport), false);
         let message = refused.err().unwrap().to_string();
         assert!(message.contains("entries are missing"), "{message}");
     }
@@ -383,7 +385,7 @@ async fn log_is_compacted_after_state_is_durable() {
     fs::remove_dir_all(path.join("data")).unwrap();
     fs::remove_file(path.join("ACKNOWLEDGED")).unwrap();
     copy(&old, &path.join("data"));
-    let refused = Raft::open(&path, &options(1, 1), Arc::new(NullTransport));
+    let refused = Raft::open(&path, &options(1, 1), Arc::new(NullTransport), false);
     let message = refused.err().unwrap().to_string();
     assert!(
         message.contains("starts after the applied index"),
@@ -446,7 +448,7 @@ async fn log_kept_for_lagging_members_does_not_fill_the_disk() {
             election_heartbeats: 10_000,
             ..options(1, 1)
         };
-        let raft = Raft::open(&path, &long_timeout, Arc::new(NullTransport)).unwrap();
+        let raft = Raft::open(&path, &long_timeout, Arc::new(NullTransport), false).unwrap();
         raft.apply(batch("a", "0")).await.unwrap();
         let learner = Member {
             is_learner: true,
@@ -471,7 +473,7 @@ async fn local_directory_becomes_single_member_cluster() {
     let local = Local::open(root.path(), BlockCache::default()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
-    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport));
+    let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport), false);
     let message = three.err().unwrap().to_string();
     assert!(message.contains("is not empty"), "{message}");
     let raft = alone(root.path());
@@ -481,7 +483,7 @@ async fn local_directory_becomes_single_member_cluster() {
     );
     raft.close().await.unwrap();
     // The directory's identity overrides the options.
-    let again = Raft::open(root.path(), &options(2, 3), Arc::new(NullTransport)).unwrap();
+    let again = Raft::open(root.path(), &options(2, 3), Arc::new(NullTransport), false).unwrap();
     assert_eq!(again.id(), 1);
     assert_eq!(again.members().borrow().members.len(), 1);
     again.close().await.unwrap();

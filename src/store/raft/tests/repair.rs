@@ -9,7 +9,7 @@ impl Trio {
     /// Opens a member again, with repairs turned on.
     fn open_repairing(&self, id: u64) -> Result<Raft, StoreError> {
         let path = self.root.join(id.to_string());
-        let raft = Raft::open_with(&path, &options(id, 3), self.hub.clone(), true)?;
+        let raft = Raft::open(&path, &options(id, 3), self.hub.clone(), true)?;
         self.hub.members.lock().insert(id, raft.clone());
         Ok(raft)
     }
@@ -79,7 +79,14 @@ async fn member_without_a_state_gives_up_and_the_operator_can_undo_the_step() {
     trio.open_repairing(id).unwrap();
     leader.apply(batch("later", "1")).await.unwrap();
     trio.stop(id).await;
-    force_new_cluster(&path, true).unwrap_err();
+    force_new_cluster(
+        &path,
+        Force {
+            dry_run: true,
+            ..Force::default()
+        },
+    )
+    .unwrap_err();
 
     let member = trio.open_repairing(id).unwrap();
     let reason = tokio::time::timeout(2 * WAIT_MAX, member.failed()).await;
@@ -110,7 +117,7 @@ async fn state_is_not_moved_without_an_intact_log_and_another_voter() {
     let path = root.path().join("alone");
     alone(&path).close().await.unwrap();
     fs::remove_file(path.join("data/current")).unwrap();
-    let opened = Raft::open_with(&path, &options(1, 1), Arc::new(NullTransport), true);
+    let opened = Raft::open(&path, &options(1, 1), Arc::new(NullTransport), true);
     let error = opened.err().unwrap().to_string();
     assert!(error.contains("data/current is missing"), "{error}");
     assert!(path.join("data").exists());
