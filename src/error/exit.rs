@@ -41,7 +41,7 @@ impl Error {
     /// Returns the exit code of a command that fails with this error.
     pub fn exit_code(&self) -> u8 {
         match self {
-            Self::Store(StoreError::Fatal(_)) => EXIT_FAILURE,
+            Self::Store(StoreError::Fatal(_) | StoreError::Removed(_)) => EXIT_FAILURE,
             error => exit_code(error.code()),
         }
     }

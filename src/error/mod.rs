@@ -409,7 +409,11 @@ impl Error {
     /// Returns whether a retry is unlikely to help, because the store has failed or the data is
     /// corrupt.
     pub fn is_permanent(&self) -> bool {
-        self.is_corruption() || matches!(self, Self::Store(StoreError::Fatal(_)))
+        self.is_corruption()
+            || matches!(
+                self,
+                Self::Store(StoreError::Fatal(_) | StoreError::Removed(_))
+            )
     }
 }
 
@@ -421,6 +425,7 @@ impl From<ApplyError> for Error {
             ApplyError::TooLarge => Self::RequestTooLarge,
             ApplyError::InstanceDeleted => Self::InstanceDeleted,
             ApplyError::InstanceRestored => Self::InstanceRestored,
+            ApplyError::Removed(id) => Self::Store(StoreError::Removed(id)),
             ApplyError::Fatal(reason) => Self::Store(StoreError::Fatal(reason)),
         }
     }
@@ -441,7 +446,7 @@ impl From<NotChanged> for Error {
             },
             NotChanged::NoLeader => Self::NoLeader,
             NotChanged::Unknown => Self::Timeout,
-            NotChanged::Fatal(reason) => Self::Store(StoreError::Fatal(reason)),
+            NotChanged::Fatal(reason) => Self::Store(reason),
         }
     }
 }

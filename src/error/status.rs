@@ -2,7 +2,6 @@
 
 use super::Error;
 use crate::store::StoreError;
-use crate::store::raft::is_removal_message;
 use tonic::{Code, Status};
 
 impl Error {
@@ -106,9 +105,10 @@ impl Error {
             Self::WatchCanceled => Code::Cancelled,
             Self::Unsupported(_) => Code::Unimplemented,
             Self::Store(error) => match error {
-                StoreError::ViewExpired | StoreError::Unavailable(_) | StoreError::Fatal(_) => {
-                    Code::Unavailable
-                }
+                StoreError::ViewExpired
+                | StoreError::Unavailable(_)
+                | StoreError::Fatal(_)
+                | StoreError::Removed(_) => Code::Unavailable,
                 StoreError::Unreadable(_) => Code::DataLoss,
             },
         }
@@ -142,11 +142,8 @@ const STORE_FAILED: &str = "etcdserver: the store has failed, the server's log s
 impl From<Error> for Status {
     fn from(error: Error) -> Self {
         match error {
-            // The reason may contain local paths, so it is only logged. The exception is the
-            // message that this member was removed, which contains no path.
-            Error::Store(StoreError::Fatal(ref reason) | StoreError::Unreadable(ref reason))
-                if !is_removal_message(reason) =>
-            {
+            // The reason may contain local paths, so it is only logged.
+            Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => {
                 Status::new(error.code(), STORE_FAILED)
             }
             error => Status::new(error.code(), error.to_string()),
@@ -158,7 +155,6 @@ impl From<Error> for Status {
 mod tests {
     use super::*;
     use crate::error::EXIT_FAILURE;
-    use crate::store::raft::removed;
 
     #[test]
     fn store_paths_are_hidden_from_clients() {
@@ -171,9 +167,9 @@ mod tests {
 
     #[test]
     fn member_removal_is_reported_to_clients() {
-        let reason = removed(7);
-        let status = Status::from(Error::Store(StoreError::Fatal(reason.clone())));
+        let reason = StoreError::Removed(7);
+        let status = Status::from(Error::Store(reason.clone()));
         assert_eq!(status.code(), Error::Stopped.code());
-        assert_eq!(status.message(), &*reason);
+        assert_eq!(status.message(), reason.to_string());
     }
 }

@@ -1,5 +1,6 @@
 //! Write batches: operations that are applied atomically if a guard holds.
 
+use super::StoreError;
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -90,6 +91,19 @@ pub enum ApplyError {
     /// applied after a restart.
     #[error("{0}")]
     Fatal(Arc<str>),
+    /// As with `Fatal`, because the Raft member with this ID was removed from the cluster.
+    #[error("{}", StoreError::Removed(*.0))]
+    Removed(u64),
+}
+
+impl ApplyError {
+    /// Returns the error of a write to a store that has stopped for this `reason`.
+    pub(super) fn stopped(reason: StoreError) -> Self {
+        match reason {
+            StoreError::Removed(id) => Self::Removed(id),
+            reason => Self::Fatal(reason.to_string().into()),
+        }
+    }
 }
 
 /// The size limits of one batch.

@@ -402,6 +402,7 @@ async fn apply(store: &Store, guard: Option<Guard>, ops: Vec<Op>) -> Result<(), 
 fn to_store_error(error: ApplyError) -> StoreError {
     match error {
         ApplyError::Fatal(message) => StoreError::Fatal(message),
+        ApplyError::Removed(id) => StoreError::Removed(id),
         error => StoreError::Unavailable(error.to_string().into()),
     }
 }

@@ -75,6 +75,23 @@ pub enum StoreError {
     /// The stored data is corrupt or has a newer format.
     #[error("{0}")]
     Unreadable(Arc<str>),
+    /// The Raft member with this ID has stopped, because it was removed from the cluster. The
+    /// message begins as etcd's does, because scripts wait for it.
+    #[error(
+        "the member has been permanently removed from the cluster: to join again, {0:x} needs an \
+         empty data directory and a new id, which `kvtool member add` gives"
+    )]
+    Removed(u64),
+}
+
+impl StoreError {
+    /// Returns the error of all later calls to a store that this error has stopped.
+    fn into_fatal(self) -> Self {
+        match self {
+            Self::Fatal(_) | Self::Removed(_) => self,
+            cause => Self::Fatal(cause.to_string().into()),
+        }
+    }
 }
 
 /// The state of leader election, for jobs that must run on only one server.

@@ -273,8 +273,7 @@ impl Instance {
         }
 
         let transfer_result = raft.transfer(to).await;
-        let has_moved = transfer_result
-            .map_err(|reason| Error::Store(crate::store::StoreError::Fatal(reason)))?;
+        let has_moved = transfer_result.map_err(Error::Store)?;
         if !has_moved {
             return Err(Error::LeaderTransferTimeout);
         }

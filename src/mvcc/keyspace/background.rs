@@ -23,7 +23,9 @@ const PERMANENT_ERROR_PAUSE: Duration = Duration::from_secs(5);
 /// `usual`.
 pub fn pause_after(error: &Error, usual: Duration) -> Duration {
     match error {
-        Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => PERMANENT_ERROR_PAUSE,
+        Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_) | StoreError::Removed(_)) => {
+            PERMANENT_ERROR_PAUSE
+        }
         _ => usual,
     }
 }

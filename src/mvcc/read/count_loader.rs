@@ -130,7 +130,9 @@ impl CountLoader {
                 Ok(()) => {}
                 Err(
                     error @ (Error::CorruptRecord { .. }
-                    | Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_))),
+                    | Error::Store(
+                        StoreError::Fatal(_) | StoreError::Unreadable(_) | StoreError::Removed(_),
+                    )),
                 ) => return tracing::warn!(%error, "stopped loading key counts"),
                 Err(error) => {
                     tracing::debug!(%error, "failed to load key counts; retrying");

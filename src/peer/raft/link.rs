@@ -11,7 +11,7 @@
 //! stream breaks, are dropped; Raft resends what it needs.
 
 use super::pull::{self, Inbox, Offer};
-use super::stream::{Caller, OTHER_CLUSTER, Queues, Streams};
+use super::stream::{Caller, Queues, Streams, Unreachable};
 use super::{Route, snapshot};
 use crate::net::transport::dialer::Dialer;
 use crate::pb::kvtool::raft::v1::DescribeRequest;
@@ -199,7 +199,7 @@ fn is_ordered_with_entries(message: &Message) -> bool {
 /// The result of one attempt to connect.
 struct Attempt {
     /// The open streams, or the reason for the failure.
-    connected: Result<Streams, String>,
+    connected: Result<Streams, Unreachable>,
     /// The offer to send through if the attempt has failed.
     fallback: Option<Offer>,
 }
@@ -221,13 +221,13 @@ impl LinkTask {
         let mut offers = self.offer.subscribe();
         let mut pause = PAUSE_MIN;
         // A reason is logged only when it changes, so that the retries do not flood the log.
-        let mut logged_reason = String::new();
+        let mut logged = Unreachable::default();
         loop {
             let Attempt {
                 mut connected,
                 fallback,
             } = self.connect(&mut offers).await;
-            if let (Err(reason), Some(offer)) = (&connected, fallback) {
+            if let (Err(Unreachable { reason, .. }), Some(offer)) = (&connected, fallback) {
                 tracing::warn!(
                     member,
                     reason,
@@ -237,7 +237,7 @@ impl LinkTask {
                 connected = self.send_through_offer(&offer, &mut offers).await;
             }
 
-            let reason = match connected {
+            let unreachable = match connected {
                 Ok(streams) => {
                     // This is etcd's log message, which scripts wait for.
                     tracing::info!(
@@ -245,23 +245,23 @@ impl LinkTask {
                         "established TCP streaming connection with remote peer"
                     );
                     pause = PAUSE_MIN;
-                    logged_reason = String::new();
+                    logged = Unreachable::default();
                     let reason = self.send_and_probe(streams).await;
 
                     // Whatever broke this connection may have broken the peer's too, so forget its
                     // offer. A peer whose connection still works makes a new one.
                     self.offer.send_replace(None);
                     offers.mark_unchanged();
-                    reason
+                    reason.into()
                 }
-                Err(reason) => reason,
+                Err(unreachable) => unreachable,
             };
 
             self.shared.set_open(false);
             self.queues.clear(&self.shared.stats);
-            if reason != logged_reason {
-                log_unreachable(&member, &reason);
-                logged_reason = reason;
+            if unreachable != logged {
+                log_unreachable(&member, &unreachable);
+                logged = unreachable;
             }
 
             // A new offer or new URLs end the backoff early, since the next attempt may succeed.
@@ -299,7 +299,7 @@ impl LinkTask {
             },
             () = overdue => {
                 let fallback = offers.borrow_and_update().clone().filter(Offer::is_open);
-                let connected = Err("resolving or connecting takes too long".to_owned());
+                let connected = Err("resolving or connecting takes too long".to_owned().into());
                 Attempt { connected, fallback }
             }
         }
@@ -348,7 +348,7 @@ impl LinkTask {
         &mut self,
         offer: &Offer,
         offers: &mut watch::Receiver<Option<Offer>>,
-    ) -> Result<Streams, String> {
+    ) -> Result<Streams, Unreachable> {
         self.shared.set_open(true);
 
         let reconnect = async {
@@ -365,13 +365,13 @@ impl LinkTask {
             () = offer.send(&mut self.queues, &self.shared.stats) => {}
             _ = offers.changed() => {}
         }
-        Err("the peer's own connection has ended".to_owned())
+        Err("the peer's own connection has ended".to_owned().into())
     }
 }
 
 /// Logs why the link to `member` is down.
-fn log_unreachable(member: &str, reason: &str) {
-    if reason.contains(OTHER_CLUSTER) {
+fn log_unreachable(member: &str, unreachable: &Unreachable) {
+    if unreachable.is_other_cluster {
         // This is etcd's log message, which container start scripts wait for.
         tracing::warn!(
             member,
@@ -379,6 +379,7 @@ fn log_unreachable(member: &str, reason: &str) {
             "request cluster ID mismatch"
         );
     }
+    let reason = &unreachable.reason;
     tracing::warn!(member, reason, "peer is unreachable; retrying");
 }
 

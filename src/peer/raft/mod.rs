@@ -71,7 +71,7 @@ const FRAME_BYTES_MAX: usize = 128 << 20;
 /// How long streams to and from a removed member stay open.
 const REMOVAL_GRACE: Duration = Duration::from_secs(5);
 
-/// Returns the error message for a removed member, which matches on this exact text and shuts down.
+/// Returns the error message for a removed member. A member of 0.8.0 matches on this exact text.
 fn removal(id: u64) -> String {
     format!("the member {id:x} was removed from the cluster")
 }

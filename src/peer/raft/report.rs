@@ -10,10 +10,10 @@ use super::{FROM, wire};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::net::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::{DescribeRequest, Description, raft_client::RaftClient};
+use crate::store::StoreError;
 use crate::store::raft::{Facts, History, Management, Member, Members, Raft};
 use prost::Message as _;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering::SeqCst;
 use tonic::metadata::MetadataValue;
 use tonic::{Request, Response};
@@ -115,7 +115,7 @@ pub(crate) struct Described {
 
 impl Described {
     /// Describes a running member. Fails if it has stopped.
-    pub(crate) async fn of(raft: &Raft) -> Result<Self, Arc<str>> {
+    pub(crate) async fn of(raft: &Raft) -> Result<Self, StoreError> {
         let mut described = Self::of_member(raft.facts().await?, raft.path());
         described.report.has_leader = raft.has_current_leader();
         described.report.applied = Some(raft.progress().applied);

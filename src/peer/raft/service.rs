@@ -2,7 +2,6 @@
 
 use super::dead_leader::IncomingStreams;
 use super::pull::Offer;
-use super::stream::OTHER_CLUSTER;
 use super::{
     Described, FORKED, FRAME_BYTES_MAX, Network, PEER_URLS, REMOVAL_GRACE, Route, STARTED, Traffic,
     mark_if_started, removal, report, snapshot, wire,
@@ -76,7 +75,7 @@ impl Service {
 
         let refusal = if cluster_id != members.cluster_id {
             let own = members.cluster_id;
-            format!("{OTHER_CLUSTER} {own:x}, and {cluster_id:x} was meant")
+            format!("this member is of the cluster {own:x}, and {cluster_id:x} was meant")
         } else if to != self.raft.id() {
             let own = self.raft.id();
             format!("this is the member {own:x}, and {to:x} was meant")
@@ -201,7 +200,7 @@ impl raft_server::Raft for Service {
     ) -> Result<Response<Description>, Status> {
         if let Some(caller) = report::note_caller(&request, self.raft.management()) {
             let described = Described::of(&self.raft).await;
-            let described = described.map_err(|reason| Status::unavailable(&*reason))?;
+            let described = described.map_err(|reason| Status::unavailable(reason.to_string()))?;
             return Ok(described.response(caller, self.raft.is_disk_full()));
         }
         let members = self.raft.members();

@@ -4,7 +4,7 @@
 //!
 //! Messages queued while a frame is in flight are batched into the next frame.
 
-use super::{FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, mark_if_started, removal};
+use super::{Described, FRAME_BYTES, FRAME_BYTES_MAX, PEER_URLS, Route, mark_if_started};
 use crate::net::transport::dialer::{Dialer, failure};
 use crate::pb::kvtool::raft::v1::raft_client::RaftClient;
 use crate::pb::kvtool::raft::v1::{End, Frame};
@@ -17,12 +17,10 @@ use std::sync::Arc;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Streaming};
+use tonic::{Code, Request, Status, Streaming};
 
 /// Number of frames buffered for sending. Further messages are batched into larger frames.
 pub(super) const FRAMES_WAITING: usize = 2;
-/// Start of the error returned by a member of a different cluster.
-pub(super) const OTHER_CLUSTER: &str = "this member is of the cluster";
 
 /// The messages that wait to be sent to one member.
 pub(super) struct Queues {
@@ -42,6 +40,23 @@ impl Queues {
     }
 }
 
+/// Why the streams to a member are not open.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Unreachable {
+    pub(super) reason: String,
+    /// Whether a member of another cluster has responded.
+    pub(super) is_other_cluster: bool,
+}
+
+impl From<String> for Unreachable {
+    fn from(reason: String) -> Self {
+        Self {
+            reason,
+            is_other_cluster: false,
+        }
+    }
+}
+
 /// Opens the streams to one member.
 pub(super) struct Caller {
     pub(super) dialer: Dialer,
@@ -54,25 +69,32 @@ pub(super) struct Caller {
 
 impl Caller {
     /// Opens streams to the first reachable URL.
-    pub(super) async fn connect(&self, urls: &[String]) -> Result<Streams, String> {
+    pub(super) async fn connect(&self, urls: &[String]) -> Result<Streams, Unreachable> {
         let mut reasons = Vec::new();
+        let mut is_other_cluster = false;
         for url in urls {
             match self.connect_to(url).await {
                 Ok(streams) => return Ok(streams),
-                Err(reason) => reasons.push(format!("{url}: {reason}")),
+                Err(failed) => {
+                    reasons.push(format!("{url}: {}", failed.reason));
+                    is_other_cluster |= failed.is_other_cluster;
+                }
             }
         }
 
         if reasons.is_empty() {
-            return Err("no peer URLs are known".to_owned());
+            return Err("no peer URLs are known".to_owned().into());
         }
-        Err(reasons.join("; "))
+        Err(Unreachable {
+            reason: reasons.join("; "),
+            is_other_cluster,
+        })
     }
 
-    async fn connect_to(&self, url: &str) -> Result<Streams, String> {
+    async fn connect_to(&self, url: &str) -> Result<Streams, Unreachable> {
         let channel = self.dialer.open(url).await?;
-        let entries = self.open_stream(channel.clone()).await?;
-        let others = self.open_stream(channel.clone()).await?;
+        let entries = self.open_stream(url, channel.clone()).await?;
+        let others = self.open_stream(url, channel.clone()).await?;
         Ok(Streams {
             channel,
             entries,
@@ -80,8 +102,8 @@ impl Caller {
         })
     }
 
-    /// Opens one stream on a connection.
-    async fn open_stream(&self, channel: Channel) -> Result<Stream, String> {
+    /// Opens one stream on a connection to `url`.
+    async fn open_stream(&self, url: &str, channel: Channel) -> Result<Stream, Unreachable> {
         let mut client = RaftClient::new(channel).max_encoding_message_size(FRAME_BYTES_MAX);
         let (frames, outgoing) = mpsc::channel(FRAMES_WAITING);
         let mut request = Request::new(ReceiverStream::new(outgoing));
@@ -101,16 +123,34 @@ impl Caller {
                 let end = end.into_inner();
                 Ok(Stream { frames, end })
             }
-            Ok(Err(status)) => {
-                // A proxy may also deny calls, so check the message too.
-                let is_denied = status.code() == Code::PermissionDenied;
-                if is_denied && status.message() == removal(self.route.from) {
-                    self.removed.notify_one();
-                }
-                Err(failure(&status))
-            }
-            Err(_) => Err("peer did not respond in time".to_owned()),
+            Ok(Err(status)) => Err(self.examine_refusal(url, &status).await),
+            Err(_) => Err("peer did not respond in time".to_owned().into()),
         }
+    }
+
+    /// Asks the peer at `url` for its membership, to learn why it has refused a stream. The status
+    /// does not suffice, because it has several causes and may come from a proxy.
+    async fn examine_refusal(&self, url: &str, status: &Status) -> Unreachable {
+        let mut unreachable = Unreachable::from(failure(status));
+        let is_refusal = matches!(
+            status.code(),
+            Code::PermissionDenied | Code::FailedPrecondition
+        );
+        if !is_refusal {
+            return unreachable;
+        }
+
+        // Only a caller that names itself is told whether it was removed.
+        let caller = (status.code() == Code::PermissionDenied).then_some(self.route.from);
+        let described = Described::fetch(&self.dialer, url, caller);
+        if let Ok(Ok(peer)) = tokio::time::timeout(self.dialer.timeout(), described).await {
+            if peer.cluster.cluster_id != self.route.cluster_id {
+                unreachable.is_other_cluster = true;
+            } else if peer.report.is_caller_removed {
+                self.removed.notify_one();
+            }
+        }
+        unreachable
     }
 
     /// Returns this member's peer URLs, separated by commas.

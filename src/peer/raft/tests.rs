@@ -4,6 +4,7 @@ mod dead_leader;
 mod peer_views;
 mod slow_disk;
 
+use super::stream::Caller;
 use super::{CLUSTER, FRAME_BYTES_MAX, Network, PeerPort, Route, Traffic, describe, removal};
 use crate::net::transport::dialer::Dialer;
 use crate::net::transport::listener::Listener;
@@ -16,12 +17,11 @@ use axum::Router;
 use axum::body::Body;
 use axum::routing::post;
 use bytes::Bytes;
-use futures_util::{StreamExt, stream};
+use futures_util::{FutureExt, StreamExt, stream};
 use protobuf::Message as _;
 use std::future::{pending, ready};
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -271,19 +271,25 @@ async fn stalling_peer() -> (String, mpsc::Receiver<()>) {
     (serve(carry).await, begun)
 }
 
-/// Runs a fake member that denies every call, first with an unrelated message and then with the
-/// removal message. Also returns the call count.
-async fn denying_peer(removed: u64) -> (String, Arc<AtomicUsize>) {
-    let calls = Arc::new(AtomicUsize::new(0));
-    let counted = calls.clone();
+/// Runs a proxy that denies every call, with the message for the member `removed`. Also returns the
+/// call count.
+async fn denying_proxy(removed: u64) -> (String, watch::Receiver<usize>) {
+    let (counted, calls) = watch::channel(0);
     let deny = move || {
-        let expected = match counted.fetch_add(1, Ordering::Relaxed) {
-            0..3 => "not from here".to_owned(),
-            _ => removal(removed),
-        };
-        ready(Status::permission_denied(expected).into_http::<Body>())
+        counted.send_modify(|calls| *calls += 1);
+        ready(Status::permission_denied(removal(removed)).into_http::<Body>())
     };
     (serve(Router::new().fallback(deny)).await, calls)
+}
+
+/// Returns what opens the streams along `route`.
+fn caller(route: Route) -> Caller {
+    Caller {
+        dialer: Dialer::default(),
+        route,
+        members: watch::channel(Members::default()).1,
+        removed: Arc::default(),
+    }
 }
 
 fn heartbeat(from: u64, to: u64) -> Bytes {
@@ -442,12 +448,34 @@ async fn the_stream_of_a_removed_member_ends_and_the_next_one_is_refused() {
     assert!(ended.is_ok(), "the stream should have ended");
     let status = send(url, own(), Vec::new()).await.unwrap_err();
     assert_eq!(status.message(), removal(other.id()));
+
+    let caller = caller(Route {
+        cluster_id: CLUSTER_ID,
+        from: other.id(),
+        to: leader.id(),
+    });
+    assert!(caller.connect(std::slice::from_ref(url)).await.is_err());
+    assert!(caller.removed.notified().now_or_never().is_some());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn other_cluster_is_distinguished_from_other_refusals() {
+    let cluster = TestCluster::open().await;
+    for (cluster_id, to, is_other_cluster) in [(CLUSTER_ID + 1, 1, true), (CLUSTER_ID, 3, false)] {
+        let caller = caller(Route {
+            cluster_id,
+            from: 2,
+            to,
+        });
+        let refused = caller.connect(&cluster.urls[..1]).await.err().unwrap();
+        assert_eq!(refused.is_other_cluster, is_other_cluster, "{refused:?}");
+    }
 }
 
 /// A denial from a proxy must not shut down a member.
 #[tokio::test]
 async fn removal_is_distinguished_from_other_denials() {
-    let (url, calls) = denying_peer(1).await;
+    let (url, mut calls) = denying_proxy(1).await;
     let other = Member {
         id: 2,
         peer_urls: vec![url],
@@ -457,8 +485,10 @@ async fn removal_is_distinguished_from_other_denials() {
     let network = Network::new(Dialer::default(), Arc::default());
     let (_store, membership) = watch::channel(members);
     let following = Arc::new(network).follow(1, Members::default(), membership);
-    assert!(tokio::time::timeout(FOREVER, following).await.unwrap());
-    assert!(calls.load(Ordering::Relaxed) > 3);
+    tokio::select! {
+        _ = following => panic!("the member took the denial for its removal"),
+        retried = calls.wait_for(|calls| *calls > 6) => assert!(retried.is_ok()),
+    }
 }
 
 /// A large entry may take longer to transfer than the election timeout.
@@ -578,11 +608,7 @@ async fn peer_port_serves_no_http_endpoints() {
 #[test]
 fn membership_texts_are_those_of_the_release() {
     assert_eq!(removal(0xab), "the member ab was removed from the cluster");
-    assert_eq!(
-        crate::peer::raft::stream::OTHER_CLUSTER,
-        "this member is of the cluster"
-    );
-    let removed = crate::store::raft::removed(0xab);
+    let removed = crate::store::StoreError::Removed(0xab).to_string();
     assert!(removed.starts_with("the member has been permanently removed from the cluster"));
 }
 

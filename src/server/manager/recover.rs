@@ -49,7 +49,7 @@ impl Manager {
     /// Fails if a running member has stopped.
     pub(super) async fn describe(&self, subject: Subject<'_>) -> Result<Described> {
         let mut described = match subject {
-            Subject::Running(raft) => Described::of(raft).await.map_err(Error::msg)?,
+            Subject::Running(raft) => Described::of(raft).await?,
             Subject::Stopped(facts) => Described::of_member(facts.clone(), &self.path),
         };
         described.report.complete(&self.status);

@@ -49,7 +49,7 @@ use crate::server;
 use crate::store::local::{
     BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, is_unfinished_restore,
 };
-use crate::store::raft::{Members, bootstrap_in_term, removed};
+use crate::store::raft::{Members, bootstrap_in_term};
 use anyhow::{Context, Result, bail, ensure};
 use neighbor::{Neighbor, Progress, conflict, neighbor, was_taken_over};
 use replace::Replaced;
@@ -508,7 +508,7 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
         bail!(
             "{}; or start with --force-new-cluster to serve its data, without any later \
              writes, as a new cluster",
-            removed(id)
+            crate::store::StoreError::Removed(id)
         );
     }
     if members.len() > 1 {

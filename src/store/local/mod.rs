@@ -105,7 +105,7 @@ pub struct Local {
 /// State shared between callers and the writer.
 pub(super) struct Shared {
     /// The engine, or the error message that every call returns after a failure or close.
-    engine: RwLock<Result<Arc<Engine>, Arc<str>>>,
+    engine: RwLock<Result<Arc<Engine>, StoreError>>,
     /// Held during a major compaction and while the engine is replaced.
     reclaiming: Mutex<()>,
     /// The start time of the last successful major compaction. The lock is held during each one,
@@ -151,7 +151,7 @@ impl Shared {
     ) -> Result<T, StoreError> {
         let result = match &*self.engine.read() {
             Ok(engine) => engine.corruption.check_usable().and_then(|()| read(engine)),
-            Err(message) => Err(StoreError::Fatal(message.clone())),
+            Err(reason) => Err(reason.clone()),
         };
         if let Err(StoreError::Unreadable(_)) = result {
             self.corrupt_reads.fetch_add(1, Ordering::Relaxed);
@@ -175,7 +175,7 @@ impl Shared {
     /// A thread that waits for the write lock blocks all new readers. If it waited behind a read
     /// that hangs, every other read would hang too. So this waits only for a limited time at once,
     /// and not at all while a read is late.
-    fn lock_engine(&self) -> RwLockWriteGuard<'_, Result<Arc<Engine>, Arc<str>>> {
+    fn lock_engine(&self) -> RwLockWriteGuard<'_, Result<Arc<Engine>, StoreError>> {
         loop {
             if self.longest_read() >= READ_LATE_AFTER {
                 std::thread::sleep(READ_LATE_AFTER);
@@ -192,7 +192,7 @@ impl Shared {
 
     /// Returns the engine, for work that is too long to hold the lock. The store may fail during
     /// that work.
-    pub(super) fn engine(&self) -> Result<Arc<Engine>, Arc<str>> {
+    pub(super) fn engine(&self) -> Result<Arc<Engine>, StoreError> {
         self.engine.read().clone()
     }
 
@@ -265,7 +265,7 @@ impl Shared {
     /// Rewrites the tables without obsolete data.
     fn reclaim(&self) -> Result<(), StoreError> {
         let _reclaiming = self.reclaiming.lock();
-        self.engine().map_err(StoreError::Fatal)?.reclaim()
+        self.engine()?.reclaim()
     }
 
     /// Replaces the engine with a staged state, which expires all existing views. Only the writer
@@ -275,16 +275,16 @@ impl Shared {
         // cancelled first.
         self.cancel_compactions();
         let _reclaiming = self.reclaiming.lock();
-        self.engine()
-            .map_err(StoreError::Fatal)?
-            .commit_staged(staged)?;
+        self.engine()?.commit_staged(staged)?;
 
         let mut guard = self.lock_engine();
         let replaced = std::mem::replace(
             &mut *guard,
-            Err("a Raft snapshot is being installed".into()),
+            Err(StoreError::Fatal(
+                "a Raft snapshot is being installed".into(),
+            )),
         );
-        let engine = wait_until_unshared(replaced.map_err(StoreError::Fatal)?);
+        let engine = wait_until_unshared(replaced?);
 
         let engine = Arc::new(engine.replace()?);
         *guard = Ok(engine.clone());
@@ -307,9 +307,9 @@ impl Shared {
         }
     }
 
-    /// Removes the engine. All later calls fail with `message`.
-    pub(super) fn shut_down(&self, message: Arc<str>) {
-        let engine = std::mem::replace(&mut *self.lock_engine(), Err(message));
+    /// Removes the engine. All later calls fail because of `reason`.
+    pub(super) fn shut_down(&self, reason: StoreError) {
+        let engine = std::mem::replace(&mut *self.lock_engine(), Err(reason.into_fatal()));
         self.changes.notify();
         if let Ok(engine) = &engine {
             // A running major compaction or measurement also holds a reference to the engine.
@@ -458,18 +458,17 @@ impl Local {
         LIMITS.check(&batch)?;
         let (reply, response) = oneshot::channel();
         let response = self.submit(Work::Apply(batch, reply), response).await;
-        response.map_err(ApplyError::Fatal)?
+        response.map_err(ApplyError::stopped)?
     }
 
     /// Sends work to the writer and waits for the response. The error says why the writer stopped.
-    async fn submit<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, Arc<str>> {
+    async fn submit<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, StoreError> {
         if let Some(response) = call(&self.work, work, response).await {
             return Ok(response);
         }
-        match self.shared.engine() {
-            Ok(_) => Err("the store's writer thread has died: restart kvtool".into()),
-            Err(message) => Err(message),
-        }
+        self.shared.engine()?;
+        let message = "the store's writer thread has died: restart kvtool";
+        Err(StoreError::Fatal(message.into()))
     }
 
     /// Completes after the next batch, whichever keys it writes.
@@ -504,7 +503,7 @@ impl Local {
     /// Verifies every table and blob file, and calls `report` with the size of each read. Returns
     /// an error for each file that is corrupt.
     pub(crate) fn verify_files(&self, report: &dyn Fn(u64)) -> Result<Vec<StoreError>, StoreError> {
-        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let engine = self.shared.engine()?;
         engine.corruption.verify_all(report)
     }
 
@@ -571,8 +570,8 @@ impl Local {
             .await
             .unwrap_or_else(|error| Err(StoreError::Unavailable(error.to_string().into())));
 
-        if let Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) = &reclaimed {
-            self.shared.shut_down(message.clone());
+        if let Err(error @ (StoreError::Fatal(_) | StoreError::Unreadable(_))) = &reclaimed {
+            self.shared.shut_down(error.clone());
         }
         reclaimed
     }
@@ -590,7 +589,6 @@ impl Local {
         }
 
         let (reply, response) = oneshot::channel();
-        let closed = self.submit(Work::Close(reply), response).await;
-        closed.map_err(StoreError::Fatal)
+        self.submit(Work::Close(reply), response).await
     }
 }

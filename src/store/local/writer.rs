@@ -44,9 +44,9 @@ fn run(shared: &Shared, mut queue: mpsc::Receiver<Work>) {
     while let Some(first) = queue.blocking_recv() {
         let group = CommitGroup::collect(first, &mut queue);
         let committed = shared.engine().and_then(|engine| {
-            engine.check_usable().map_err(|error| error.to_string())?;
+            engine.check_usable()?;
             let results = commit(&engine, group.batches);
-            results.map_err(|error| engine.store_error("writing", &error).to_string().into())
+            results.map_err(|error| engine.store_error("writing", &error))
         });
 
         match committed {
@@ -58,12 +58,12 @@ fn run(shared: &Shared, mut queue: mpsc::Receiver<Work>) {
                 }
             }
             // This thread's exit closes the channels, and all callers, including queued ones, then
-            // read the stored message.
-            Err(message) => return shared.shut_down(message),
+            // read the stored reason.
+            Err(reason) => return shared.shut_down(reason),
         }
 
         if let Some(reply) = group.close {
-            shared.shut_down(closed());
+            shared.shut_down(StoreError::Fatal(closed()));
             let _ = reply.send(());
             return;
         }

@@ -32,7 +32,7 @@ pub(crate) use protocol::node::LeaderDown;
 pub use protocol::node::{Node, NodeStatus, Role, Settings};
 pub use protocol::ready::{Committed, Effects, Payload, ReadyBatch, Write};
 pub use protocol::validate::Refusal;
-pub use running::failure::{already_started, is_removal_message, removed};
+pub use running::failure::already_started;
 pub(crate) use running::management::{Management, Summary};
 pub(crate) use running::open::Contents;
 pub use running::open::Options;
@@ -54,8 +54,8 @@ use futures_util::future::BoxFuture;
 use running::driver::{DriverHandle, DriverRequest};
 use running::failure::Failure;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 
@@ -85,8 +85,6 @@ pub struct Raft {
     /// The data directory.
     path: Arc<Path>,
     local: Local,
-    /// Weak, so that a handle does not keep connections open after the member has stopped.
-    transport: Weak<dyn RaftTransport>,
     driver: DriverHandle,
     /// The initial index of the log, if the log had no entries when it was opened.
     empty_log_start: Option<u64>,
@@ -243,7 +241,7 @@ impl Raft {
             )
             .await
             {
-                Ok(confirmed) => confirmed.map_err(StoreError::Fatal)?,
+                Ok(confirmed) => confirmed?,
                 Err(_) => {
                     let reason = "the linearizable read timed out waiting for a quorum";
                     return Err(StoreError::Unavailable(reason.into()));
@@ -267,7 +265,7 @@ impl Raft {
         let response = self
             .call_driver(DriverRequest::Apply(batch, reply), response)
             .await;
-        response.map_err(ApplyError::Fatal)?
+        response.map_err(ApplyError::stopped)?
     }
 
     /// Returns whether the member has stopped because it was removed.
@@ -297,15 +295,16 @@ impl Raft {
         &self,
         request: DriverRequest,
         response: oneshot::Receiver<T>,
-    ) -> Result<T, Arc<str>> {
+    ) -> Result<T, StoreError> {
         if let Some(response) = call(&self.driver.requests, request, response).await {
             return Ok(response);
         }
-        match self.local.shared().engine() {
-            Ok(_) if self.driver.members.borrow().was_removed(self.id) => Err(removed(self.id)),
-            Ok(_) => Err("the Raft thread has exited unexpectedly: restart kvtool".into()),
-            Err(reason) => Err(reason),
+        self.local.shared().engine()?;
+        if self.driver.members.borrow().was_removed(self.id) {
+            return Err(StoreError::Removed(self.id));
         }
+        let message = "the Raft thread has exited unexpectedly: restart kvtool";
+        Err(StoreError::Fatal(message.into()))
     }
 
     /// Waits until the member stops serving, and returns the reason. This includes a removed member
@@ -314,10 +313,12 @@ impl Raft {
         let mut members = self.members();
         let is_gone = |members: &Members| members.was_removed(self.id);
         if members.wait_for(is_gone).await.is_ok() {
-            return removed(self.id);
+            return StoreError::Removed(self.id).to_string().into();
         }
-        let engine = self.local.shared().engine();
-        engine.err().unwrap_or_else(closed)
+        match self.local.shared().engine() {
+            Ok(_) => closed(),
+            Err(reason) => reason.to_string().into(),
+        }
     }
 
     /// Completes after the next batch is applied on this member, regardless of its keys and origin.
@@ -411,9 +412,7 @@ impl Raft {
         // Stop table compactions first, because the driver thread may be waiting for them.
         self.local.shared().cancel_compactions();
         let (reply, response) = oneshot::channel();
-        let closed = self
-            .call_driver(DriverRequest::Close(reply), response)
-            .await;
-        closed.map_err(StoreError::Fatal)
+        self.call_driver(DriverRequest::Close(reply), response)
+            .await
     }
 }

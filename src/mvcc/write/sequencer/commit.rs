@@ -110,7 +110,8 @@ impl Sequencer {
             Err(
                 error @ (ApplyError::InstanceDeleted
                 | ApplyError::InstanceRestored
-                | ApplyError::Fatal(_)),
+                | ApplyError::Fatal(_)
+                | ApplyError::Removed(_)),
             ) => Err(error.into()),
         }
     }

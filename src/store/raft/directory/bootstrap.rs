@@ -30,7 +30,7 @@ pub(crate) fn bootstrap_in_term(
     term: u64,
 ) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
-    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let engine = local.shared().engine()?;
     check_no_member(&engine)?;
     if path.join(LOG).exists() {
         return Err(StoreError::Fatal(HAS_MEMBER.into()));
@@ -51,7 +51,7 @@ pub(crate) fn bootstrap_in_term(
 /// belongs to a member.
 pub(crate) fn record_generation(path: &Path, generation: Generation) -> Result<(), StoreError> {
     let local = Local::open_replica(path, BlockCache::default())?;
-    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let engine = local.shared().engine()?;
     check_no_member(&engine)?;
 
     let record = (HISTORY_KEY.into(), Some(History::new(generation).record()));

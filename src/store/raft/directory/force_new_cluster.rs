@@ -16,7 +16,7 @@ use crate::store::raft::protocol::history::{Abandoned, HISTORY_KEY, History};
 use crate::store::raft::protocol::log::Log;
 use crate::store::raft::protocol::members::{MEMBERS_KEY, Member, Members};
 use crate::store::raft::running::wal;
-use crate::store::raft::{GROUP, Raft, removed};
+use crate::store::raft::{GROUP, Raft};
 use bytes::Bytes;
 use prost::Message as _;
 use protobuf::Message as _;
@@ -126,7 +126,7 @@ pub(crate) fn force(path: &Path, options: Force) -> Result<Option<ForcedCluster>
     let Some((this_member, mut history)) = known_members.members.get(&id).zip(history.clone())
     else {
         if known_members.was_removed(id) {
-            return Err(StoreError::Fatal(removed(id)));
+            return Err(StoreError::Removed(id));
         }
         return Err(unreadable(
             "the member has not received the cluster's state yet",

@@ -41,7 +41,7 @@ pub(in crate::store::raft) struct Replayed {
 
 /// Applies the committed entries in memory.
 pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Replayed, StoreError> {
-    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let engine = local.shared().engine()?;
     let replay_error = |error| engine.store_error("replaying the Raft log", &error);
     let Some(record) = engine.record(POINT_KEY).map_err(replay_error)? else {
         return Err(unreadable("the member's state is missing"));

@@ -49,7 +49,7 @@ impl Stopped {
     /// Fails if the directory is in use, is corrupt, or does not belong to a member.
     pub(crate) fn open(path: &Path) -> Result<Self, StoreError> {
         let local = Local::open_replica(path, BlockCache::default())?;
-        let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+        let engine = local.shared().engine()?;
         let wal = Wal::open(&path.join(LOG))?;
 
         let read_error = |error| engine.store_error("reading the applied index", &error);

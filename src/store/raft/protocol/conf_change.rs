@@ -9,12 +9,12 @@
 //! active now, and has been connected to the leader for some time.
 
 use super::members::{Member, Members};
+use crate::store::StoreError;
 use crate::store::raft::NotProposed;
 use prost::{Message as _, Oneof};
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2};
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 /// Optional restrictions that the leader applies to membership changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,7 +110,7 @@ pub enum NotChanged {
     Unknown,
     /// The member has stopped.
     #[error("{0}")]
-    Fatal(Arc<str>),
+    Fatal(StoreError),
 }
 
 impl From<NotProposed> for NotChanged {

@@ -263,7 +263,7 @@ impl Driver {
             tracing::warn!(%error, "failed to sync the state on shutdown; the Raft log is durable");
         }
 
-        shared.shut_down(closed());
+        shared.shut_down(StoreError::Fatal(closed()));
         if let Some(reply) = reply {
             let _ = reply.send(());
         }
@@ -272,9 +272,9 @@ impl Driver {
     /// Shuts the store down, so that every later call fails with the message of `failure`, and
     /// releases the log.
     fn fail(self, failure: Failure) {
-        let message = StoreError::from(failure.clone()).to_string();
+        let reason = StoreError::from(failure.clone());
         self.publisher.status.failure.get_or_init(|| failure);
-        self.shared.shut_down(message.into());
+        self.shared.shut_down(reason);
     }
 
     /// Runs until a close request arrives or all handles are dropped.

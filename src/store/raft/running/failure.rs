@@ -40,7 +40,7 @@ impl From<StoreError> for Failure {
 impl From<Failure> for StoreError {
     fn from(failure: Failure) -> Self {
         match failure {
-            Failure::Removed(id) => Self::Fatal(removed(id)),
+            Failure::Removed(id) => Self::Removed(id),
             Failure::Forked(message) => Self::Fatal(message),
             Failure::CorruptState(error) | Failure::Other(error) => error,
         }
@@ -73,22 +73,4 @@ pub(in crate::store::raft) fn bootstrapped_again(id: u64) -> String {
         "{reason}. If the members connecting to it belong to another cluster, stop \
          them and delete the file {ALREADY_STARTED} in its data directory"
     )
-}
-
-/// The prefix of the error message for a removed member. It matches etcd's, because scripts wait
-/// for it.
-const REMOVED: &str = "the member has been permanently removed from the cluster";
-
-/// Returns the error message for a member that was removed from the cluster.
-pub fn removed(id: u64) -> Arc<str> {
-    format!(
-        "{REMOVED}: to join again, {id:x} needs an empty data directory and a new id, which `kvtool member \
-         add` gives"
-    )
-    .into()
-}
-
-/// Returns whether an error message reports that the member was removed.
-pub fn is_removal_message(reason: &str) -> bool {
-    reason.starts_with(REMOVED)
 }

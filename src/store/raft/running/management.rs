@@ -3,6 +3,7 @@
 use super::driver::DriverRequest;
 use super::liveness::Liveness;
 use crate::stats::Counter;
+use crate::store::StoreError;
 use crate::store::raft::{Facts, Generation, Raft};
 use parking_lot::Mutex;
 use std::path::{Path, PathBuf};
@@ -147,7 +148,7 @@ impl Raft {
     }
 
     /// Returns what the member knows about its cluster and its log, or the reason why it has stopped.
-    pub(crate) async fn facts(&self) -> Result<Facts, Arc<str>> {
+    pub(crate) async fn facts(&self) -> Result<Facts, StoreError> {
         let (reply, response) = oneshot::channel();
         self.call_driver(DriverRequest::Facts(reply), response)
             .await

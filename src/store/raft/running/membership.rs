@@ -2,11 +2,10 @@
 
 use super::driver::DriverRequest;
 use super::failure::{already_started, bootstrapped_again};
-use crate::store::Leadership;
 use crate::store::raft::directory::marker::{self, ALREADY_STARTED};
 use crate::store::raft::protocol::transfer::Reason;
 use crate::store::raft::{Change, NotChanged, Raft, Refused};
-use std::sync::Arc;
+use crate::store::{Leadership, StoreError};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 
@@ -106,11 +105,11 @@ impl Raft {
     /// # Errors
     ///
     /// Fails if the store has stopped.
-    pub async fn transfer(&self, to: u64) -> Result<bool, Arc<str>> {
+    pub async fn transfer(&self, to: u64) -> Result<bool, StoreError> {
         self.transfer_for(to, Reason::Requested).await
     }
 
-    async fn transfer_for(&self, to: u64, reason: Reason) -> Result<bool, Arc<str>> {
+    async fn transfer_for(&self, to: u64, reason: Reason) -> Result<bool, StoreError> {
         let mut leadership = self.leadership();
         let (reply, response) = oneshot::channel();
         self.call_driver(DriverRequest::Transfer(to, reason, reply), response)
@@ -131,7 +130,7 @@ impl Raft {
     }
 
     /// Like [`transfer`](Self::transfer), but chooses a healthy member if `preferred` is not one.
-    pub(crate) async fn transfer_to_healthy(&self, preferred: u64) -> Result<bool, Arc<str>> {
+    pub(crate) async fn transfer_to_healthy(&self, preferred: u64) -> Result<bool, StoreError> {
         let (reply, response) = oneshot::channel();
         let request = DriverRequest::Successor(preferred, reply);
         let successor = self.call_driver(request, response).await?;

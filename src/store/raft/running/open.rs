@@ -56,7 +56,7 @@ impl Contents {
         }
 
         let local = Local::open_replica(path, BlockCache::default())?;
-        let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+        let engine = local.shared().engine()?;
         let read_error = |error| engine.store_error("checking for existing Raft state", &error);
         Ok(match engine.record(POINT_KEY).map_err(read_error)? {
             Some(_) => Self::Member,
@@ -109,14 +109,8 @@ impl Raft {
         let empty_log_start = empty_log_start(&data_dir.log);
         let write_times = data_dir.log.write_times.clone();
         let shared = local.shared().clone();
-        let (mut driver, inbox, handle) = Driver::new(
-            path,
-            options,
-            transport.clone(),
-            may_repair,
-            shared,
-            data_dir,
-        )?;
+        let (mut driver, inbox, handle) =
+            Driver::new(path, options, transport, may_repair, shared, data_dir)?;
 
         // A crash can lose the newest applied entries, and not equally in all parts of the state.
         // They are applied again before any caller can see that state or its membership.
@@ -129,7 +123,6 @@ impl Raft {
             id,
             path: path.into(),
             local,
-            transport: Arc::downgrade(&transport),
             driver: handle,
             empty_log_start,
             write_times,
@@ -161,7 +154,7 @@ fn load(path: &Path, options: &Options) -> Result<(Local, DataDir), Failure> {
         Ok(())
     })?;
 
-    let engine = local.shared().engine().map_err(StoreError::Fatal)?;
+    let engine = local.shared().engine()?;
     let wal = match wal {
         Some(wal) => wal,
         None => create_log(path)?,

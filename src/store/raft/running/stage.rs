@@ -73,8 +73,7 @@ impl Raft {
             other => {
                 // Drop the old snapshot first, because both use the same location on disk.
                 drop(other);
-                let engine = self.local.shared().engine();
-                let staged = engine.map_err(StoreError::Fatal)?.stage()?;
+                let staged = self.local.shared().engine()?.stage()?;
                 Incoming::new(point, staged)
             }
         };

@@ -123,7 +123,7 @@ async fn removed_member_stops() {
             .is_ok()
     );
     assert!(!leader.was_removed());
-    let ended = StoreError::Fatal(reason);
+    let ended = StoreError::Removed(id);
     let view = leader.view(Consistency::Linearizable).await;
     assert_eq!(view.err().as_ref(), Some(&ended));
     trio.forget(id);

@@ -121,7 +121,7 @@ impl Driver {
     /// Applies queued entries in order.
     pub(super) fn apply_committed(&mut self, stall: Stall) -> Result<(), Failure> {
         while !self.unapplied.is_empty() {
-            let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+            let engine = self.shared.engine()?;
             if stall == Stall::Wait || engine.has_capacity() {
                 let apply_error = |error| Failure::of_state(engine.store_error("applying", &error));
                 if let Some(memtable) = engine.rotate_if_full().map_err(apply_error)? {

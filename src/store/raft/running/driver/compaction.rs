@@ -172,7 +172,7 @@ impl Driver {
 
     /// Compacts the log, and frees the space of the obsolete files that are kept for reuse.
     fn compact_and_free_log(&mut self, memtables: usize) -> Result<(), StoreError> {
-        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let engine = self.shared.engine()?;
         self.compact_log(&engine, memtables)?;
         self.writer.run(|files| {
             files.free_reusable_files();

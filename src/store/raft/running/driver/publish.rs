@@ -2,11 +2,11 @@
 
 use super::Driver;
 use super::repair::RepairStatus;
-use crate::store::raft::running::failure::{Failure, removed};
+use crate::store::raft::running::failure::Failure;
 use crate::store::raft::running::remote::Remote;
 use crate::store::raft::running::wal::WriterStatus;
 use crate::store::raft::{Generation, Management, Members, Point, Role};
-use crate::store::{ChangeNotifier, Leadership, Progress, Usage};
+use crate::store::{ChangeNotifier, Leadership, Progress, StoreError, Usage};
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 use std::collections::HashMap;
@@ -114,7 +114,7 @@ impl Driver {
     /// Schedules the shutdown of a removed member. Until then it only votes.
     pub(super) fn leave_if_removed(&mut self) {
         if self.stop_deadline.is_none() && self.members().was_removed(self.id) {
-            tracing::warn!("{}", removed(self.id));
+            tracing::warn!("{}", StoreError::Removed(self.id));
             self.stop_deadline =
                 Some(Instant::now() + self.election_timeout * REMOVAL_GRACE_TIMEOUTS);
         }

@@ -108,7 +108,7 @@ impl Driver {
         let was_corrupt = self.shared.corruption().is_some();
         self.shared.replace(staged).map_err(Failure::of_state)?;
 
-        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let engine = self.shared.engine()?;
         let cluster_id = self.members().cluster_id;
         self.history = load_history(&engine, cluster_id, point)?;
         self.publish_generation();

@@ -6,7 +6,7 @@ use crate::runtime::timers;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::protocol::conf_change::{Change, NotChanged, Refused};
 use crate::store::raft::protocol::transfer::Reason;
-use crate::store::raft::running::failure::{Failure, removed};
+use crate::store::raft::running::failure::Failure;
 use crate::store::raft::{Facts, NotProposed, Policy, Role, encode, quorum_timeout};
 use crate::store::{ApplyError, StoreError};
 use bytes::Bytes;
@@ -90,7 +90,7 @@ impl Driver {
                 });
             }
             DriverRequest::StopRemoved => {
-                tracing::warn!("{}", removed(self.id));
+                tracing::warn!("{}", StoreError::Removed(self.id));
                 return Err(Failure::Removed(self.id));
             }
             DriverRequest::Stop(reason) => {

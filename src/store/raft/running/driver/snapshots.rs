@@ -65,7 +65,7 @@ impl Driver {
             self.waiters.respond(token, Err(ApplyError::Unknown));
         }
 
-        let engine = self.shared.engine().map_err(StoreError::Fatal)?;
+        let engine = self.shared.engine()?;
         let record = engine.record(MEMBERS_KEY);
         let record = record
             .map_err(|error| engine.store_error("reading the membership", &error))
