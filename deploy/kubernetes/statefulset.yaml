@@ -11,17 +11,18 @@ metadata:
   name: kvtool
 spec:
   podSelector:
+    matchLabels: {kvtool/cluster: "kvtool"}
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: In, values: [kvtool, kvtool-backup]}
   ingress:
     - ports: [{port: 2379}, {port: 2380}]
       from:
         - podSelector:
-            matchLabels: {"app.kubernetes.io/name":"kvtool"}
+            matchLabels: {"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}
     - ports: [{port: 2379}]
       from:
         - podSelector:
-            matchLabels: {"app.kubernetes.io/name":"kvtool-backup"}
+            matchLabels: {"app.kubernetes.io/name":"kvtool-backup","kvtool/cluster":"kvtool"}
     - ports: [{port: 2379}]
       from: [{"podSelector":{}}]
     - ports: [{port: 2381}]
@@ -34,7 +35,7 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: {"app.kubernetes.io/name":"kvtool"}
+    matchLabels: {"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}
 ---
 # The servers read this again while they run, so a change restarts no pod.
 apiVersion: v1
@@ -51,7 +52,7 @@ metadata:
 spec:
   type: ClusterIP
   ipFamilyPolicy: PreferDualStack
-  selector: {"app.kubernetes.io/name":"kvtool"}
+  selector: {"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}
   # Istio reads appProtocol. The client port carries both gRPC and HTTP/1, so a mesh must pass it on as TCP.
   ports:
     - {name: client, port: 2379, appProtocol: tcp}
@@ -65,7 +66,7 @@ spec:
   clusterIP: None
   # The members must find each other before any of them can be ready.
   publishNotReadyAddresses: true
-  selector: {"app.kubernetes.io/name":"kvtool"}
+  selector: {"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}
   ports:
     - {name: client, port: 2379, appProtocol: tcp}
     - {name: peer, port: 2380, appProtocol: tcp}
@@ -122,7 +123,6 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            # An image of 0.3.0 ignores this variable, whereas it would refuse the flag.
             - {name: KVTOOL_SHUTDOWN_WAIT, value: 3600s}
           ports:
             - {name: client, containerPort: 2379}

@@ -129,36 +129,6 @@ check_upgrades() {
     patiently on a "env $variables kvtool dump --backup s3://backups/copy --prefix last | grep last"
 }
 
-# A release of the chart 0.4.0 gets the strict selectors in two upgrades, and can go back, without a pause.
-check_selectors() {
-    local pods='kubectl get pods -o "jsonpath={..metadata.uid}"'
-    local selected='kubectl get endpointslices -o "jsonpath={..targetRef.name}" | grep stranger'
-    make_released_chart "$work/shared" || return 0
-    make_images
-    start_kubernetes
-    on a "helm install kvtool /shared/kvtool-0.4.0.tgz --set resources.requests.cpu=10m,tls.mode=none,image.tag=${version:?}"
-    patiently has_pods 3
-    make_client '--endpoints kvtool:2379'
-    start_writer
-    if change strictSelectors=true; then return 1; fi
-    change replicas=3
-    # This upgrade finds both old and new pods.
-    change replicas=3
-    patiently has_pods 3
-    # The stranger is never ready, so it gets none of the writer's requests.
-    on a "kubectl run stranger --image localhost/pause:1 --labels app.kubernetes.io/name=kvtool \
-        --overrides '{\"spec\": {\"readinessGates\": [{\"conditionType\": \"never\"}]}}' && $pods >before"
-    eventually on a "$selected"
-    change strictSelectors=true
-    eventually on a "! $selected"
-    patiently on a 'kubectl rollout status statefulset/kvtool --timeout 1s'
-    on a "$pods | cmp before && kubectl delete pod stranger --now"
-    check_writes 'the upgrades from the chart of 0.4.0'
-    on a 'helm rollback kvtool 1'
-    patiently has_pods 3
-    check_writes 'the rollback to the chart of 0.4.0'
-}
-
 # start_fdbserver PORT: runs FoundationDB on the machine a, in a directory of that name.
 start_fdbserver() {
     on a "mkdir -p fdb/$1 && systemd-run --unit fdb-$1 /shared/fdb/fdbserver \

@@ -12,9 +12,3 @@ make_parents() {
         sed -i "s/{name: etcd/{name: ${dependency##*/}/" "$parent/Chart.yaml"
     done
 }
-
-# make_released_chart DIRECTORY: writes the chart of 0.4.0 to kvtool-0.4.0.tgz, if the history has it.
-make_released_chart() {
-    git archive --prefix kvtool/ --output "$1/kvtool-0.4.0.tgz" cf98221e:deploy/helm/kvtool ||
-        { echo "SKIP the upgrade from the chart of 0.4.0: the checkout lacks its commit" && return 1; }
-}

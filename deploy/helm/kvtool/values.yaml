@@ -15,8 +15,7 @@ confirm: []
 # Whether the chart uses the names, the defaults and the values (see bitnami.yaml) of Bitnami's etcd chart.
 # By default, it does so if it has the alias etcd and gets one of those values. This cannot change later.
 bitnami: null
-# Whether the Services and policies also select by the label kvtool/cluster, which pods of the chart 0.4.0
-# lack. By default, they do so if Helm can see that no such pod exists.
+# This has no effect. The Services and policies always select by the label kvtool/cluster.
 strictSelectors: null
 
 image:
@@ -33,7 +32,7 @@ image:
 replicas: 3
 # How long a pod that is to stop keeps running while the quorum depends on it.
 shutdownWaitSeconds: 3600
-# The least number of pods. Only pods of 0.3.0 need this, while `replicas` drops to half or fewer.
+# The least number of pods. An upgrade that lowers `replicas` says if it needs this.
 keepPods: 0
 
 storage:

@@ -32,35 +32,15 @@ Every template starts with this. The first call does the work, and leaves its fi
 {{- $_ := set .Values "derived" (dict "seesCluster" (not (empty (lookup "apps/v1" "StatefulSet" .Release.Namespace "")))) -}}
 {{- include "kvtool.bitnami" . -}}
 {{- $_ := set .Values.tls "mode" (.Values.tls.mode | default "generated") -}}
-{{- $_ := set .Values.derived "labels" (include "kvtool.clusterLabel" . | fromYaml) -}}
 {{- end -}}
 {{- end -}}
 
 {{/*
-The label that keeps the pods of other charts out of our selectors. Pods of 0.4.0 lack it, and would lose
-their clients and their DNS names, so this is empty while such pods may exist.
+The labels that select pods. The argument is a list of the root and the pods' name. Other charts may use
+the same name, so the label kvtool/cluster keeps their pods out.
 */}}
-{{- define "kvtool.clusterLabel" -}}
-{{- $name := include "kvtool.name" . -}}
-{{- $pods := list (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" dict) -}}
-{{- range until 9 }}{{ $pods = append $pods (lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $name .)) }}{{ end -}}
-{{- $hasOldPods := false -}}
-{{- range compact $pods }}{{ if not (dig "metadata" "labels" "kvtool/cluster" "" .) }}{{ $hasOldPods = true }}{{ end }}{{ end -}}
-{{- $isStrict := .Values.strictSelectors -}}
-{{- if and $isStrict $hasOldPods -}}
-{{- fail "strictSelectors=true would cut off the running pods: upgrade without it first, and wait until all pods have restarted" -}}
-{{- else if not (kindIs "bool" $isStrict) -}}
-{{- $isStrict = or .Values.bitnami (and .Values.derived.seesCluster (not $hasOldPods)) -}}
-{{- if and .Values.fullnameOverride (not (or $isStrict .Values.derived.seesCluster (contains "kvtool" $name))) -}}
-{{- fail (printf "other charts may also label their pods %s, and this chart cannot see the cluster: set strictSelectors=true. If pods of the chart 0.4.0 or older are running, set it to false until all have restarted." $name) -}}
-{{- end -}}
-{{- end -}}
-{{- if $isStrict }}kvtool/cluster: {{ quote $name }}{{ end -}}
-{{- end -}}
-
-{{/* The labels that select pods. The argument is a list of the root and the pods' name. */}}
 {{- define "kvtool.selector" -}}
-{{- merge (dict "app.kubernetes.io/name" (last .)) (first .).Values.derived.labels | toJson -}}
+{{- dict "app.kubernetes.io/name" (last .) "kvtool/cluster" (include "kvtool.name" (first .)) | toJson -}}
 {{- end -}}
 
 {{- define "kvtool.scheme" -}}

@@ -84,10 +84,8 @@
 {{- fail (printf "the upgrade changes tenants.enabled or tenants.from, so clients would get other keys. %s set tenants.change=%d." $unless (add1 $change)) }}
 {{- end }}
 
-{{- /* A release of 0.3.0 has not recorded its mode. */}}
 {{- $server := dig "metadata" "annotations" dict (lookup "v1" "Secret" $.Release.Namespace (print $name "-server")) }}
-{{- $mode := hasKey $server "checksum" | ternary "generated" (hasKey $server "cert-manager.io/certificate-name" | ternary "cert-manager" "existing") }}
-{{- $mode = dig "annotations" "kvtool/tls-mode" (hasKey $flags "--cert-file" | ternary $mode "none") .metadata }}
+{{- $mode := dig "annotations" "kvtool/tls-mode" "" .metadata }}
 {{- if and (eq $mode "generated") (ne $.Values.tls.mode $mode) (not (hasKey $server "helm.sh/resource-policy")) }}
 {{- fail "the upgrade would delete the Secrets of the running pods: upgrade with tls.mode=generated first" }}
 {{- end }}

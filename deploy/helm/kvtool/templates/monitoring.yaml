@@ -8,9 +8,7 @@ metadata:
   labels: {{ toJson .Values.monitoring.labels }}
 spec:
   selector:
-    {{- with .Values.derived.labels }}
-    matchLabels: {{ toJson . }}
-    {{- end }}
+    matchLabels: {kvtool/cluster: {{ quote $name }}}
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup]}
   podMetricsEndpoints:

@@ -19,9 +19,7 @@ metadata:
   name: {{ $name }}
 spec:
   podSelector:
-    {{- with .Values.derived.labels }}
-    matchLabels: {{ toJson . }}
-    {{- end }}
+    matchLabels: {kvtool/cluster: {{ quote $name }}}
     matchExpressions:
       - {key: app.kubernetes.io/name, operator: In, values: [{{ $name }}, {{ $name }}-backup]}
   ingress:

@@ -153,7 +153,6 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
-            # An image of 0.3.0 ignores this variable, whereas it would refuse the flag.
             {{- if $isRaft }}
             - {name: KVTOOL_SHUTDOWN_WAIT, value: {{ int .Values.shutdownWaitSeconds }}s}
             {{- else }}
