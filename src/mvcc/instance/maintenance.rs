@@ -14,7 +14,6 @@ use crate::mvcc::snapshot;
 use crate::mvcc::watch::JUMP_MIN;
 use crate::mvcc::write::apply::standby::Update;
 use crate::mvcc::write::apply::{alarm, downgrade};
-use crate::mvcc::write::format;
 use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;

@@ -28,7 +28,7 @@ const ABORT_BITS: u32 = 32;
 
 /// A change of the phase. Each one has no effect unless it still applies.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Step {
+pub enum Step {
     /// Starts the switch.
     Switch,
     /// Ends the switch that has this fence, which can then never lead to a promotion.

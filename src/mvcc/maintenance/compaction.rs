@@ -18,9 +18,7 @@ use crate::mvcc::keyspace::background::{Job, pause_after};
 use crate::mvcc::keyspace::retention::{
     self, HoldStatus, Holders, META_PROGRESS, META_TARGET, PAGE, Progress,
 };
-use crate::mvcc::keyspace::{
-    Change, Layout, Replaced, Revision, blob, changes, clock, identity, lookup,
-};
+use crate::mvcc::keyspace::{Change, Layout, Replaced, Revision, blob, changes, clock, lookup};
 use crate::mvcc::publish::Publisher;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::watch::Hub;

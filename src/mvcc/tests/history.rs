@@ -10,7 +10,7 @@ use crate::store::capabilities::Capabilities;
 use crate::store::fdb::Fdb;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Faulty, Rates};
-use crate::store::{Batch, BatchId, Consistency, Direction, Op, PageLimit, Store};
+use crate::store::{Consistency, Direction, PageLimit, Store};
 use crate::support::cluster::Cluster;
 use bytes::Bytes;
 use futures_util::future::join_all;

@@ -12,7 +12,7 @@ use super::WatchContext;
 use super::history::{History, Pieces};
 use super::hub::{Request, StreamId};
 use super::outbox::{Delivery, Item, Outbox, Popped};
-use super::response::{WatchOutput, WatchPiece, join};
+use super::response::{WatchOutput, WatchPiece};
 use super::selector::Selector;
 use crate::error::Error;
 use crate::memory::{Account, Refusal, Reserved, Share};

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 /// A write that is never forwarded, and that neither alarms nor permissions forbid.
 #[derive(Debug, Clone)]
-pub(crate) enum LocalWrite {
+pub enum LocalWrite {
     /// Changes a standby or the revision.
     Update(Update),
     /// Writes the deadline or a later bound of a lease in memory.

@@ -17,7 +17,7 @@ use crate::store::local::aside;
 use crate::store::raft::directory::force_new_cluster::{Force, force};
 use crate::store::raft::running::liveness::CONTACT_TIME;
 use crate::store::raft::{Abandoned, Facts, Member, Raft};
-use anyhow::{Context, Error, Result, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 

@@ -2,19 +2,19 @@
 
 use super::connection::Common;
 use crate::cli::commands::tenant_load::Load;
-use crate::client::tenant::{explain, tenants_client};
-use crate::client::{MESSAGE_LIMIT_BYTES, Transport};
+use crate::client::Transport;
+use crate::client::tenant::tenants_client;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::{bytes, or_dash, progress, table};
 use crate::pb::kvtool::admin::v1::{ListTenantsRequest, Tenant};
-use crate::pb::kvtool::control::v1::{Instance, ListRequest};
+use crate::pb::kvtool::control::v1::Instance;
 use anyhow::Result;
 use futures_util::future::join_all;
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
-use tonic::{Code, Status};
+use tonic::Status;
 
 /// The time over which the load is measured.
 const SAMPLE_TIME: Duration = Duration::from_secs(1);

@@ -25,7 +25,7 @@ const READ_KEYS: usize = 256;
 
 /// A write to a standby.
 #[derive(Debug, Clone)]
-pub(crate) enum Update {
+pub enum Update {
     /// Copies all changes of one revision. A deletion has the version 0.
     Revision(Vec<KeyValue>),
     /// Passes over revisions without changes. The history before them counts as compacted.
