@@ -29,7 +29,11 @@ pub(super) enum VersionError {
 /// A newer server is accepted, because only that server knows which versions it can work with.
 pub(super) fn check(headers: &HeaderMap) -> Result<(), VersionError> {
     let value = headers.get(HEADER).ok_or(VersionError::TooOld)?;
-    match value.to_str().ok().and_then(|text| text.parse().ok()) {
+    match value
+        .to_str()
+        .ok()
+        .and_then(|text| text.parse::<u32>().ok())
+    {
         Some(OLDEST_VERSION..) => Ok(()),
         Some(_) => Err(VersionError::TooOld),
         None => Err(VersionError::Malformed),

@@ -57,7 +57,7 @@ fn all_at(revision: i64) -> RangeRequest {
 }
 
 /// Returns the response that a connection would send.
-pub(super) async fn list(instance: &Instance, request: RangeRequest) -> RangeResponse {
+async fn list(instance: &Instance, request: RangeRequest) -> RangeResponse {
     let listed = instance.clone().list(request, ReadSlots::default());
     let mut body = pin!(match listed.await.unwrap() {
         RangeOutput::Listing(range) => RangeBody::new(range),

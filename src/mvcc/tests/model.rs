@@ -5,8 +5,9 @@
 //! shares only the message types with the instance.
 
 use crate::error::Error;
+use crate::memory::ReadSlots;
 use crate::mvcc::keyspace::{BLOB_CHUNK_BYTES, BLOB_THRESHOLD_BYTES, INDEX_STRIDE, Layout};
-use crate::mvcc::{Instance, Options};
+use crate::mvcc::{Instance, Options, RangeOutput};
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
@@ -20,7 +21,7 @@ use crate::store::raft::tests::{Trio, alone};
 use crate::store::testing::faulty::{Faulty, Rates};
 use crate::store::{Consistency, Direction, Limits, PageLimit, Store};
 use crate::support::cluster::Cluster;
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use std::collections::{BTreeMap, BTreeSet};
@@ -442,6 +443,28 @@ async fn apply(instance: &Instance, step: &Step) -> StepResult {
     result
 }
 
+/// Reads a range as a connection does, one chunk at a time.
+async fn list(instance: &Instance, request: RangeRequest) -> Result<RangeResponse, Error> {
+    let mut range = match instance.clone().list(request, ReadSlots::default()).await? {
+        RangeOutput::Whole(response) => return Ok(response),
+        RangeOutput::Listing(range) => range,
+    };
+
+    let mut message = BytesMut::new();
+    loop {
+        std::future::poll_fn(|context| range.poll_ready(context)).await;
+        let mut chunk = BytesMut::new();
+        if !range.encode_chunk(&mut chunk) {
+            break;
+        }
+        message.extend_from_slice(&chunk);
+    }
+    match range.error() {
+        Some(error) => Err(error.clone()),
+        None => Ok(prost::Message::decode(message).expect("a response")),
+    }
+}
+
 async fn try_apply(instance: &Instance, step: &Step) -> Result<StepResult, Error> {
     let revision = |header: Option<ResponseHeader>| {
         StepResult::Revision(header.map_or(0, |header| header.revision))
@@ -449,7 +472,7 @@ async fn try_apply(instance: &Instance, step: &Step) -> Result<StepResult, Error
     Ok(match step.clone() {
         Step::Range(range) => {
             let whole = instance.range(range.clone()).await?;
-            assert_eq!(super::lists::list(instance, range).await, whole);
+            assert_eq!(list(instance, range).await?, whole);
             StepResult::Range(whole)
         }
         Step::Put(put) => StepResult::Put(instance.put(put).await?),

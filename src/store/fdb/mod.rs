@@ -365,7 +365,7 @@ impl Shared {
 fn not_applied(error: FdbError) -> ApplyError {
     match errors::read(error) {
         StoreError::ViewExpired | StoreError::Unavailable(_) => ApplyError::Conflict,
-        StoreError::Fatal(message) | StoreError::Unreadable(message) => ApplyError::Fatal(message),
+        permanent => ApplyError::stopped(permanent),
     }
 }
 

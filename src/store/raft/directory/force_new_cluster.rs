@@ -69,8 +69,8 @@ pub(crate) struct Force {
 ///
 /// A member that refused to start because it had forked or was rolled back can start again.
 ///
-/// With [`Force::dry_run`], the result is reported and nothing is changed. Returns `None`, and changes
-/// no data, if the member knows of no other members.
+/// With [`Force::dry_run`], the result is reported and nothing is changed. Returns `None`, and
+/// changes no data, if the member knows of no other members.
 ///
 /// # Errors
 ///
