@@ -1,6 +1,7 @@
 //! The server of `kvtool serve -- COMMAND`, which needs neither a port nor a directory of its own.
 
 use super::serving::Host;
+use super::settings::table::{AUTO_TLS, CERT_FILE, DATA_DIR, LISTEN_CLIENT_URLS, STORE};
 use super::settings::{Layers, Source, validate_strictly};
 use super::temporary_directory::TemporaryDirectory;
 use super::{abort_on_panic, serve_until};
@@ -51,8 +52,8 @@ pub(crate) async fn serve(
 
 /// Creates a data directory if the store needs one and the user has given none.
 fn create_directory(layers: &Layers) -> Result<Option<TemporaryDirectory>> {
-    let needs_directory = matches!(layers.get("store").text.as_str(), "raft" | "local");
-    if !needs_directory || layers.get("data-dir").source != Source::Default {
+    let needs_directory = layers.value(STORE)?.has_directory();
+    if !needs_directory || layers.get(DATA_DIR).source != Source::Default {
         return Ok(None);
     }
 
@@ -71,15 +72,14 @@ fn with_temporary_defaults(
     layers: &Layers,
     directory: Option<&TemporaryDirectory>,
 ) -> Result<Layers> {
-    let mut data_dir = layers.get("data-dir").text.clone();
+    let mut data_dir = layers.get(DATA_DIR).text.clone();
     if let Some(path) = directory.map(TemporaryDirectory::path) {
         let text = path.to_str().context("TMPDIR is not valid UTF-8")?;
         text.clone_into(&mut data_dir);
     }
 
     // The server would refuse a certificate beside a plain URL.
-    let has_certificate =
-        !layers.get("cert-file").text.is_empty() || layers.get("auto-tls").text == "true";
+    let has_certificate = layers.value(CERT_FILE)?.is_some() || layers.value(AUTO_TLS)?;
     let default_url = if has_certificate {
         FREE_PORT_TLS_URL
     } else {
@@ -88,10 +88,12 @@ fn with_temporary_defaults(
 
     Ok(Layers::of(|key| {
         let setting = layers.get(key);
-        let text = match key {
-            "data-dir" => data_dir.as_str(),
-            "listen-client-urls" if setting.source == Source::Default => default_url,
-            _ => setting.text.as_str(),
+        let text = if key.is(DATA_DIR) {
+            data_dir.as_str()
+        } else if key.is(LISTEN_CLIENT_URLS) && setting.source == Source::Default {
+            default_url
+        } else {
+            setting.text.as_str()
         };
         Some((text.to_owned(), setting.source.clone()))
     }))

@@ -5,7 +5,7 @@ mod by_certificate;
 mod connection_limit;
 
 pub use access::Rule;
-pub(crate) use access::{Access, KAMAJI};
+pub(crate) use access::{Access, KAMAJI, Rotations};
 pub use by_certificate::CertificateTenancy;
 pub(crate) use connection_limit::ConnectionLimiter;
 

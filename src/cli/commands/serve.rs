@@ -7,6 +7,8 @@ mod variables;
 pub(crate) use inherited::Inherited;
 
 use crate::output::{Format, OutputArgs, table};
+use crate::server::settings::declaration::Declaration;
+use crate::server::settings::table::*;
 use crate::server::settings::{self, Layers, Log, RawSettings, Source};
 use crate::server::{logging, serve};
 use anyhow::{Context, Result};
@@ -15,12 +17,6 @@ use serde_json::{Map, Value, json};
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::PathBuf;
-
-/// The flags that `--help` shows. It lists the others by task.
-const COMMON_FLAGS: &str = "name data-dir store config-file print-config listen-client-urls \
-    advertise-client-urls listen-metrics-urls cert-file key-file trusted-ca-file listen-peer-urls \
-    initial-advertise-peer-urls initial-cluster cluster-size fdb-cluster-file quota-backend-bytes \
-    max-memory auto-compaction-retention log-level";
 
 const EXAMPLES: &str = "\
 Examples:
@@ -62,7 +58,7 @@ pub struct ServeArgs {
         long,
         value_name = "URL",
         value_parser = connection_string,
-        conflicts_with_all = ["fdb_connection_string", "fdb_cluster_file"],
+        conflicts_with_all = [FDB_CONNECTION_STRING.name, FDB_CLUSTER_FILE.name],
         help_heading = "FoundationDB"
     )]
     endpoint: Option<String>,
@@ -92,10 +88,31 @@ pub struct ServeArgs {
     command: Vec<OsString>,
 }
 
+/// Lets `--help` show only the common flags. It lists the others by task.
 fn hide_unless_common(flag: Arg) -> Arg {
-    let is_common = COMMON_FLAGS
-        .split(' ')
-        .any(|name| flag.get_long() == Some(name));
+    let settings: &[&Declaration] = &[
+        NAME,
+        DATA_DIR,
+        STORE,
+        LISTEN_CLIENT_URLS,
+        ADVERTISE_CLIENT_URLS,
+        LISTEN_METRICS_URLS,
+        CERT_FILE,
+        KEY_FILE,
+        TRUSTED_CA_FILE,
+        LISTEN_PEER_URLS,
+        INITIAL_ADVERTISE_PEER_URLS,
+        INITIAL_CLUSTER,
+        CLUSTER_SIZE,
+        FDB_CLUSTER_FILE,
+        QUOTA_BACKEND_BYTES,
+        MAX_MEMORY,
+        AUTO_COMPACTION_RETENTION,
+        LOG_LEVEL,
+    ];
+    let names = settings.iter().map(|setting| setting.name);
+    let mut names = names.chain(["config-file", "print-config"]);
+    let is_common = names.any(|name| flag.get_long() == Some(name));
     let is_shown = is_common || flag.is_positional();
     flag.hide_short_help(!is_shown)
 }
@@ -128,7 +145,7 @@ pub(crate) async fn run(mut args: ServeArgs, inherited: Inherited) -> Result<()>
     }
 
     // The output of a command must not be mixed with a log that nobody has asked for.
-    if args.command.is_empty() || layers.get("log-outputs").source != Source::Default {
+    if args.command.is_empty() || layers.get(LOG_OUTPUTS).source != Source::Default {
         logging::start(&log)?;
     }
 
@@ -152,7 +169,7 @@ fn print_config(layers: &Layers, format: Format) -> Result<()> {
     let mut fields = Map::new();
     let mut rows = table(&["SETTING", "VALUE", "SOURCE"], &[]);
     for setting in layers.all() {
-        let key = setting.key.to_owned();
+        let key = setting.name().to_owned();
         let value = &setting.text;
         let source = setting.origin();
         fields.insert(key.clone(), json!({"value": value, "source": source}));

@@ -3,7 +3,7 @@
 //! They either look up DNS SRV records (`--discovery-srv`), or meet in a *registry*: another etcd
 //! cluster (`--discovery-endpoints`), in which each member registers under a shared token.
 
-use super::flags::{DISCOVERY, DISCOVERY_ENDPOINTS, DISCOVERY_SRV, DISCOVERY_TOKEN};
+use super::flag_type::Kind;
 use crate::client::endpoint::ClientArgs;
 use crate::server::discovery::{Discovery, Registry};
 use crate::server::dns_discovery::Domain;
@@ -17,6 +17,63 @@ use std::time::Duration;
 /// often.
 const KEEPALIVE_MIN: Duration = Duration::from_secs(10);
 
+/// A discovery flag, with the type of its value and etcd's default.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct DiscoveryFlag {
+    pub(super) name: &'static str,
+    pub(super) kind: Kind,
+    pub(super) default: &'static str,
+}
+
+const fn flag(name: &'static str, kind: Kind, default: &'static str) -> DiscoveryFlag {
+    DiscoveryFlag {
+        name,
+        kind,
+        default,
+    }
+}
+
+const TOKEN: DiscoveryFlag = flag("discovery-token", Kind::Text, "");
+const ENDPOINTS: DiscoveryFlag = flag("discovery-endpoints", Kind::Text, "");
+const SRV: DiscoveryFlag = flag("discovery-srv", Kind::Text, "");
+const SRV_NAME: DiscoveryFlag = flag("discovery-srv-name", Kind::Text, "");
+const DIAL_TIMEOUT: DiscoveryFlag = flag("discovery-dial-timeout", Kind::Duration, "2s");
+const REQUEST_TIMEOUT: DiscoveryFlag = flag("discovery-request-timeout", Kind::Duration, "5s");
+const KEEPALIVE_TIME: DiscoveryFlag = flag("discovery-keepalive-time", Kind::Duration, "2s");
+const KEEPALIVE_TIMEOUT: DiscoveryFlag = flag("discovery-keepalive-timeout", Kind::Duration, "6s");
+const INSECURE_TRANSPORT: DiscoveryFlag =
+    flag("discovery-insecure-transport", Kind::Switch, "true");
+const INSECURE_SKIP_TLS_VERIFY: DiscoveryFlag =
+    flag("discovery-insecure-skip-tls-verify", Kind::Switch, "false");
+const CERT: DiscoveryFlag = flag("discovery-cert", Kind::Text, "");
+const KEY: DiscoveryFlag = flag("discovery-key", Kind::Text, "");
+const CACERT: DiscoveryFlag = flag("discovery-cacert", Kind::Text, "");
+const USER: DiscoveryFlag = flag("discovery-user", Kind::Text, "");
+const PASSWORD: DiscoveryFlag = flag("discovery-password", Kind::Text, "");
+
+pub(super) const FLAGS: [DiscoveryFlag; 15] = [
+    TOKEN,
+    ENDPOINTS,
+    SRV,
+    SRV_NAME,
+    DIAL_TIMEOUT,
+    REQUEST_TIMEOUT,
+    KEEPALIVE_TIME,
+    KEEPALIVE_TIMEOUT,
+    INSECURE_TRANSPORT,
+    INSECURE_SKIP_TLS_VERIFY,
+    CERT,
+    KEY,
+    CACERT,
+    USER,
+    PASSWORD,
+];
+
+/// Returns the discovery flag that a user calls `name`.
+pub(super) fn find(name: &str) -> Option<DiscoveryFlag> {
+    FLAGS.into_iter().find(|flag| flag.name == name)
+}
+
 /// The discovery flags that were set.
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct DiscoveryFlags(pub(crate) BTreeMap<&'static str, String>);
@@ -24,16 +81,16 @@ pub(super) struct DiscoveryFlags(pub(crate) BTreeMap<&'static str, String>);
 impl DiscoveryFlags {
     /// Returns whether discovery is requested.
     pub(super) fn is_wanted(&self) -> bool {
-        self.has_registry() || self.0.contains_key(DISCOVERY_SRV)
+        self.has_registry() || self.0.contains_key(SRV.name)
     }
 
     fn has_registry(&self) -> bool {
-        self.0.contains_key(DISCOVERY_TOKEN) || self.0.contains_key(DISCOVERY_ENDPOINTS)
+        self.0.contains_key(TOKEN.name) || self.0.contains_key(ENDPOINTS.name)
     }
 
     /// Returns where to find the initial members, or `None` if they are listed statically.
     pub(super) fn validate(&self, initial_cluster: &str) -> Result<Option<Discovery>> {
-        let Some(name) = self.0.get(DISCOVERY_SRV) else {
+        let Some(name) = self.0.get(SRV.name) else {
             let registry = self.registry(initial_cluster)?;
             return Ok(registry.map(|registry| Discovery::Registry(Box::new(registry))));
         };
@@ -46,7 +103,7 @@ impl DiscoveryFlags {
 
         Ok(Some(Discovery::Dns(Domain {
             name: name.clone(),
-            cluster: self.text("discovery-srv-name").to_owned(),
+            cluster: self.text(SRV_NAME).to_owned(),
         })))
     }
 
@@ -62,8 +119,8 @@ impl DiscoveryFlags {
             );
         }
 
-        let token = self.text(DISCOVERY_TOKEN);
-        let endpoints = self.text(DISCOVERY_ENDPOINTS);
+        let token = self.text(TOKEN);
+        let endpoints = self.text(ENDPOINTS);
         if token.is_empty() || endpoints.is_empty() {
             bail!("both --discovery-token and --discovery-endpoints must be set");
         }
@@ -72,17 +129,16 @@ impl DiscoveryFlags {
             bail!("--discovery-endpoints must not contain empty endpoints");
         }
 
-        let optional = |name| Some(self.text(name).to_owned()).filter(|text| !text.is_empty());
-        let file = |name| optional(name).map(PathBuf::from);
-        let cert = file("discovery-cert");
-        let key = file("discovery-key");
+        let optional = |flag| Some(self.text(flag).to_owned()).filter(|text| !text.is_empty());
+        let file = |flag| optional(flag).map(PathBuf::from);
+        let cert = file(CERT);
+        let key = file(KEY);
         if cert.is_some() != key.is_some() {
             bail!("--discovery-cert and --discovery-key must be set together");
         }
 
-        let skips_verification = self.text("discovery-insecure-skip-tls-verify") == "true";
-        let is_encrypted =
-            skips_verification || self.text("discovery-insecure-transport") == "false";
+        let skips_verification = self.text(INSECURE_SKIP_TLS_VERIFY) == "true";
+        let is_encrypted = skips_verification || self.text(INSECURE_TRANSPORT) == "false";
         // An explicit scheme overrides these flags.
         let url = |endpoint: &str| {
             if is_encrypted && !endpoint.contains("://") {
@@ -94,30 +150,28 @@ impl DiscoveryFlags {
 
         let servers = ClientArgs {
             endpoints: endpoints.into_iter().map(url).collect(),
-            cacert: file("discovery-cacert"),
+            cacert: file(CACERT),
             cert,
             key,
             insecure_skip_tls_verify: skips_verification,
-            user: optional("discovery-user"),
-            password: optional("discovery-password"),
-            dial_timeout: self.time("discovery-dial-timeout")?,
-            command_timeout: self.time("discovery-request-timeout")?,
-            keepalive_time: self.time("discovery-keepalive-time")?.max(KEEPALIVE_MIN),
-            keepalive_timeout: self.time("discovery-keepalive-timeout")?,
+            user: optional(USER),
+            password: optional(PASSWORD),
+            dial_timeout: self.time(DIAL_TIMEOUT)?,
+            command_timeout: self.time(REQUEST_TIMEOUT)?,
+            keepalive_time: self.time(KEEPALIVE_TIME)?.max(KEEPALIVE_MIN),
+            keepalive_timeout: self.time(KEEPALIVE_TIMEOUT)?,
         };
         let token = token.to_owned();
         Ok(Some(Registry { token, servers }))
     }
 
     /// Returns the value of a flag, or else its default.
-    fn text(&self, name: &str) -> &str {
-        let flag = DISCOVERY.iter().find(|(flag, ..)| *flag == name);
-        let default = flag.map_or("", |(.., default)| default);
-        self.0.get(name).map_or(default, String::as_str)
+    fn text(&self, flag: DiscoveryFlag) -> &str {
+        self.0.get(flag.name).map_or(flag.default, String::as_str)
     }
 
-    fn time(&self, name: &str) -> Result<Duration> {
-        let text = self.text(name);
+    fn time(&self, flag: DiscoveryFlag) -> Result<Duration> {
+        let (name, text) = (flag.name, self.text(flag));
         duration::parse(text).map_err(|problem| anyhow!("--{name} {text}: {problem}"))
     }
 }
@@ -132,8 +186,8 @@ mod tests {
         DiscoveryFlags(given.collect()).registry(initial_cluster)
     }
 
-    const TOKEN: (&str, &str) = (DISCOVERY_TOKEN, "t");
-    const ENDPOINTS: (&str, &str) = (DISCOVERY_ENDPOINTS, "a:1, http://b:2");
+    const TOKEN: (&str, &str) = ("discovery-token", "t");
+    const ENDPOINTS: (&str, &str) = ("discovery-endpoints", "a:1, http://b:2");
 
     #[test]
     fn rejects_inconsistent_flags() {
@@ -142,7 +196,7 @@ mod tests {
             (&[ENDPOINTS], "", "both --discovery-token and"),
             (&[TOKEN, ENDPOINTS], "a=http://a:1", "multiple discovery"),
             (
-                &[TOKEN, (DISCOVERY_ENDPOINTS, "a:1,")],
+                &[TOKEN, ("discovery-endpoints", "a:1,")],
                 "",
                 "--discovery-endpoints must not contain empty endpoints",
             ),

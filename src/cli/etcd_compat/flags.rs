@@ -1,46 +1,19 @@
 //! etcd's flags, classified as supported, ignored or rejected, and a parser that matches etcd's.
 
+use super::discovery::{self, DiscoveryFlag};
 use super::flag_type::{Kind, parse_bool};
-use crate::server::settings::defaults::{ALIASES, DEFAULTS};
-use crate::server::settings::spelling;
-
-/// Prefixes of the settings that have no etcd flag. They are read from `KVTOOL_` variables.
-const KVTOOL_ONLY: [&str; 23] = [
-    "leader-priority",
-    "compress-values",
-    "watch-extra-progress-interval",
-    "cluster-size",
-    "shutdown-wait",
-    "root-password-file",
-    "peer-allow-unauthenticated",
-    "restore-",
-    "follow",
-    "audit-log",
-    "max-memory",
-    "auto-repair",
-    "compact-hash-check-enabled",
-    "initial-corrupt-check",
-    "set-member-localaddr",
-    "store",
-    "shard-",
-    "instance",
-    "forward-writes",
-    "listen-control-urls",
-    "fdb-",
-    "cache-",
-    "etcd-version",
-];
+use crate::server::settings::declaration::{Declaration, InEtcd, Syntax};
+use crate::server::settings::{spelling, table};
 
 /// How kvtool handles an etcd flag.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy)]
 pub(super) enum Meaning {
     /// The flag maps to this setting.
-    Setting(&'static str),
+    Setting(&'static Declaration),
     /// The flag is not a setting, but affects startup. Holds its name and help text.
     Startup(&'static str, &'static str),
-    /// The flag configures member discovery, through DNS or another cluster. Holds its name and
-    /// default.
-    Discovery(&'static str, &'static str),
+    /// The flag configures member discovery, through DNS or another cluster.
+    Discovery(DiscoveryFlag),
     /// The flag is ignored for this reason.
     Ignored(&'static str),
     /// The flag is rejected for this reason, because ignoring it would be harmful.
@@ -51,17 +24,14 @@ pub(super) enum Meaning {
 /// has it.
 pub(super) fn meaning(name: &str) -> Option<Meaning> {
     let name = current_name(name);
-    if let Some((key, _)) = supported().find(|(key, _)| *key == name) {
-        return Some(Meaning::Setting(key));
-    }
-    if let Some((_, key)) = GATES.iter().find(|(_, key)| *key == name) {
-        return Some(Meaning::Setting(key));
+    if let Some(setting) = setting(name) {
+        return Some(Meaning::Setting(setting));
     }
     if let Some((name, description)) = STARTUP_FLAGS.iter().find(|(startup, _)| *startup == name) {
         return Some(Meaning::Startup(name, description));
     }
-    if let Some((name, _, default)) = DISCOVERY.iter().find(|(flag, ..)| *flag == name) {
-        return Some(Meaning::Discovery(name, default));
+    if let Some(flag) = discovery::find(name) {
+        return Some(Meaning::Discovery(flag));
     }
     if OBSOLETE_FLAGS.contains(&name) {
         return Some(Meaning::Ignored("etcd ignores it too"));
@@ -75,32 +45,39 @@ pub(super) fn meaning(name: &str) -> Option<Meaning> {
 
 /// Returns a flag's name in the current etcd version.
 fn current_name(name: &str) -> &str {
-    let alias = ALIASES.iter().find(|(old, _)| *old == name);
-    let name = alias.map_or(name, |(_, name)| name);
     // etcd 3.6 and older have flags with this prefix that later lost it.
     name.strip_prefix("experimental-").unwrap_or(name)
 }
 
-/// Returns the settings that are also etcd flags, with their defaults.
-pub(crate) fn supported() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
-    DEFAULTS
+/// Returns the setting that has this flag in some version of etcd.
+fn setting(name: &str) -> Option<&'static Declaration> {
+    table::find(name).filter(|setting| setting.in_etcd != InEtcd::Absent)
+}
+
+/// Returns the settings that are also flags of the current etcd.
+fn supported() -> impl Iterator<Item = &'static Declaration> {
+    let settings = table::ALL.iter().copied();
+    settings.filter(|setting| setting.in_etcd == InEtcd::Flag)
+}
+
+/// Returns the feature gates that map to settings.
+pub(super) fn gates() -> impl Iterator<Item = (&'static str, &'static Declaration)> {
+    table::ALL
         .iter()
-        .filter(|(key, _)| !KVTOOL_ONLY.iter().any(|prefix| key.starts_with(prefix)))
+        .filter_map(|setting| match setting.in_etcd {
+            InEtcd::Gate(name) => Some((name, *setting)),
+            InEtcd::Absent | InEtcd::Flag => None,
+        })
 }
 
 /// Returns all etcd flags except the obsolete ones.
 pub(crate) fn all() -> impl Iterator<Item = &'static str> {
-    let discovery_and_ignored = DISCOVERY
-        .iter()
-        .chain(IGNORED_FLAGS)
-        .map(|(name, ..)| *name);
-    let refused = REFUSED.iter().map(|(name, _)| *name);
-    let settings = supported().map(|(key, _)| *key);
-    let startup = STARTUP_FLAGS.map(|(name, _)| name);
-    settings
-        .chain(startup)
-        .chain(discovery_and_ignored)
-        .chain(refused)
+    supported()
+        .map(|setting| setting.name)
+        .chain(STARTUP_FLAGS.map(|(name, _)| name))
+        .chain(discovery::FLAGS.map(|flag| flag.name))
+        .chain(IGNORED_FLAGS.iter().map(|(name, ..)| *name))
+        .chain(REFUSED.iter().map(|(name, _)| *name))
 }
 
 /// A flag that affects startup but is not a setting.
@@ -129,13 +106,6 @@ const STARTUP_FLAGS: [(&str, &str); 5] = [
         FEATURE_GATES,
         "'': only InitialCorruptCheck, SetMemberLocalAddr and CompactHashCheck have an effect",
     ),
-];
-
-/// The feature gates that map to settings, which are named after the flags of older etcd versions.
-pub(super) const GATES: [(&str, &str); 3] = [
-    ("InitialCorruptCheck", "initial-corrupt-check"),
-    ("SetMemberLocalAddr", "set-member-localaddr"),
-    ("CompactHashCheck", "compact-hash-check-enabled"),
 ];
 
 /// Cipher suites that etcd accepts and kvtool's TLS library does not support.
@@ -320,29 +290,6 @@ const V2_STAGES: Kind = Kind::SomeOf(&[
     "gone",
 ]);
 
-pub(super) const DISCOVERY_TOKEN: &str = "discovery-token";
-pub(super) const DISCOVERY_SRV: &str = "discovery-srv";
-pub(super) const DISCOVERY_ENDPOINTS: &str = "discovery-endpoints";
-
-/// The discovery flags, with their value types and etcd's defaults.
-pub(super) const DISCOVERY: &[(&str, Kind, &str)] = &[
-    (DISCOVERY_TOKEN, Kind::Text, ""),
-    (DISCOVERY_ENDPOINTS, Kind::Text, ""),
-    (DISCOVERY_SRV, Kind::Text, ""),
-    ("discovery-srv-name", Kind::Text, ""),
-    ("discovery-dial-timeout", Kind::Duration, "2s"),
-    ("discovery-request-timeout", Kind::Duration, "5s"),
-    ("discovery-keepalive-time", Kind::Duration, "2s"),
-    ("discovery-keepalive-timeout", Kind::Duration, "6s"),
-    ("discovery-insecure-transport", Kind::Switch, "true"),
-    ("discovery-insecure-skip-tls-verify", Kind::Switch, "false"),
-    ("discovery-cert", Kind::Text, ""),
-    ("discovery-key", Kind::Text, ""),
-    ("discovery-cacert", Kind::Text, ""),
-    ("discovery-user", Kind::Text, ""),
-    ("discovery-password", Kind::Text, ""),
-];
-
 const OTHER_DISCOVERY: &str = "list the members with --initial-cluster, or use --discovery-srv, or \
      --discovery-endpoints and --discovery-token";
 const NO_LOOPBACK: &str = "etcd uses it only for connections to itself, which kvtool does not make";
@@ -379,25 +326,8 @@ const OBSOLETE_FLAGS: [&str; 13] = [
     "vv",
 ];
 
-/// Boolean flags, which take either no value or `=BOOL`.
-const SWITCHES: [&str; 16] = [
-    "version",
-    "help",
-    "h",
-    "unsafe-no-fsync",
-    "auto-tls",
-    "client-cert-auth",
-    "peer-auto-tls",
-    "peer-client-cert-auth",
-    "peer-skip-client-san-verification",
-    "compact-hash-check-enabled",
-    "initial-corrupt-check",
-    "set-member-localaddr",
-    "enable-grpc-gateway",
-    LOG_ROTATION,
-    "force-new-cluster",
-    "strict-reconfig-check",
-];
+/// The boolean flags that are in no other table with their type.
+const SWITCHES: [&str; 5] = ["version", "help", "h", LOG_ROTATION, FORCE_NEW_CLUSTER];
 
 /// Returns the type of a flag's value. Most settings are plain text here and are validated later.
 pub(crate) fn kind(name: &str) -> Kind {
@@ -405,12 +335,14 @@ pub(crate) fn kind(name: &str) -> Kind {
     if OBSOLETE_FLAGS.contains(&name) {
         return Kind::Ignored;
     }
-    if SWITCHES.contains(&name) {
+    if SWITCHES.contains(&name) || setting(name).is_some_and(|it| it.syntax == Syntax::Switch) {
         return Kind::Switch;
     }
+    if let Some(flag) = discovery::find(name) {
+        return flag.kind;
+    }
 
-    let mut tables = IGNORED_FLAGS.iter().chain(DISCOVERY);
-    let entry = tables.find(|(flag, ..)| *flag == name);
+    let entry = IGNORED_FLAGS.iter().find(|(flag, ..)| *flag == name);
     entry.map_or(Kind::Text, |(_, kind, _)| *kind)
 }
 
@@ -544,15 +476,14 @@ mod tests {
         let distinct: BTreeSet<_> = listed.iter().collect();
         assert_eq!(listed.len(), distinct.len(), "a flag has two meanings");
         // etcd has this setting only in its config file.
-        for (key, _) in supported().filter(|(key, _)| *key != "client-cert-allowed-cn") {
-            assert!(etcd.contains(key), "{key} is not an etcd flag");
+        for setting in supported().filter(|setting| !setting.is(table::CLIENT_CERT_ALLOWED_CN)) {
+            let name = setting.name;
+            assert!(etcd.contains(name), "{name} is not an etcd flag");
         }
-        for (_, key) in GATES {
-            let older = meaning(&format!("experimental-{key}"));
-            assert_eq!(older, Some(Meaning::Setting(key)));
-        }
-        for name in SWITCHES.iter().skip(3) {
-            assert!(meaning(name).is_some(), "{name}");
+        for (gate, setting) in gates() {
+            let older = meaning(&format!("experimental-{}", setting.name));
+            let is_same = matches!(older, Some(Meaning::Setting(older)) if older.is(setting));
+            assert!(is_same, "{gate}");
         }
     }
 

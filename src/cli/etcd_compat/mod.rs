@@ -22,10 +22,11 @@ use crate::mvcc::auth::COSTS;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
 use crate::server::log_file::Rotation;
+use crate::server::settings::declaration::{Declaration, InEtcd, Scope, Syntax};
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
-    Backend, CLUSTER_FLAGS, Layers, Log, Settings, Source, WATCH_PROGRESS_INTERVAL_MIN, file,
-    safety, spelling,
+    Backend, Layers, Log, Settings, Source, StoreKind, WATCH_PROGRESS_INTERVAL_MIN, file, safety,
+    spelling, table,
 };
 use crate::server::{self, logging, takeover};
 use crate::store::raft::Raft;
@@ -46,33 +47,6 @@ use tokio::runtime::Runtime;
 
 /// The program name that selects this mode.
 pub(crate) const NAME: &str = "etcd";
-
-/// etcd's defaults, where they differ from those of `kvtool serve`.
-const DEFAULTS: [(&str, &str); 6] = [
-    ("listen-peer-urls", "http://localhost:2380"),
-    ("initial-advertise-peer-urls", "http://localhost:2380"),
-    ("listen-client-urls", "http://localhost:2379"),
-    ("advertise-client-urls", "http://localhost:2379"),
-    ("cors", "*"),
-    ("log-format", "json"),
-];
-
-/// Settings for which an empty value means the default.
-const DEFAULT_IF_EMPTY: [&str; 7] = [
-    "data-dir",
-    "auto-compaction-retention",
-    "initial-cluster-token",
-    "auth-token",
-    "tls-min-version",
-    "log-level",
-    "log-format",
-];
-
-/// Each self-signed certificate setting, with the certificate setting that overrides it.
-const AUTO_TLS_SETTINGS: [(&str, &str); 2] = [
-    ("auto-tls", "cert-file"),
-    ("peer-auto-tls", "peer-cert-file"),
-];
 
 const USAGE: &str = "\
 Usage:
@@ -159,10 +133,9 @@ fn prepare(flags: Vec<(String, String)>) -> Result<(EtcdConfig, Layers)> {
 
 /// Returns the output of `etcd --version`.
 fn version() -> String {
-    let layers = Layers::of(|_| None);
     format!(
         "etcd Version: {}\nGit SHA: kvtool {}\nGo Version: none\nGo OS/Arch: {}/{}\n",
-        layers.get("etcd-version").text,
+        table::ETCD_VERSION.default,
         env!("CARGO_PKG_VERSION"),
         env::consts::OS,
         match env::consts::ARCH {
@@ -185,7 +158,7 @@ fn help() -> String {
     for name in flags::all() {
         let description = match flags::meaning(name) {
             Some(Meaning::Setting(key)) => format!("'{}'", EtcdConfig::default().default_of(key)),
-            Some(Meaning::Discovery(_, default)) => format!("'{default}'"),
+            Some(Meaning::Discovery(flag)) => format!("'{}'", flag.default),
             Some(Meaning::Ignored(reason)) => format!("ignored: {reason}"),
             Some(Meaning::Refused(reason)) => format!("rejected: {reason}"),
             Some(Meaning::Startup(_, description)) => description.to_owned(),
@@ -276,14 +249,19 @@ impl EtcdConfig {
             config.apply(&name, text, Source::Flag, &name)?;
         }
 
-        if config.settings.contains_key("listen-client-urls")
-            && !config.settings.contains_key("advertise-client-urls")
+        if config.text(table::LISTEN_CLIENT_URLS).is_some()
+            && config.text(table::ADVERTISE_CLIENT_URLS).is_none()
         {
             return Err(anyhow!(
                 "--advertise-client-urls is required when --listen-client-urls is set explicitly"
             ));
         }
         Ok(config)
+    }
+
+    /// Returns the text of a setting, if it was given.
+    fn text(&self, key: &Declaration) -> Option<&str> {
+        self.settings.get(key.name).map(|(text, _)| text.as_str())
     }
 
     /// Applies one setting. `origin` names the flag, variable or key in messages.
@@ -304,17 +282,17 @@ impl EtcdConfig {
         match meaning {
             // An empty value leaves the default in effect.
             Some(Meaning::Setting(key))
-                if text.is_empty() && (is_in_file || DEFAULT_IF_EMPTY.contains(&key)) => {}
+                if text.is_empty() && (is_in_file || key.etcd_ignores_empty) => {}
             Some(Meaning::Setting(key)) => {
-                let text = self.normalize(key, spelling::standard(key, text), origin);
-                self.settings.insert(key, (text, source));
+                let text = self.normalize(key, spelling::standard(key.syntax, text), origin);
+                self.settings.insert(key.name, (text, source));
             }
             Some(Meaning::Startup(flag, _)) => {
                 self.apply_startup_flag(flag, text, &source, origin)?;
             }
             Some(Meaning::Discovery(..)) if text.is_empty() => {}
-            Some(Meaning::Discovery(name, _)) => {
-                self.discovery.0.insert(name, text);
+            Some(Meaning::Discovery(flag)) => {
+                self.discovery.0.insert(flag.name, text);
             }
             Some(Meaning::Ignored(reason)) => {
                 // kvtool keeps no log there, but a takeover has to read the WAL that etcd has left.
@@ -363,31 +341,36 @@ impl EtcdConfig {
     }
 
     /// Adjusts a value the way etcd does, for example by replacing 0 with the default.
-    fn normalize(&mut self, key: &str, text: String, origin: &str) -> String {
-        match key {
-            "cipher-suites" => self.supported_ciphers(&text, origin),
-            "watch-progress-notify-interval" | "warning-unary-request-duration"
-                if duration::parse(&text) == Ok(Duration::ZERO) =>
-            {
-                self.default_of(key)
-            }
-            "watch-progress-notify-interval"
-                if duration::parse(&text)
-                    .is_ok_and(|interval| interval < WATCH_PROGRESS_INTERVAL_MIN) =>
-            {
-                format!("{}ms", WATCH_PROGRESS_INTERVAL_MIN.as_millis())
-            }
-            "auth-token-ttl" | "self-signed-cert-validity" if text == "0" => self.default_of(key),
-            "bcrypt-cost"
-                if text.parse::<u64>().is_ok()
-                    && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost)) =>
-            {
-                let reason = "the cost is out of range, so the default is used";
-                self.ignored.push(IgnoredSetting::new(origin, text, reason));
-                self.default_of(key)
-            }
-            _ if key.ends_with("-urls") => dedup_urls(&text),
-            _ => text,
+    fn normalize(&mut self, key: &Declaration, text: String, origin: &str) -> String {
+        let time = duration::parse(&text).ok();
+        let is_progress_interval = key.is(table::WATCH_PROGRESS_NOTIFY_INTERVAL);
+        let means_default = if is_progress_interval || key.is(table::WARNING_UNARY_REQUEST_DURATION)
+        {
+            time == Some(Duration::ZERO)
+        } else {
+            text == "0"
+                && (key.is(table::AUTH_TOKEN_TTL) || key.is(table::SELF_SIGNED_CERT_VALIDITY))
+        };
+
+        if means_default {
+            self.default_of(key)
+        } else if is_progress_interval
+            && time.is_some_and(|time| time < WATCH_PROGRESS_INTERVAL_MIN)
+        {
+            format!("{}ms", WATCH_PROGRESS_INTERVAL_MIN.as_millis())
+        } else if key.is(table::BCRYPT_COST)
+            && text.parse::<u64>().is_ok()
+            && !text.parse().is_ok_and(|cost: u32| COSTS.contains(&cost))
+        {
+            let reason = "the cost is out of range, so the default is used";
+            self.ignored.push(IgnoredSetting::new(origin, text, reason));
+            self.default_of(key)
+        } else if key.is(table::CIPHER_SUITES) {
+            self.supported_ciphers(&text, origin)
+        } else if key.syntax == Syntax::Urls {
+            dedup_urls(&text)
+        } else {
+            text
         }
     }
 
@@ -420,9 +403,9 @@ impl EtcdConfig {
 
         let name = name.trim();
         let value = value.to_string();
-        match flags::GATES.iter().find(|(gate, _)| *gate == name) {
+        match flags::gates().find(|(gate, _)| *gate == name) {
             Some((_, key)) => {
-                self.settings.insert(key, (value, source));
+                self.settings.insert(key.name, (value, source));
             }
             None => {
                 let reason = "this feature gate does not apply to kvtool";
@@ -439,36 +422,32 @@ impl EtcdConfig {
     /// This first changes the collected settings by the rules that involve several of them, which
     /// may add warnings. It must therefore precede `log_warnings`.
     fn layers(&mut self, environment: impl Fn(&str) -> Option<String>) -> Layers {
-        let kvtool_setting = |key: &str| from_environment(&environment, variable(key));
-        let store = kvtool_setting("store").map(|(store, _)| store);
-        self.ignore_inapplicable(store.as_deref().unwrap_or("raft"));
+        let kvtool_setting = |key: &Declaration| from_environment(&environment, variable(key.name));
+        // An invalid store is reported later, when the log is set up.
+        let store = Layers::of(kvtool_setting).value(table::STORE);
+        self.ignore_inapplicable(store.unwrap_or(StoreKind::Raft));
         self.prefer_certificate_files();
         self.count_retention_in_revisions();
         self.advertise_own_address();
 
-        let is_etcd_flag = |key: &str| flags::supported().any(|(flag, _)| *flag == key);
         Layers::of(|key| {
-            if !is_etcd_flag(key) {
-                // A feature gate can set such a key too, and takes precedence over the variable.
-                return self
-                    .settings
-                    .get(key)
-                    .cloned()
-                    .or_else(|| kvtool_setting(key));
+            let given = self.settings.get(key.name).cloned();
+            match key.in_etcd {
+                InEtcd::Flag => given.or_else(|| Some((self.default_of(key), Source::Default))),
+                // A feature gate takes precedence over the variable.
+                InEtcd::Gate(_) | InEtcd::Absent => given.or_else(|| kvtool_setting(key)),
             }
-            let default = || (self.default_of(key), Source::Default);
-            Some(self.settings.get(key).cloned().unwrap_or_else(default))
         })
     }
 
     /// Ignores the settings that do not apply to this store, so that an existing etcd command line
     /// works with any backend.
-    fn ignore_inapplicable(&mut self, store: &str) {
+    fn ignore_inapplicable(&mut self, store: StoreKind) {
         const NOT_FOR_THIS_STORE: &str = "it does not apply to this store";
-        let is_ignored = |key: &str| match store {
-            "raft" => false,
-            "local" => CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
-            _ => key == "data-dir" || CLUSTER_FLAGS.iter().any(|prefix| key.starts_with(prefix)),
+        let is_ignored = |name: &str| {
+            let is_for_raft = table::find(name).is_some_and(|key| key.scope == Scope::Raft);
+            (is_for_raft && store != StoreKind::Raft)
+                || (name == table::DATA_DIR.name && !store.has_directory())
         };
 
         let Self {
@@ -478,8 +457,10 @@ impl EtcdConfig {
             ..
         } = self;
         let why_discovery_is_unused = match (store, discovery.is_wanted()) {
-            ("raft", true) => None,
-            ("raft", false) => Some("neither --discovery-endpoints nor --discovery-srv is set"),
+            (StoreKind::Raft, true) => None,
+            (StoreKind::Raft, false) => {
+                Some("neither --discovery-endpoints nor --discovery-srv is set")
+            }
             _ => Some(NOT_FOR_THIS_STORE),
         };
         if let Some(reason) = why_discovery_is_unused {
@@ -498,15 +479,16 @@ impl EtcdConfig {
 
     /// Ignores auto-TLS if a certificate file is set, as etcd does.
     fn prefer_certificate_files(&mut self) {
-        for (key, certificate_key) in AUTO_TLS_SETTINGS {
-            let text = |key: &str| {
-                let setting = self.settings.get(key);
-                setting.map_or("", |(text, _)| text.as_str())
-            };
-            if text(key) == "true" && !text(certificate_key).is_empty() {
-                self.settings.remove(key);
+        for (auto_tls, certificate) in [
+            (table::AUTO_TLS, table::CERT_FILE),
+            (table::PEER_AUTO_TLS, table::PEER_CERT_FILE),
+        ] {
+            let has_certificate = self.text(certificate).is_some_and(|path| !path.is_empty());
+            if self.text(auto_tls) == Some("true") && has_certificate {
+                self.settings.remove(auto_tls.name);
                 let reason = "a certificate file is set";
-                self.ignored.push(IgnoredSetting::new(key, "true", reason));
+                self.ignored
+                    .push(IgnoredSetting::new(auto_tls.name, "true", reason));
             }
         }
     }
@@ -515,9 +497,8 @@ impl EtcdConfig {
     /// of `1h` thus keeps 3.6 trillion revisions, and nothing is ever compacted. That is rarely
     /// intended, so it causes a warning.
     fn count_retention_in_revisions(&mut self) {
-        let mode = self.settings.get("auto-compaction-mode");
-        if mode.is_some_and(|(mode, _)| mode == "revision")
-            && let Some((text, _)) = self.settings.get_mut("auto-compaction-retention")
+        if self.text(table::AUTO_COMPACTION_MODE) == Some("revision")
+            && let Some((text, _)) = self.settings.get_mut(table::AUTO_COMPACTION_RETENTION.name)
             && let Ok(time) = duration::parse(text)
         {
             let revisions = time.as_nanos();
@@ -534,51 +515,47 @@ impl EtcdConfig {
     /// Advertises a routable address of this machine if the server listens on all interfaces and
     /// the advertised URL is the default `localhost`, as etcd does.
     fn advertise_own_address(&mut self) {
-        const KEY: &str = "advertise-client-urls";
-        let text = |key: &str| match self.settings.get(key) {
-            Some((text, _)) => text.clone(),
+        let advertised = table::ADVERTISE_CLIENT_URLS;
+        let text = |key: &Declaration| match self.text(key) {
+            Some(text) => text.to_owned(),
             None => self.default_of(key),
         };
 
-        let listen_urls = text("listen-client-urls");
+        let listen_urls = text(table::LISTEN_CLIENT_URLS);
         let first_url = listen_urls.split(',').next().unwrap_or_default();
         if let Some((scheme, port)) = first_url.trim().split_once("://0.0.0.0:")
-            && text(KEY) == self.default_of(KEY)
+            && text(advertised) == self.default_of(advertised)
             && let Some(address) = own_address()
         {
             let url = format!("{scheme}://{address}:{port}");
-            self.settings.insert(KEY, (url, Source::Default));
+            self.settings
+                .insert(advertised.name, (url, Source::Default));
         }
     }
 
     /// Returns etcd's default for a setting.
-    fn default_of(&self, key: &str) -> String {
-        if key == "data-dir" {
-            let name = self
-                .settings
-                .get("name")
-                .map_or("default", |(name, _)| name);
+    fn default_of(&self, key: &Declaration) -> String {
+        if key.is(table::DATA_DIR) {
+            let name = self.text(table::NAME).unwrap_or(table::NAME.default);
             return format!("{name}.etcd");
         }
-
-        let etcd_default = DEFAULTS.iter().find(|(name, _)| *name == key);
-        match etcd_default.or_else(|| flags::supported().find(|(flag, _)| *flag == key)) {
-            Some((_, default)) => (*default).to_owned(),
-            None => String::new(),
-        }
+        key.etcd_default.unwrap_or(key.default).to_owned()
     }
 
     /// Returns the data directory that etcd would use, for a store that has none of its own.
     fn data_dir(&self) -> PathBuf {
-        const KEY: &str = "data-dir";
+        let key = table::DATA_DIR;
         // On such a store, `ignore_inapplicable` has moved the setting to `ignored`.
-        let ignored_setting = self.ignored.iter().find(|setting| setting.origin == KEY);
+        let ignored_setting = self
+            .ignored
+            .iter()
+            .find(|setting| setting.origin == key.name);
         let path = ignored_setting.map(|setting| setting.value.clone());
-        path.unwrap_or_else(|| self.default_of(KEY)).into()
+        path.unwrap_or_else(|| self.default_of(key)).into()
     }
 
     /// Logs the settings that are ignored, unknown or probably mistaken.
-    fn log_warnings(&self, layers: &Layers) {
+    fn log_warnings(&self) {
         for IgnoredSetting {
             origin,
             value,
@@ -598,8 +575,7 @@ impl EtcdConfig {
                 .replace('_', "-")
                 .to_lowercase();
             // A setting that only kvtool has needs a `KVTOOL_` variable, so the warning names it.
-            let is_kvtool_setting = layers.all().iter().any(|setting| setting.key == key);
-            let instead = is_kvtool_setting.then(|| variable(&key));
+            let instead = table::find(&key).map(|setting| variable(setting.name));
             tracing::warn!(setting = origin, instead, "ignoring unknown etcd setting");
         }
         for warning in &self.warnings {
@@ -610,7 +586,7 @@ impl EtcdConfig {
     /// Validates the settings, takes over the data of an etcd if there is any, applies
     /// `--force-new-cluster`, and then runs the server.
     fn run(&self, layers: &Layers) -> Result<()> {
-        self.log_warnings(layers);
+        self.log_warnings();
 
         let mut settings = Settings::validate(layers)?;
         // etcd starts with these, and so must its replacement.
@@ -619,11 +595,11 @@ impl EtcdConfig {
         }
         if settings.membership.is_some() {
             let problem = "does not work under the name etcd: use `kvtool serve`";
-            return Err(layers.get("cluster-size").refuse(problem).into());
+            return Err(layers.get(table::CLUSTER_SIZE).refuse(problem).into());
         }
         let discovery = self
             .discovery
-            .validate(&layers.get("initial-cluster").text)?;
+            .validate(&layers.get(table::INITIAL_CLUSTER).text)?;
 
         let runtime = super::runtime()?;
         let name = &settings.options.name;

@@ -11,7 +11,7 @@ fn help_describes_every_flag() {
             "{name}"
         );
     }
-    for (gate, _) in flags::GATES {
+    for (gate, _) in flags::gates() {
         assert!(help.contains(gate), "{gate}");
     }
 }
@@ -23,7 +23,9 @@ fn ignores_empty_values_and_duplicate_urls() {
         format!("--listen-client-urls={url},{url}"),
         format!("--advertise-client-urls={url}"),
     ];
-    args.extend(DEFAULT_IF_EMPTY.map(|name| format!("--{name}=")));
+    let may_be_empty = table::ALL.iter().filter(|key| key.etcd_ignores_empty);
+    args.extend(may_be_empty.map(|key| format!("--{}=", key.name)));
+    assert!(args.contains(&"--data-dir=".to_owned()));
     let mut given = EtcdConfig::collect(flags::parse(args).unwrap(), BTreeMap::new()).unwrap();
     let settings = Settings::validate(&given.layers(|_| None)).unwrap();
     assert_eq!(settings.listen.len(), 1);

@@ -1,10 +1,12 @@
 //! The root password, and `--auth-token`, which has the same syntax as in etcd.
 
-use super::{Layers, duration, parse};
+use super::Layers;
+use super::table::*;
 use crate::error::UsageError;
 use crate::files::input::Input;
 use crate::files::pem::{self, Content};
 use crate::mvcc::auth::{Jwt, TokenError, TokenOptions};
+use crate::units::duration;
 use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
@@ -16,11 +18,11 @@ const PASSWORD_FILE_BYTES_MAX: u64 = 4096;
 
 /// Reads the password in `--root-password-file`.
 pub(super) fn root_password(layers: &Layers) -> Result<Option<String>, UsageError> {
-    let setting = layers.get("root-password-file");
+    let setting = layers.get(ROOT_PASSWORD_FILE);
     if setting.text.is_empty() {
         return Ok(None);
     }
-    if !layers.get("instance-from").text.is_empty() || !layers.get("follow").text.is_empty() {
+    if !layers.get(INSTANCE_FROM).text.is_empty() || !layers.get(FOLLOW).text.is_empty() {
         return Err(setting.refuse("conflicts with --instance-from and --follow: each tenant has its own users, and a standby has those of its source"));
     }
 
@@ -35,19 +37,13 @@ pub(super) fn root_password(layers: &Layers) -> Result<Option<String>, UsageErro
 
 /// Parses `simple` or `jwt,OPTION=VALUE,...`. `--auth-token-ttl` applies only to simple tokens.
 pub(super) fn tokens(layers: &Layers) -> Result<TokenOptions, UsageError> {
-    let setting = layers.get("auth-token");
+    let setting = layers.get(AUTH_TOKEN);
     let mut parts = setting.text.split(',');
     match parts.next() {
-        Some("simple") => parse(layers.get("auth-token-ttl"), simple_ttl).map(TokenOptions::Simple),
+        Some("simple") => layers.value(AUTH_TOKEN_TTL).map(TokenOptions::Simple),
         Some("jwt") => jwt(parts).map_err(|problem| setting.refuse(problem)),
         _ => Err(setting.refuse("the token type must be simple or jwt")),
     }
-}
-
-fn simple_ttl(text: &str) -> Result<Duration, &'static str> {
-    let ttl = duration::parse_with_default_unit(text, "s").ok();
-    ttl.filter(|ttl| ttl.as_secs() > 0)
-        .ok_or("expected 1 or more seconds, or a duration such as 5m")
 }
 
 fn jwt<'a>(parts: impl Iterator<Item = &'a str>) -> Result<TokenOptions, String> {

@@ -1,8 +1,10 @@
 //! Storage backend selection.
 
+use super::declaration::Scope;
 use super::fdb::foundationdb;
 use super::layers::{Layers, Source};
-use super::{FdbArgs, RawSettings, non_empty, parse};
+use super::table::{DATA_DIR, INITIAL_CLUSTER, STORE};
+use super::{FdbArgs, StoreKind};
 use crate::error::UsageError;
 use crate::files::input::temp_dir;
 use crate::store::fdb;
@@ -47,62 +49,40 @@ impl Backend {
         data_dir: Option<String>,
         fdb: FdbArgs,
     ) -> Result<Self, UsageError> {
-        let flags = RawSettings::from_backend(store, data_dir, fdb);
+        let flags = fdb.0.with(STORE, store).with(DATA_DIR, data_dir);
         backend(&Layers::of_process(&flags, None)?)
     }
 }
 
-/// Key prefixes of the settings that apply only to the Raft backend.
-pub const CLUSTER_FLAGS: [&str; 11] = [
-    "corrupt-check-time",
-    "compact-hash-check-",
-    "initial-corrupt-check",
-    "set-member-localaddr",
-    "strict-reconfig-check",
-    "max-learners",
-    "listen-peer-urls",
-    "initial-cluster",
-    "heartbeat-interval",
-    "election-timeout",
-    "peer-",
-];
-
 /// Returns whether the server is a member of a Raft cluster.
-pub(super) fn uses_raft(layers: &Layers) -> bool {
-    match layers.get("store").text.as_str() {
-        "raft" => true,
-        "memory" => !layers.get("initial-cluster").text.is_empty(),
-        _ => false,
-    }
+pub(super) fn uses_raft(layers: &Layers) -> Result<bool, UsageError> {
+    Ok(match layers.value(STORE)? {
+        StoreKind::Raft => true,
+        StoreKind::Memory => layers.non_empty(INITIAL_CLUSTER).is_some(),
+        StoreKind::Local | StoreKind::Fdb => false,
+    })
 }
 
 pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
-    let directory = layers.get("data-dir");
-    let store = layers.get("store");
-    if !["raft", "local", "fdb", "memory"].contains(&store.text.as_str()) {
-        return Err(store.refuse("the store must be raft, local, fdb or memory"));
-    }
-
-    let has_directory = ["raft", "local"].contains(&store.text.as_str());
+    let store = layers.value(STORE)?;
+    let directory = layers.get(DATA_DIR);
     let is_directory_given = directory.source != Source::Default && !directory.is_default();
-    if is_directory_given && !has_directory {
+    if is_directory_given && !store.has_directory() {
         let problem = format!(
             "--store {} has no data directory: remove this setting",
-            store.text
+            layers.get(STORE).text
         );
         return Err(directory.refuse(problem));
     }
 
-    if store.text != "fdb"
-        && let Some(setting) = layers.find_explicit("fdb-")
+    if store != StoreKind::Fdb
+        && let Some(setting) = layers.find_explicit(Scope::Fdb)
     {
         return Err(setting.refuse("requires --store fdb: add that flag or remove this setting"));
     }
 
-    if !uses_raft(layers)
-        && let Some(setting) = CLUSTER_FLAGS
-            .iter()
-            .find_map(|prefix| layers.find_explicit(prefix))
+    if !uses_raft(layers)?
+        && let Some(setting) = layers.find_explicit(Scope::Raft)
     {
         return Err(setting.refuse(
             "requires --store raft, or --store memory with --initial-cluster: add that or remove \
@@ -110,10 +90,10 @@ pub(super) fn backend(layers: &Layers) -> Result<Backend, UsageError> {
         ));
     }
 
-    match store.text.as_str() {
-        "raft" => parse(directory, non_empty).map(|path| Backend::Raft(path.into())),
-        "local" => parse(directory, non_empty).map(|path| Backend::Local(path.into())),
-        "fdb" => foundationdb(layers).map(|options| Backend::Fdb(Box::new(options))),
-        _ => Ok(Backend::Memory),
-    }
+    Ok(match store {
+        StoreKind::Raft => Backend::Raft(layers.value(DATA_DIR)?),
+        StoreKind::Local => Backend::Local(layers.value(DATA_DIR)?),
+        StoreKind::Fdb => Backend::Fdb(Box::new(foundationdb(layers)?)),
+        StoreKind::Memory => Backend::Memory,
+    })
 }

@@ -1,10 +1,9 @@
 //! Settings of the Raft cluster that a member bootstraps or joins.
 
 use super::layers::{Layers, variable};
-use super::{
-    HostUrl, RawSettings, at_least_one, duration, listen_urls, non_empty, parse, positive,
-    tls_files, values,
-};
+use super::listen::listen_urls;
+use super::table::*;
+use super::{HostUrl, RawSettings, StoreKind, tls_files, values};
 use crate::error::UsageError;
 use crate::net::tls::{self, Side};
 use crate::net::transport::listener::ListenAddress;
@@ -61,22 +60,26 @@ pub struct ClusterConfig {
 
 /// Returns the certificate and key files for outgoing peer connections.
 fn client_identity(layers: &Layers) -> Result<Option<(PathBuf, PathBuf)>, UsageError> {
-    let certificate = layers.get("peer-client-cert-file");
-    let key = layers.get("peer-client-key-file");
-    match (certificate.text.as_str(), key.text.as_str()) {
-        ("", "") => Ok(None),
-        (_, "") => {
+    match (
+        layers.value(PEER_CLIENT_CERT_FILE)?,
+        layers.value(PEER_CLIENT_KEY_FILE)?,
+    ) {
+        (Some(certificate), Some(key)) => Ok(Some((certificate, key))),
+        (Some(_), None) => {
             let problem = "a certificate needs its key: add --peer-client-key-file";
-            Err(certificate.refuse(problem))
+            Err(layers.get(PEER_CLIENT_CERT_FILE).refuse(problem))
         }
-        ("", _) => Err(key.refuse("a key needs its certificate: add --peer-client-cert-file")),
-        (certificate, key) => Ok(Some((certificate.into(), key.into()))),
+        (None, Some(_)) => {
+            let problem = "a key needs its certificate: add --peer-client-cert-file";
+            Err(layers.get(PEER_CLIENT_KEY_FILE).refuse(problem))
+        }
+        (None, None) => Ok(None),
     }
 }
 
 /// Returns the source address for peer connections: the first routable advertised IP address.
 fn source_address(layers: &Layers, advertised: &[HostUrl]) -> Result<Option<IpAddr>, UsageError> {
-    if !parse(layers.get("set-member-localaddr"), str::parse::<bool>)? {
+    if !layers.value(SET_MEMBER_LOCALADDR)? {
         return Ok(None);
     }
 
@@ -108,16 +111,13 @@ pub struct CorruptionCheck {
 
 impl CorruptionCheck {
     fn validate(layers: &Layers) -> Result<Self, UsageError> {
-        let every = parse(layers.get("corrupt-check-time"), duration::parse)?;
-        let compaction_interval = parse(layers.get("compact-hash-check-time"), |text| {
-            duration::parse(text).and_then(positive)
-        })?;
-        let checks_compactions =
-            parse(layers.get("compact-hash-check-enabled"), str::parse::<bool>)?;
+        let every = layers.value(CORRUPT_CHECK_TIME)?;
+        let compaction_interval = layers.value(COMPACT_HASH_CHECK_TIME)?;
+        let checks_compactions = layers.value(COMPACT_HASH_CHECK_ENABLED)?;
         Ok(Self {
             every: Some(every).filter(|time| !time.is_zero()),
             after_compactions: checks_compactions.then_some(compaction_interval),
-            at_start: parse(layers.get("initial-corrupt-check"), str::parse)?,
+            at_start: layers.value(INITIAL_CORRUPT_CHECK)?,
         })
     }
 }
@@ -139,21 +139,21 @@ pub struct InitialMembers {
 pub struct InitialMembersArgs {
     /// Name of the member to restore [default: default]
     #[arg(long, requires = "initial_cluster")]
-    pub(super) name: Option<String>,
+    name: Option<String>,
     /// Members of the new cluster, as NAME=URL,...
     ///
     /// The list includes this member. By default, the server that starts on the directory forms a
     /// single-member cluster.
     #[arg(long, value_name = "MEMBERS", env = "KVTOOL_INITIAL_CLUSTER")]
-    pub(super) initial_cluster: Option<String>,
+    initial_cluster: Option<String>,
     /// Peer URLs of this member [default: http://localhost:2380]
     #[arg(long, value_name = "URLS", requires = "initial_cluster")]
-    pub(super) initial_advertise_peer_urls: Option<String>,
+    initial_advertise_peer_urls: Option<String>,
     /// Unique token for the new cluster [default: etcd-cluster]
     ///
     /// Distinguishes clusters that are bootstrapped with the same members.
     #[arg(long, value_name = "TOKEN", requires = "initial_cluster")]
-    pub(super) initial_cluster_token: Option<String>,
+    initial_cluster_token: Option<String>,
 }
 
 impl InitialMembersArgs {
@@ -161,7 +161,7 @@ impl InitialMembersArgs {
     /// meant for a server on this machine.
     pub fn are_flags(&self) -> bool {
         let members = self.initial_cluster.as_ref();
-        let variable = std::env::var(variable("initial-cluster")).ok();
+        let variable = std::env::var(variable(INITIAL_CLUSTER.name)).ok();
         let others = [
             &self.name,
             &self.initial_advertise_peer_urls,
@@ -185,9 +185,17 @@ impl InitialMembers {
             return Ok(None);
         }
 
-        let layers = Layers::of_process(&RawSettings::from_initial_members(args), None)?;
-        let name = parse(layers.get("name"), non_empty)?;
-        let mut advertised = parse(layers.get("initial-advertise-peer-urls"), values::urls)?;
+        let flags = RawSettings::default()
+            .with(NAME, args.name)
+            .with(INITIAL_CLUSTER, args.initial_cluster)
+            .with(
+                INITIAL_ADVERTISE_PEER_URLS,
+                args.initial_advertise_peer_urls,
+            )
+            .with(INITIAL_CLUSTER_TOKEN, args.initial_cluster_token);
+        let layers = Layers::of_process(&flags, None)?;
+        let name = layers.value(NAME)?;
+        let mut advertised = layers.value(INITIAL_ADVERTISE_PEER_URLS)?;
         if advertised.is_empty() {
             advertised = values::urls(PEER_URL).unwrap_or_default();
         }
@@ -210,9 +218,9 @@ impl InitialMembers {
         advertised: &[HostUrl],
         is_restart: bool,
     ) -> Result<(Self, Option<UsageError>), UsageError> {
-        let cluster = layers.get("initial-cluster");
+        let cluster = layers.get(INITIAL_CLUSTER);
         let is_name_character = |letter: char| letter.is_alphanumeric() || ".-_".contains(letter);
-        let mut initial = match parse(cluster, initial_cluster) {
+        let mut initial = match layers.value(INITIAL_CLUSTER) {
             // A member with data reads its membership from disk, so it can ignore a placeholder
             // such as `none`. A malformed list of addresses is still an error, because the member
             // asks the servers in that list whether its own data is outdated.
@@ -236,7 +244,7 @@ impl InitialMembers {
         let members = Self {
             name: name.to_owned(),
             initial,
-            token: parse(layers.get("initial-cluster-token"), non_empty)?,
+            token: layers.value(INITIAL_CLUSTER_TOKEN)?,
         };
         Ok((members, listed.err().map(|problem| cluster.refuse(problem))))
     }
@@ -249,10 +257,9 @@ impl ClusterConfig {
         name: &str,
         seen: &mut HashSet<ListenAddress>,
     ) -> Result<Self, UsageError> {
-        let listen_setting = layers.get("listen-peer-urls");
-        let listen = listen_urls(listen_setting, seen)?;
-        let advertise_setting = layers.get("initial-advertise-peer-urls");
-        let mut advertised = parse(advertise_setting, values::urls)?;
+        let listen_setting = layers.get(LISTEN_PEER_URLS);
+        let listen = listen_urls(layers, LISTEN_PEER_URLS, seen)?;
+        let mut advertised = layers.value(INITIAL_ADVERTISE_PEER_URLS)?;
         if advertised.is_empty() {
             advertised = if listen.is_empty() {
                 values::urls(PEER_URL).unwrap_or_default()
@@ -261,11 +268,7 @@ impl ClusterConfig {
             };
         }
 
-        let joins = parse(layers.get("initial-cluster-state"), |state| match state {
-            "new" => Ok(false),
-            "existing" => Ok(true),
-            _ => Err("the cluster state must be new or existing"),
-        })?;
+        let joins = layers.value(INITIAL_CLUSTER_STATE)?;
         let (members, unlisted) =
             InitialMembers::validate(layers, name, &advertised, has_stored_members(layers))?;
         let InitialMembers { initial, token, .. } = members;
@@ -276,20 +279,20 @@ impl ClusterConfig {
 
         // The servers of a cluster that manages its membership find each other by their names.
         let is_managed =
-            layers.get("store").text == "memory" || !layers.get("cluster-size").text.is_empty();
+            layers.value(STORE)? == StoreKind::Memory || !layers.get(CLUSTER_SIZE).text.is_empty();
         if is_managed && initial.contains_key("") {
             let problem = "with --cluster-size or --store memory, every member needs a name";
-            return Err(layers.get("initial-cluster").refuse(problem));
+            return Err(layers.get(INITIAL_CLUSTER).refuse(problem));
         }
         if initial.len() > 1 && listen.is_empty() {
             let problem =
                 "a cluster of several members needs a peer listener: add --listen-peer-urls";
-            return Err(layers.get("initial-cluster").refuse(problem));
+            return Err(layers.get(INITIAL_CLUSTER).refuse(problem));
         }
 
         // Behind a proxy that terminates TLS, outgoing peer connections still need certificates.
         let mut all_urls = advertised.iter().chain(initial.values().flatten());
-        let has_certificate = !layers.get("peer-cert-file").text.is_empty();
+        let has_certificate = !layers.get(PEER_CERT_FILE).text.is_empty();
         let calls_with_tls = has_certificate && all_urls.any(|url| url.tls);
         let is_encrypted = listen.iter().any(|url| url.tls) || calls_with_tls;
         let tls = tls_files(layers, Side::Peer, is_encrypted.then_some(listen_setting))?;
@@ -304,13 +307,13 @@ impl ClusterConfig {
             heartbeat,
             election_heartbeats,
             policy: Policy {
-                is_strict: parse(layers.get("strict-reconfig-check"), str::parse)?,
-                learners_max: parse(layers.get("max-learners"), at_least_one::<u16>)?.into(),
+                is_strict: layers.value(STRICT_RECONFIG_CHECK)?,
+                learners_max: layers.value(MAX_LEARNERS)?.into(),
             },
             corruption_check: CorruptionCheck::validate(layers)?,
             source_address: source_address(layers, &advertised)?,
             tls,
-            allows_any_peer: parse(layers.get("peer-allow-unauthenticated"), str::parse)?,
+            allows_any_peer: layers.value(PEER_ALLOW_UNAUTHENTICATED)?,
             advertised,
             client_identity: client_identity(layers)?,
         })
@@ -364,7 +367,7 @@ impl ClusterConfig {
         members: &str,
         token: &str,
     ) -> Result<Self, String> {
-        let initial = initial_cluster(members)?;
+        let initial = values::members(members)?;
         check_member_listed(&initial, name, &self.advertised)?;
         Ok(Self {
             initial,
@@ -377,39 +380,13 @@ impl ClusterConfig {
 
 /// Returns whether the membership comes from the data directory alone, be it kvtool's or etcd's.
 fn has_stored_members(layers: &Layers) -> bool {
-    let data_dir = Path::new(&layers.get("data-dir").text);
+    let data_dir = Path::new(&layers.get(DATA_DIR).text);
     let is_member = |store: &Path| store.join(FORMAT).is_file() && Raft::is_member(store);
-    layers.get("store").text == "raft"
-        && layers.get("cluster-size").text.is_empty()
+    matches!(layers.value(STORE), Ok(StoreKind::Raft))
+        && layers.get(CLUSTER_SIZE).text.is_empty()
         && (is_member(data_dir)
             || is_member(&data_dir.join(TAKEOVER_DIR))
             || data_dir.join(ETCD_DATABASE).is_file())
-}
-
-/// Parses comma-separated `name=url` pairs. A member with several URLs appears once for each. The
-/// members that have not started yet share the empty name.
-fn initial_cluster(text: &str) -> Result<BTreeMap<String, Vec<HostUrl>>, String> {
-    const FORM: &str =
-        "expected a list such as name=http://10.0.0.1:2380,other=http://10.0.0.2:2380";
-    let mut members = BTreeMap::<_, Vec<HostUrl>>::new();
-    let mut seen = BTreeSet::new();
-    let parts = text.split(',').map(str::trim);
-    // As in etcd, a trailing comma is allowed.
-    for part in parts.filter(|part| !part.is_empty()) {
-        let (name, url) = part.split_once('=').ok_or(FORM)?;
-        let url: HostUrl = url.parse()?;
-        if !seen.insert(url.to_string()) {
-            return Err(format!("{url} is given twice"));
-        }
-        members.entry(name.to_owned()).or_default().push(url);
-    }
-
-    // Reject a list of only commas, as left by unset variables: each member would bootstrap its own
-    // cluster.
-    if members.is_empty() && !text.is_empty() {
-        return Err(FORM.to_owned());
-    }
-    Ok(members)
 }
 
 /// Checks that the member `name` is listed with its advertised URLs.
@@ -434,16 +411,9 @@ fn check_member_listed(
 
 /// Returns the heartbeat interval, and the election timeout in heartbeats.
 fn raft_timing(layers: &Layers) -> Result<(Duration, usize), UsageError> {
-    let milliseconds = |text: &str| {
-        let time = duration::parse_with_default_unit(text, "ms").ok();
-        time.and_then(|time| u64::try_from(time.as_millis()).ok())
-            .filter(|time| *time > 0)
-            .ok_or("expected 1 or more milliseconds, or a duration such as 2s")
-    };
-
-    let heartbeat = parse(layers.get("heartbeat-interval"), milliseconds)?;
-    let election = layers.get("election-timeout");
-    let timeout = parse(election, milliseconds)?;
+    let heartbeat = layers.value(HEARTBEAT_INTERVAL)?;
+    let election = layers.get(ELECTION_TIMEOUT);
+    let timeout = layers.value(ELECTION_TIMEOUT)?;
 
     if timeout < heartbeat.saturating_mul(HEARTBEATS_MIN) {
         return Err(election.refuse(format!(

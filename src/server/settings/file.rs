@@ -1,7 +1,8 @@
 //! The YAML config file, whose keys are the flag names.
 
-use super::defaults::{ALIASES, DEFAULTS};
+use super::declaration::{Declaration, InEtcd, Syntax};
 use super::spelling;
+use super::table::{self, GRPC_KEEPALIVE_INTERVAL, GRPC_KEEPALIVE_TIMEOUT};
 use crate::error::UsageError;
 use crate::files::yaml::{self, Document, Node};
 use crate::output::one_line;
@@ -29,15 +30,6 @@ const TLS_KEYS: [(&str, &str); 10] = [
         "skip-client-san-verification",
     ),
 ];
-/// Settings that etcd's config file gives as a number of nanoseconds.
-const DURATION_KEYS: [&str; 6] = [
-    "corrupt-check-time",
-    "compact-hash-check-time",
-    "grpc-keepalive-interval",
-    "grpc-keepalive-timeout",
-    "warning-unary-request-duration",
-    "watch-progress-notify-interval",
-];
 
 /// A duration of fewer nanoseconds was most likely meant as seconds or milliseconds.
 const NANOSECONDS_MIN: i128 = 1_000_000;
@@ -62,8 +54,10 @@ pub(super) fn read(path: &Path) -> Result<BTreeMap<&'static str, String>, UsageE
         let document = Document::read(path).map_err(describe)?;
         let mut settings = BTreeMap::new();
         for (key, value) in flatten(document.root, warnings)? {
-            let key = canonical_key(&key)?;
-            if matches!(&value, Node::List(items) if items.len() > 1) && !is_list(key) {
+            let setting = setting_of(&key)?;
+            let key = setting.name;
+            let is_list = matches!(setting.syntax, Syntax::List | Syntax::Urls);
+            if matches!(&value, Node::List(items) if items.len() > 1) && !is_list {
                 return Err(format!("{key} must be one value, not a list"));
             }
 
@@ -100,9 +94,11 @@ pub(crate) fn read_etcd(path: &Path) -> Result<ConfigFile<Vec<(String, String)>>
                 // As in etcd, an unknown key may have any value.
                 value => flag_value(&key, value).unwrap_or_else(|_| UNSUPPORTED.to_owned()),
             };
+            let is_keepalive =
+                key == GRPC_KEEPALIVE_INTERVAL.name || key == GRPC_KEEPALIVE_TIMEOUT.name;
             match missing_unit(&key, &text) {
                 // With such a value, the server would close healthy connections.
-                Some(problem) if key.starts_with("grpc-keepalive-") => {
+                Some(problem) if is_keepalive => {
                     warnings.push(format!("{problem}; using the default"));
                 }
                 problem => {
@@ -205,26 +201,12 @@ fn entries(node: Node, warnings: &mut Vec<String>) -> Option<Vec<(String, Node)>
     Some(resolved)
 }
 
-fn canonical_key(key: &str) -> Result<&'static str, String> {
-    let alias = ALIASES.iter().find(|(old, _)| *old == key);
-    let key = alias.map_or(key, |(_, name)| name);
-    let found = DEFAULTS.iter().find(|(name, _)| *name == key);
-    found.map(|(name, _)| *name).ok_or_else(|| {
+fn setting_of(key: &str) -> Result<&'static Declaration, String> {
+    let mut settings = table::ALL.iter().copied();
+    let found = settings.find(|setting| setting.name == key || setting.alias == Some(key));
+    found.ok_or_else(|| {
         format!("unknown setting '{key}': valid keys are the flags in 'kvtool help serve'")
     })
-}
-
-/// Returns whether a setting takes a comma-separated list.
-fn is_list(key: &str) -> bool {
-    const OTHERS: [&str; 6] = [
-        "cipher-suites",
-        "cors",
-        "host-whitelist",
-        "initial-cluster",
-        "instances-ca-rotations",
-        "log-outputs",
-    ];
-    key.ends_with("-urls") || key.contains("-allowed-") || OTHERS.contains(&key)
 }
 
 /// Converts a YAML value to a flag value. A list becomes a comma-separated string.
@@ -247,10 +229,11 @@ fn flag_value(key: &str, value: Node) -> Result<String, String> {
     Ok(texts.join(","))
 }
 
-/// Returns the nanoseconds of a duration that is written as a plain number. `key` may be a
-/// deprecated name.
+/// Returns the nanoseconds of a duration of etcd that is written as a plain number.
+/// `key` may be a deprecated name.
 fn nanoseconds(key: &str, text: &str) -> Option<i128> {
-    if !DURATION_KEYS.contains(&key.trim_start_matches("experimental-")) {
+    let setting = table::find(key.trim_start_matches("experimental-"))?;
+    if setting.syntax != Syntax::Duration || setting.in_etcd != InEtcd::Flag {
         return None;
     }
     spelling::integer(text)

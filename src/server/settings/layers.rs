@@ -1,8 +1,8 @@
 //! Setting precedence: flags, then the environment, then the config file, then the defaults.
 
-use super::defaults::DEFAULTS;
+use super::declaration::{Declaration, Key, Scope};
 use super::raw::RawSettings;
-use super::{file, spelling};
+use super::{file, spelling, table};
 use crate::error::UsageError;
 use crate::units::duration;
 use std::collections::BTreeMap;
@@ -27,9 +27,8 @@ pub enum Source {
 
 /// A setting's value and its source.
 #[derive(Debug, Clone)]
-pub struct Setting {
-    /// The flag name.
-    pub key: &'static str,
+pub(crate) struct Setting {
+    pub declaration: &'static Declaration,
     /// The value. An empty string means unset.
     pub text: String,
     /// The source of the value.
@@ -37,10 +36,23 @@ pub struct Setting {
 }
 
 impl Setting {
+    /// Returns the name of the flag.
+    pub(crate) fn name(&self) -> &'static str {
+        self.declaration.name
+    }
+
+    /// Parses the value. An error names the setting and where its value came from.
+    pub(super) fn parse<T, E: fmt::Display>(
+        &self,
+        parser: impl FnOnce(&str) -> Result<T, E>,
+    ) -> Result<T, UsageError> {
+        parser(&self.text).map_err(|problem| self.refuse(problem))
+    }
+
     /// Returns an error that names this setting, its value and its source.
     pub fn refuse(&self, problem: impl fmt::Display) -> UsageError {
-        let Self { key, text, source } = self;
-        UsageError::new(match source {
+        let (key, text) = (self.name(), &self.text);
+        UsageError::new(match &self.source {
             Source::File(path) => format!("{}: {key}: {text}: {problem}", path.display()),
             Source::Environment(variable) => format!("{variable}={text}: {problem}"),
             Source::Flag | Source::Default => format!("--{key} {text}: {problem}"),
@@ -53,7 +65,7 @@ impl Setting {
             Source::Default => "default".to_owned(),
             Source::File(path) => path.display().to_string(),
             Source::Environment(variable) => variable.clone(),
-            Source::Flag => format!("--{}", self.key),
+            Source::Flag => format!("--{}", self.name()),
         }
     }
 
@@ -64,14 +76,10 @@ impl Setting {
 
     /// Returns whether the value equals the default, as most values from `--print-config` do.
     pub(super) fn is_default(&self) -> bool {
-        let Self { key, text, .. } = self;
+        let default = self.declaration.default;
         // Durations are compared by value, because they have several spellings.
-        let is_same_time = |default: &str| {
-            let time = duration::parse(text);
-            time.is_ok() && time == duration::parse(default)
-        };
-        let mut defaults = DEFAULTS.iter().filter(|(known, _)| known == key);
-        defaults.any(|(_, default)| default == text || is_same_time(default))
+        let time = duration::parse(&self.text);
+        self.text == default || (time.is_ok() && time == duration::parse(default))
     }
 }
 
@@ -102,74 +110,89 @@ impl Layers {
         environment: impl Fn(&str) -> Option<String>,
         config_file: Option<&Path>,
     ) -> Result<Self, UsageError> {
-        // `RawSettings` has a field for each flag. As a JSON object, it can be indexed by the name
-        // of a flag, which yields a string only if that flag was given.
-        let flags = serde_json::to_value(flags).unwrap_or_default();
         let config_file = match config_file {
             Some(path) => Some((path, file::read(path)?)),
             None => None,
         };
 
-        Ok(Self::of(|key| {
-            if let Some(text) = flags[key].as_str() {
+        Ok(Self::of(|setting| {
+            if let Some(text) = flags.get(setting) {
                 return Some((text.to_owned(), Source::Flag));
             }
-            if let Some(found) = from_environment(&environment, variable(key)) {
+            if let Some(found) = from_environment(&environment, variable(setting.name)) {
                 return Some(found);
             }
 
             let (path, file) = config_file.as_ref()?;
-            let text = file.get(key)?.clone();
+            let text = file.get(setting.name)?.clone();
             Some((text, Source::File(path.to_path_buf())))
         }))
     }
 
     /// Builds the settings from `given`, falling back to the defaults.
-    pub fn of(given: impl Fn(&str) -> Option<(String, Source)>) -> Self {
-        let setting = |&(key, default): &(&'static str, &str)| {
-            let default = || (default.to_owned(), Source::Default);
-            let (text, source) = given(key).unwrap_or_else(default);
-            let text = spelling::standard(key, text);
-            Setting { key, text, source }
+    pub(crate) fn of(given: impl Fn(&Declaration) -> Option<(String, Source)>) -> Self {
+        let setting = |declaration: &'static Declaration| {
+            let default = || (declaration.default.to_owned(), Source::Default);
+            let (text, source) = given(declaration).unwrap_or_else(default);
+            Setting {
+                declaration,
+                text: spelling::standard(declaration.syntax, text),
+                source,
+            }
         };
         Self {
-            settings: DEFAULTS.iter().map(setting).collect(),
+            settings: table::ALL.iter().copied().map(setting).collect(),
         }
     }
 
-    /// Returns all settings, in the order of `DEFAULTS`.
+    /// Returns all settings, in the order of the table.
     pub(crate) fn all(&self) -> &[Setting] {
         &self.settings
     }
 
-    /// Returns the setting `key`, which must be in `DEFAULTS`.
-    pub fn get(&self, key: &str) -> &Setting {
-        match self.settings.iter().find(|setting| setting.key == key) {
+    /// Returns the value of a setting.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the value is invalid. The error names the setting and its source.
+    pub(crate) fn value<T>(&self, key: &Key<T>) -> Result<T, UsageError> {
+        self.get(key).parse(key.parser)
+    }
+
+    /// Returns the text and the source of a setting.
+    pub(crate) fn get(&self, declaration: &Declaration) -> &Setting {
+        let mut settings = self.settings.iter();
+        match settings.find(|setting| setting.declaration.is(declaration)) {
             Some(setting) => setting,
-            None => unreachable!("unknown setting {key}"),
+            None => unreachable!("only the table declares settings, and all of them are here"),
         }
     }
 
-    /// Returns a setting with this key prefix that a flag or the config file sets explicitly.
+    /// Returns a setting unless its text is empty.
+    pub(super) fn non_empty(&self, declaration: &Declaration) -> Option<&Setting> {
+        Some(self.get(declaration)).filter(|setting| !setting.text.is_empty())
+    }
+
+    /// Returns a setting of this scope that a flag or the config file sets explicitly.
     ///
     /// A file from `--print-config` lists every setting, so a value in a file counts only if it
     /// differs from the default. The environment never counts, because several servers may share
     /// it.
-    pub(super) fn find_explicit(&self, prefix: &str) -> Option<&Setting> {
+    pub(super) fn find_explicit(&self, scope: Scope) -> Option<&Setting> {
         let is_asked_for = |setting: &Setting| match setting.source {
             Source::Flag => true,
             Source::File(_) => !setting.is_default(),
             Source::Environment(_) | Source::Default => false,
         };
         let mut settings = self.settings.iter();
-        settings.find(|setting| setting.key.starts_with(prefix) && is_asked_for(setting))
+        settings.find(|setting| setting.declaration.scope == scope && is_asked_for(setting))
     }
 
     /// Returns all settings as a config file, with the source of each in a comment.
     pub fn to_yaml(&self) -> String {
         let mut yaml = String::new();
         for setting in &self.settings {
-            let key = setting.key;
+            let key = setting.name();
             let value = file::scalar(&setting.text);
             // Writing to a string cannot fail.
             let _ = writeln!(yaml, "{key}: {value} # {}", setting.origin());
@@ -211,7 +234,7 @@ pub fn variable(key: &str) -> String {
 mod tests {
     use super::*;
     use clap::{Args, Command, FromArgMatches};
-    use std::collections::BTreeSet;
+    use table::*;
 
     fn flags(args: &[&str]) -> RawSettings {
         let command = RawSettings::augment_args(Command::new("serve"));
@@ -220,26 +243,18 @@ mod tests {
     }
 
     #[test]
-    fn every_flag_has_a_default_and_every_default_a_flag() {
-        let command = RawSettings::augment_args(Command::new("serve"));
-        let flags: BTreeSet<_> = command
-            .get_arguments()
-            .filter_map(|a| a.get_long())
-            .collect();
-        assert_eq!(flags, DEFAULTS.iter().map(|(key, _)| *key).collect());
-    }
+    fn help_has_unwrapped_paragraphs_and_the_default() {
+        let flag = CACHE_DIR_BYTES.flag();
+        let summary = "Size of the cache in --cache-dir [default: 4GiB]";
+        assert_eq!(flag.get_help().unwrap().to_string(), summary);
+        let help = flag.get_long_help().unwrap().to_string();
+        let details = help.strip_prefix(&format!("{summary}\n\n")).unwrap();
+        assert!(details.contains("4KiB. All instances"), "{details}");
 
-    #[test]
-    fn help_shows_the_actual_defaults() {
-        let command = RawSettings::augment_args(Command::new("serve"));
-        let mut checked = 0;
-        for (key, default) in DEFAULTS.iter().filter(|(_, default)| !default.is_empty()) {
-            let flag = command.get_arguments().find(|a| a.get_long() == Some(key));
-            let help = flag.unwrap().get_help().unwrap().to_string();
-            assert!(help.ends_with(&format!("[default: {default}]")), "{help}");
-            checked += 1;
-        }
-        assert!(checked > 10);
+        let flag = KEY_FILE.flag();
+        let summary = "Private key for --cert-file (PEM)";
+        assert_eq!(flag.get_help().unwrap().to_string(), summary);
+        assert!(flag.get_long_help().is_none());
     }
 
     #[test]
@@ -253,15 +268,15 @@ mod tests {
             _ => None,
         };
         let layers = Layers::merge(&flags(&["--name", "flag"]), environment, Some(&path)).unwrap();
-        let found = |key| {
+        let found = |key: &Declaration| {
             let setting = layers.get(key);
             (setting.text.as_str(), setting.source.clone())
         };
-        assert_eq!(found("name"), ("flag", Source::Flag));
+        assert_eq!(found(NAME), ("flag", Source::Flag));
         let variable = Source::Environment("KVTOOL_INSTANCE".to_owned());
-        assert_eq!(found("instance"), ("environment", variable));
-        assert_eq!(found("max-txn-ops"), ("7", Source::File(path)));
-        assert_eq!(found("store"), ("raft", Source::Default));
+        assert_eq!(found(INSTANCE), ("environment", variable));
+        assert_eq!(found(MAX_TXN_OPS), ("7", Source::File(path)));
+        assert_eq!(found(STORE), ("raft", Source::Default));
     }
 
     #[test]
@@ -279,8 +294,8 @@ mod tests {
         let path = directory.path().join("kvtool.yaml");
         std::fs::write(&path, printed.to_yaml()).unwrap();
         let read = Layers::merge(&RawSettings::default(), |_| None, Some(&path)).unwrap();
-        for (key, _) in DEFAULTS {
-            assert_eq!(read.get(key).text, printed.get(key).text, "{key}");
+        for key in ALL {
+            assert_eq!(read.get(key).text, printed.get(key).text, "{}", key.name);
         }
         assert!(printed.to_yaml().contains("--name\n"));
         assert!(printed.to_yaml().contains("store: raft # default\n"));

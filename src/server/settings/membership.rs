@@ -1,10 +1,11 @@
 //! The settings of a cluster that manages its own membership.
 
-use super::{Backend, ClusterConfig, HostUrl, Layers, Settings, parse};
+use super::declaration::Scope;
+use super::table::*;
+use super::{Backend, ClusterConfig, HostUrl, Layers, Settings};
 use crate::error::UsageError;
 use crate::files::input::Input;
 use crate::store::raft::{Member, Members};
-use crate::units::duration;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -75,12 +76,10 @@ impl Membership {
         layers: &Layers,
         settings: &Settings,
     ) -> Result<Option<Self>, UsageError> {
-        let size = layers.get("cluster-size");
+        let size = layers.get(CLUSTER_SIZE);
         if size.text.is_empty() {
-            return match layers
-                .find_explicit("restore-")
-                .or(layers.find_explicit("shutdown-wait"))
-            {
+            let explicit = layers.find_explicit(Scope::ManagedCluster);
+            return match explicit.or(layers.find_explicit(Scope::Restore)) {
                 Some(setting) => {
                     Err(setting.refuse("requires --cluster-size, which is 1 for a single member"))
                 }
@@ -94,31 +93,28 @@ impl Membership {
         // The order in `--initial-cluster` decides which servers are members, but the parsed list
         // is sorted by name. Restore the order from the text.
         let mut servers = Self::of_all(config).servers;
-        let listed = layers.get("initial-cluster").text.split(',');
+        let listed = layers.get(INITIAL_CLUSTER).text.split(',');
         let names = Vec::from_iter(listed.filter_map(|part| Some(part.trim().split_once('=')?.0)));
         servers.sort_by_key(|server| names.iter().position(|name| *name == server.name));
 
         let size_file = size.text.contains('/').then(|| PathBuf::from(&size.text));
         Ok(Some(Self {
-            size: parse(size, |text| match &size_file {
+            size: size.parse(|text| match &size_file {
                 Some(file) => read_size(file, servers.len()),
                 None => parse_size(text, servers.len()),
             })?,
             servers,
             size_file,
             restore: restore(layers)?,
-            shutdown_wait: parse(layers.get("shutdown-wait"), duration::parse)?,
+            shutdown_wait: layers.value(SHUTDOWN_WAIT)?,
         }))
     }
 }
 
 fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
-    let url = layers.get("restore-from");
-    let identity = &layers.get("restore-identity").text;
+    let url = layers.get(RESTORE_FROM);
     if url.text.is_empty() {
-        // This prefix covers `restore-identity` and `restore-instance-credentials`.
-        let explicit = layers.find_explicit("restore-i");
-        return match explicit.or(layers.find_explicit("restore-at")) {
+        return match layers.find_explicit(Scope::Restore) {
             Some(setting) => Err(setting.refuse("requires --restore-from")),
             None => Ok(None),
         };
@@ -127,18 +123,18 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
     if !cfg!(feature = "backup") {
         return Err(url.refuse("this build lacks the feature `backup`"));
     }
-    if !layers.get("follow").text.is_empty() {
+    if !layers.get(FOLLOW).text.is_empty() {
         return Err(url.refuse("a standby copies its source instead: remove this setting"));
     }
 
     Ok(Some(Restore {
         url: url.text.clone(),
         #[cfg(feature = "backup")]
-        at: parse(layers.get("restore-at"), |text| {
-            (!text.is_empty()).then(|| text.parse()).transpose()
-        })?,
-        identity: (!identity.is_empty()).then(|| identity.into()),
-        instance_credentials: parse(layers.get("restore-instance-credentials"), str::parse)?,
+        at: layers
+            .get(RESTORE_AT)
+            .parse(|text| (!text.is_empty()).then(|| text.parse()).transpose())?,
+        identity: layers.value(RESTORE_IDENTITY)?,
+        instance_credentials: layers.value(RESTORE_INSTANCE_CREDENTIALS)?,
     }))
 }
 

@@ -9,15 +9,14 @@
 //! For example, if 800 MiB are left after the store and the caches hold 400 MiB, the clients get
 //! 240 MiB. The other 160 MiB stay free.
 
-use super::{Backend, Layers, Settings, parse};
+use super::table::{CACHE_BYTES, MAX_MEMORY};
+use super::values::MemoryLimit;
+use super::{Backend, Layers, Settings};
 use crate::error::UsageError;
 use crate::server::memory_limit;
 use crate::store::local::{BlockCache, memtable_bytes_within};
-use crate::units::size;
 
 const MIB: usize = 1 << 20;
-/// The lowest value of `--max-memory`.
-const LIMIT_BYTES_MIN: usize = 128 * MIB;
 /// The memory for clients if the rest leaves less.
 const CLIENT_BYTES_MIN: usize = 16 * MIB;
 /// The most memory that an idle server, its key counts and its recent commits take.
@@ -28,24 +27,18 @@ const QUEUE_BYTES_MAX: usize = 96 * MIB;
 
 /// Returns the memory limit, or `None` if there is none.
 fn limit(layers: &Layers) -> Result<Option<usize>, UsageError> {
-    parse(layers.get("max-memory"), |text| match text {
-        "auto" => Ok(memory_limit::detect()),
-        _ => match size::parse(text)? {
-            0 => Ok(None),
-            1..LIMIT_BYTES_MIN => Err(format!(
-                "the limit must be {}MiB or more, auto, or 0 for none",
-                LIMIT_BYTES_MIN / MIB
-            )),
-            bytes => Ok(Some(bytes)),
-        },
+    Ok(match layers.value(MAX_MEMORY)? {
+        MemoryLimit::Auto => memory_limit::detect(),
+        MemoryLimit::Unlimited => None,
+        MemoryLimit::Bytes(bytes) => Some(bytes),
     })
 }
 
 /// Returns the size of the caches. The default is at most a quarter of the memory limit.
 pub(super) fn cache_bytes(layers: &Layers) -> Result<usize, UsageError> {
-    let setting = layers.get("cache-bytes");
-    let bytes: usize = parse(setting, size::parse)?;
-    let is_limit_explicit = layers.get("max-memory").text != "auto";
+    let setting = layers.get(CACHE_BYTES);
+    let bytes = layers.value(CACHE_BYTES)?;
+    let is_limit_explicit = layers.value(MAX_MEMORY)? != MemoryLimit::Auto;
     match limit(layers)? {
         Some(limit) if setting.is_default() => Ok(bytes.min(limit / 4)),
         Some(limit) if is_limit_explicit && bytes >= limit => {
@@ -90,13 +83,13 @@ impl MemoryPlan {
         let disk_cache = settings.disk_cache.as_ref();
         let disk_cache_bytes = disk_cache.map_or(0, |cache| 48 * MIB + cache.capacity_bytes / 42);
 
-        let cache = layers.get("cache-bytes");
-        let cache_setting_bytes = parse(cache, size::parse)?;
+        let is_detected = layers.value(MAX_MEMORY)? == MemoryLimit::Auto;
+        let cache_setting_bytes = layers.value(CACHE_BYTES)?;
         Ok(limit(layers)?.map(|limit_bytes| Self {
             limit_bytes,
-            is_detected: layers.get("max-memory").text == "auto",
+            is_detected,
             cache_setting_bytes,
-            is_cache_default: cache.is_default(),
+            is_cache_default: layers.get(CACHE_BYTES).is_default(),
             has_tables: has_tables || has_peers,
             has_queues: has_peers || matches!(settings.backend, Backend::Fdb(_)),
             fixed_bytes: block_bytes + disk_cache_bytes,

@@ -1,19 +1,11 @@
 //! Finds settings about security or data that have no effect, or that another port would bypass.
 
-use super::layers::{Layers, Setting, Source};
+use super::declaration::{Declaration, Scope};
+use super::layers::{Layers, Source};
+use super::table::*;
 use super::{Backend, HostUrl, Settings, tls};
 use crate::error::UsageError;
 use crate::net::tls::Side;
-
-/// The settings with which only those who have credentials may reach the keys.
-const CREDENTIALS: [&str; 6] = [
-    "trusted-ca-file",
-    "root-password-file",
-    "shard-auth-file",
-    "follow-cert",
-    "follow-user",
-    "peer-trusted-ca-file",
-];
 
 type Check = fn(&Layers, &Settings) -> Option<UsageError>;
 
@@ -60,22 +52,22 @@ fn unused_peer_tls(layers: &Layers, settings: &Settings) -> Option<UsageError> {
 /// Other settings reject a flag that does not apply, but not a variable, because several servers may
 /// share an environment. These variables are the ones without which a server would serve other data.
 fn unused_data_variable(layers: &Layers, settings: &Settings) -> Option<UsageError> {
-    let if_set = |key: &str| Some(layers.get(key)).filter(|setting| setting.is_set());
-    let is_default = |key: &str| layers.get(key).source == Source::Default;
+    let if_set = |key: &Declaration| Some(layers.get(key)).filter(|setting| setting.is_set());
+    let is_default = |key: &Declaration| layers.get(key).source == Source::Default;
 
-    if let Some(cluster) = if_set("fdb-cluster-file").or(if_set("fdb-connection-string"))
-        && is_default("store")
-        && is_default("data-dir")
+    if let Some(cluster) = if_set(FDB_CLUSTER_FILE).or(if_set(FDB_CONNECTION_STRING))
+        && is_default(STORE)
+        && is_default(DATA_DIR)
     {
         return Some(cluster.refuse("requires --store fdb: add that flag or unset the variable"));
     }
-    if let Some(members) = if_set("initial-cluster")
+    if let Some(members) = if_set(INITIAL_CLUSTER)
         && matches!(settings.backend, Backend::Local(_))
     {
         return Some(members.refuse("requires --store raft: use that or unset the variable"));
     }
-    if let Some(archive) = if_set("restore-from")
-        && if_set("cluster-size").is_none()
+    if let Some(archive) = if_set(RESTORE_FROM)
+        && if_set(CLUSTER_SIZE).is_none()
     {
         return Some(archive.refuse("requires --cluster-size, which is 1 for a single member"));
     }
@@ -86,21 +78,21 @@ fn unused_tenant_setting(layers: &Layers, settings: &Settings) -> Option<UsageEr
     if settings.tenants.is_some() {
         return None;
     }
-    let setting = layers.find_explicit("instances-")?;
+    let setting = layers.find_explicit(Scope::Tenants)?;
     Some(setting.refuse("requires --instance-from, without which all clients share one keyspace"))
 }
 
 fn open_client_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
     let requires_certificates = settings.tls.as_ref()?.authorities.is_some();
     // A client without a certificate gets no instance, or must log in.
-    let is_guarded = settings.tenants.is_some() || layers.get("root-password-file").is_set();
+    let is_guarded = settings.tenants.is_some() || layers.get(ROOT_PASSWORD_FILE).is_set();
     if !requires_certificates || is_guarded {
         return None;
     }
 
     let mut urls = settings.listen.iter().chain(&settings.listen_http);
     let open = urls.find(|url| !url.tls && !url.is_on_this_machine())?;
-    Some(layers.get("trusted-ca-file").refuse(format!(
+    Some(layers.get(TRUSTED_CA_FILE).refuse(format!(
         "the clients of {open} would need no certificate: use https there, or a loopback address"
     )))
 }
@@ -112,8 +104,17 @@ fn open_peer_port(layers: &Layers, settings: &Settings) -> Option<UsageError> {
         return None;
     }
 
-    let mut demands = CREDENTIALS.iter().map(|key| layers.get(key));
-    let demand: &Setting = demands.find(|setting| setting.is_set())?;
+    // With one of these settings, only those who have credentials may reach the keys.
+    let credentials: [&Declaration; 6] = [
+        TRUSTED_CA_FILE,
+        ROOT_PASSWORD_FILE,
+        SHARD_AUTH_FILE,
+        FOLLOW_CERT,
+        FOLLOW_USER,
+        PEER_TRUSTED_CA_FILE,
+    ];
+    let mut demands = credentials.into_iter().map(|key| layers.get(key));
+    let demand = demands.find(|setting| setting.is_set())?;
     let verifies_peers = (cluster.tls.as_ref()).is_some_and(|tls| tls.authorities.is_some());
     let is_open = |url: &&HostUrl| !(url.is_on_this_machine() || url.tls && verifies_peers);
     let open = cluster.listen.iter().find(is_open)?;
@@ -135,7 +136,7 @@ fn tenants_as_peers(layers: &Layers, settings: &Settings) -> Option<UsageError> 
     if !has_tenants_ca || !admits_any_name || is_local || cluster.allows_any_peer {
         return None;
     }
-    Some(layers.get("peer-trusted-ca-file").refuse(
+    Some(layers.get(PEER_TRUSTED_CA_FILE).refuse(
         "a tenant's certificate would be accepted as a member's: use another CA for peers, or add \
          --peer-cert-allowed-cn",
     ))

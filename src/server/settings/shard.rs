@@ -1,6 +1,8 @@
 //! The settings of a shard node, and those that it shares with a gateway.
 
-use super::{HostUrl, Layers, Settings, Source, parse, values};
+use super::declaration::{Declaration, Scope};
+use super::table::*;
+use super::{HostUrl, Layers, Settings, Source, values};
 use crate::api::gateway::Allowed;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
@@ -10,8 +12,6 @@ use crate::shard::api::access::Clients;
 use crate::shard::check_group_name;
 use crate::shard::client::default_args;
 use crate::shard::pipeline::Pipeline;
-use clap::{Args, ValueHint};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -22,59 +22,6 @@ use std::sync::Arc;
 /// The default `--max-request-bytes` of a shard node. With the shortest keys, the transaction for a
 /// batch of 1 MiB is nine times as large as the batch.
 const NODE_REQUEST_BYTES: usize = 10 << 20;
-
-/// The flags of a shard node before validation.
-#[derive(Debug, Default, Args, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub(super) struct ShardArgs {
-    /// Serve the sharded service as a node of this group
-    ///
-    /// The client URLs then also serve the gRPC and REST APIs of `kvtool shard serve` for the keys
-    /// of this group, and the server registers the group with --shard-master. The default of
-    /// --max-request-bytes becomes 10 MiB.
-    #[arg(long, value_name = "NAME", help_heading = "Shard node")]
-    shard_group: Option<String>,
-    /// Client URLs of the master, comma-separated
-    #[arg(long, value_name = "URLS", help_heading = "Shard node")]
-    shard_master: Option<String>,
-    /// CA bundle for verifying the master and other groups
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_cacert: Option<String>,
-    /// Client certificate for the master and other groups
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_cert: Option<String>,
-    /// Private key for --shard-cert
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_key: Option<String>,
-    /// User for the master and other groups
-    #[arg(long, value_name = "NAME", help_heading = "Shard node")]
-    shard_user: Option<String>,
-    /// File with the password of --shard-user
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_password_file: Option<String>,
-    /// YAML file with the tokens and certificates of clients
-    ///
-    /// See --auth-file in `kvtool help shard serve`. The etcd API on the same ports reaches the same
-    /// keys, so the server starts only if etcd's authentication is on, as with --root-password-file.
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_auth_file: Option<String>,
-    /// Host names that REST requests may use, comma-separated, or *
-    ///
-    /// IP addresses and localhost are always allowed.
-    #[arg(long, value_name = "HOSTS", help_heading = "Shard node")]
-    shard_allowed_hosts: Option<String>,
-    /// YAML file with the stages that writes pass through
-    #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, help_heading = "Shard node")]
-    shard_pipeline: Option<String>,
-    /// URL to listen on for the control plane
-    ///
-    /// Requires an admin in --shard-auth-file. An https URL has the TLS settings of the client URLs.
-    #[arg(long, value_name = "URL", help_heading = "Shard node")]
-    shard_control_url: Option<String>,
-    /// Directory for the control plane's snapshot files
-    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = "Shard node")]
-    shard_snapshot_dir: Option<String>,
-}
 
 /// The settings that gateways and shard nodes share, before their files are read.
 pub(crate) struct ServiceFlags<'a> {
@@ -137,7 +84,9 @@ impl ServiceFlags<'_> {
         }
 
         let hosts = match self.allowed_hosts.filter(|text| !text.is_empty()) {
-            Some(text) if text.contains(':') => Err("not a host: omit the scheme and the port"),
+            Some(text) if text.contains(':') => {
+                Err("not a host: omit the scheme and the port".to_owned())
+            }
             Some(text) => values::hosts(&text.to_ascii_lowercase()),
             None => Ok(Allowed::Only(BTreeSet::new())),
         };
@@ -207,60 +156,66 @@ impl NodeSettings {
         layers: &Layers,
         settings: &mut Settings,
     ) -> Result<Option<Self>, UsageError> {
-        let if_set = |key: &str| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
-        let path = |key: &str| if_set(key).map(|setting| Path::new(&setting.text));
+        let path = |key: &Declaration| {
+            layers
+                .non_empty(key)
+                .map(|setting| Path::new(&setting.text))
+        };
 
-        let Some(group) = if_set("shard-group") else {
-            return match layers.find_explicit("shard-") {
+        let Some(group) = layers.non_empty(SHARD_GROUP) else {
+            return match layers.find_explicit(Scope::ShardNode) {
                 Some(setting) => {
                     Err(setting.refuse("only a shard node uses it: set --shard-group"))
                 }
                 None => Ok(None),
             };
         };
-        parse(group, check_group_name)?;
+        group.parse(check_group_name)?;
         if settings.tenants.is_some() {
             return Err(group.refuse("conflicts with --instance-from: a group is one keyspace"));
         }
 
-        let urls = if_set("shard-master").ok_or_else(|| group.refuse("needs --shard-master"))?;
-        for (key, needed) in [
-            ("shard-cert", "shard-key"),
-            ("shard-key", "shard-cert"),
-            ("shard-user", "shard-password-file"),
-            ("shard-password-file", "shard-user"),
-        ] {
-            if let (Some(setting), None) = (if_set(key), if_set(needed)) {
-                return Err(setting.refuse(format!("needs --{needed}")));
+        let urls = layers
+            .non_empty(SHARD_MASTER)
+            .ok_or_else(|| group.refuse("needs --shard-master"))?;
+        let pairs: [(&Declaration, &Declaration); 4] = [
+            (SHARD_CERT, SHARD_KEY),
+            (SHARD_KEY, SHARD_CERT),
+            (SHARD_USER, SHARD_PASSWORD_FILE),
+            (SHARD_PASSWORD_FILE, SHARD_USER),
+        ];
+        for (key, needed) in pairs {
+            if let (Some(setting), None) = (layers.non_empty(key), layers.non_empty(needed)) {
+                return Err(setting.refuse(format!("needs --{}", needed.name)));
             }
         }
 
-        let password = if_set("shard-password-file");
-        let password = password.map(|setting| parse(setting, |path| std::fs::read_to_string(path)));
+        let password = layers.non_empty(SHARD_PASSWORD_FILE);
+        let password = password.map(|setting| setting.parse(|path| std::fs::read_to_string(path)));
         let password = password.transpose()?;
         let master = ClientArgs {
-            cacert: path("shard-cacert").map(Path::to_owned),
-            cert: path("shard-cert").map(Path::to_owned),
-            key: path("shard-key").map(Path::to_owned),
-            user: if_set("shard-user").map(|setting| setting.text.clone()),
+            cacert: layers.value(SHARD_CACERT)?,
+            cert: layers.value(SHARD_CERT)?,
+            key: layers.value(SHARD_KEY)?,
+            user: layers.value(SHARD_USER)?,
             password: password.map(|text| text.trim_end_matches(['\r', '\n']).to_owned()),
             ..default_args(urls.text.split(',').map(str::to_owned).collect())
         };
         master.endpoints().map_err(|error| urls.refuse(error))?;
 
-        let control_url =
-            if_set("shard-control-url").map(|setting| parse(setting, str::parse::<HostUrl>));
         let flags = ServiceFlags {
             prefix: "shard-",
-            auth_file: path("shard-auth-file"),
-            allowed_hosts: if_set("shard-allowed-hosts").map(|setting| setting.text.as_str()),
-            pipeline: path("shard-pipeline"),
-            control_url: control_url.transpose()?,
-            snapshot_dir: path("shard-snapshot-dir"),
+            auth_file: path(SHARD_AUTH_FILE),
+            allowed_hosts: layers
+                .non_empty(SHARD_ALLOWED_HOSTS)
+                .map(|setting| setting.text.as_str()),
+            pipeline: path(SHARD_PIPELINE),
+            control_url: layers.value(SHARD_CONTROL_URL)?,
+            snapshot_dir: path(SHARD_SNAPSHOT_DIR),
             tls: settings.tls.clone(),
         };
 
-        let limit = layers.get("max-request-bytes");
+        let limit = layers.get(MAX_REQUEST_BYTES);
         if limit.source != Source::Flag && limit.is_default() {
             settings.options.max_request_bytes = NODE_REQUEST_BYTES;
         }

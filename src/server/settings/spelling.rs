@@ -1,21 +1,14 @@
 //! The spellings of numbers and booleans that YAML and Go allow, reduced to one.
 
-use super::defaults::DEFAULTS;
+use super::declaration::Syntax;
 
 /// Returns the value of a numeric or boolean setting in its standard spelling. Any other text is
 /// returned unchanged, so that `name: 1.10` stays `1.10`.
-pub(crate) fn standard(key: &str, text: String) -> String {
-    let default = DEFAULTS.iter().find(|(known, _)| *known == key);
-    // The default shows the type of a setting.
-    let standard = match default.map_or("", |(_, default)| default) {
-        "true" | "false" => boolean(&text).map(|value| value.to_string()),
-        default if default == "none" || default.parse::<u64>().is_ok() => {
-            let number = match key {
-                "self-signed-cert-validity" => text.trim_end_matches('y'),
-                _ => &text,
-            };
-            integer(number).map(|number| number.to_string())
-        }
+pub(crate) fn standard(syntax: Syntax, text: String) -> String {
+    let standard = match syntax {
+        Syntax::Switch => boolean(&text).map(|value| value.to_string()),
+        Syntax::Number => integer(&text).map(|number| number.to_string()),
+        Syntax::Years => integer(text.trim_end_matches('y')).map(|years| years.to_string()),
         _ => None,
     };
     standard.unwrap_or(text)
@@ -49,25 +42,26 @@ pub(crate) fn integer(text: &str) -> Option<i128> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::server::settings::table::*;
 
     #[test]
     fn only_numeric_and_boolean_settings_are_respelled() {
-        for (key, text, expected) in [
-            ("max-txn-ops", "1_000", "1000"),
-            ("max-txn-ops", "0x10", "16"),
-            ("max-txn-ops", "1.5", "1.5"),
-            ("max-txn-ops", "inf", "inf"),
-            ("quota-backend-bytes", "8.589934592e+09", "8589934592"),
-            ("quota-backend-bytes", "-1", "-1"),
-            ("quota-backend-bytes", "2GiB", "2GiB"),
-            ("instances-requests", "1e3", "1000"),
-            ("self-signed-cert-validity", "10y", "10"),
-            ("auto-tls", "Yes", "true"),
-            ("auto-tls", "maybe", "maybe"),
-            ("name", "1.0", "1.0"),
-            ("initial-cluster-token", "on", "on"),
+        for (syntax, text, expected) in [
+            (MAX_TXN_OPS.syntax, "1_000", "1000"),
+            (MAX_TXN_OPS.syntax, "0x10", "16"),
+            (MAX_TXN_OPS.syntax, "1.5", "1.5"),
+            (MAX_TXN_OPS.syntax, "inf", "inf"),
+            (QUOTA_BACKEND_BYTES.syntax, "8.589934592e+09", "8589934592"),
+            (QUOTA_BACKEND_BYTES.syntax, "-1", "-1"),
+            (QUOTA_BACKEND_BYTES.syntax, "2GiB", "2GiB"),
+            (INSTANCES_REQUESTS.syntax, "1e3", "1000"),
+            (SELF_SIGNED_CERT_VALIDITY.syntax, "10y", "10"),
+            (AUTO_TLS.syntax, "Yes", "true"),
+            (AUTO_TLS.syntax, "maybe", "maybe"),
+            (NAME.syntax, "1.0", "1.0"),
+            (INITIAL_CLUSTER_TOKEN.syntax, "on", "on"),
         ] {
-            assert_eq!(standard(key, text.to_owned()), expected, "{key}");
+            assert_eq!(standard(syntax, text.to_owned()), expected, "{text}");
         }
     }
 }

@@ -1,6 +1,8 @@
 //! The settings of a standby.
 
-use super::{Layers, Settings, parse};
+use super::declaration::{Declaration, Scope};
+use super::table::*;
+use super::{Layers, Settings};
 use crate::client::Dialer;
 use crate::copy::standby::{Options, describe};
 use crate::error::UsageError;
@@ -10,49 +12,49 @@ use std::path::Path;
 
 /// Returns the options of `--follow`, or `None` without that setting.
 pub(super) fn standby(layers: &Layers, settings: &Settings) -> Result<Option<Options>, UsageError> {
-    let if_set = |key| Some(layers.get(key)).filter(|setting| !setting.text.is_empty());
-    let Some(follow) = if_set("follow") else {
-        return match layers.find_explicit("follow-") {
+    let Some(follow) = layers.non_empty(FOLLOW) else {
+        return match layers.find_explicit(Scope::Standby) {
             Some(setting) => Err(setting.refuse("requires --follow")),
             None => Ok(None),
         };
     };
 
-    if settings.tenants.is_some() || layers.find_explicit("shard-").is_some() {
+    if settings.tenants.is_some() || layers.find_explicit(Scope::ShardNode).is_some() {
         return Err(follow.refuse("a standby cannot have tenants or be a shard node"));
     }
-    for (one, other) in [
-        ("follow-cert", "follow-key"),
-        ("follow-user", "follow-password-file"),
-    ] {
-        if if_set(one).is_some() != if_set(other).is_some() {
+    let pairs: [(&Declaration, &Declaration); 2] = [
+        (FOLLOW_CERT, FOLLOW_KEY),
+        (FOLLOW_USER, FOLLOW_PASSWORD_FILE),
+    ];
+    for (one, other) in pairs {
+        if layers.non_empty(one).is_some() != layers.non_empty(other).is_some() {
             return Err(UsageError::new(format!(
-                "--{one} and --{other} require each other"
+                "--{} and --{} require each other",
+                one.name, other.name
             )));
         }
     }
-    if if_set("follow-cert").is_some() {
+    if layers.non_empty(FOLLOW_CERT).is_some() {
         check_client_certificates(settings)?;
     }
 
     let mut args = default_args(follow.text.split(',').map(String::from).collect());
-    let path = |key| if_set(key).map(|setting| setting.text.clone().into());
-    args.cacert = path("follow-cacert");
-    args.cert = path("follow-cert");
-    args.key = path("follow-key");
-    args.user = if_set("follow-user").map(|setting| setting.text.clone());
-    if let Some(file) = if_set("follow-password-file") {
+    args.cacert = layers.value(FOLLOW_CACERT)?;
+    args.cert = layers.value(FOLLOW_CERT)?;
+    args.key = layers.value(FOLLOW_KEY)?;
+    args.user = layers.value(FOLLOW_USER)?;
+    if let Some(file) = layers.non_empty(FOLLOW_PASSWORD_FILE) {
         let password = password::read(Path::new(&file.text));
         args.password = Some(password.map_err(|error| file.refuse(error))?);
     }
 
     let mut dialer = Dialer::new(&args).map_err(|error| follow.refuse(describe(&error.into())))?;
-    dialer.password_file = path("follow-password-file");
+    dialer.password_file = layers.value(FOLLOW_PASSWORD_FILE)?;
     Ok(Some(Options {
         dialer: dialer.without_silent_reconnects().sharing_logins(),
         args,
-        is_proxy: parse(layers.get("follow-proxy"), str::parse)?,
-        is_own_keyspace_only: parse(layers.get("follow-own-keyspace"), str::parse)?,
+        is_proxy: layers.value(FOLLOW_PROXY)?,
+        is_own_keyspace_only: layers.value(FOLLOW_OWN_KEYSPACE)?,
     }))
 }
 

@@ -1,15 +1,20 @@
 #![allow(clippy::unwrap_used)]
 
+use super::values::REQUEST_BYTES_MAX;
 use super::*;
 use crate::mvcc::AutoCompaction;
 use crate::mvcc::auth::TokenOptions;
 use clap::{Args, Command, FromArgMatches};
 
-fn settings(args: &[&str]) -> Result<Settings, UsageError> {
+fn layers(args: &[&str]) -> Layers {
     let command = RawSettings::augment_args(Command::new("serve"));
     let args = std::iter::once(&"serve").chain(args);
     let raw = RawSettings::from_arg_matches(&command.try_get_matches_from(args).unwrap()).unwrap();
-    Settings::validate(&Layers::merge(&raw, |_| None, None)?)
+    Layers::merge(&raw, |_| None, None).unwrap()
+}
+
+fn settings(args: &[&str]) -> Result<Settings, UsageError> {
+    Settings::validate(&layers(args))
 }
 
 #[test]
@@ -369,6 +374,37 @@ fn invalid_settings_get_specific_errors() {
     ] {
         let error = settings(args).err().unwrap().to_string();
         assert!(error.contains(message), "{args:?}: {error}");
+    }
+}
+
+#[test]
+fn a_flag_is_refused_outside_its_scope() {
+    for (args, message) in [
+        (
+            "--store=local --peer-key-file=k",
+            "--peer-key-file k: requires --store raft",
+        ),
+        (
+            "--fdb-datacenter-id=a",
+            "--fdb-datacenter-id a: requires --store fdb",
+        ),
+        (
+            "--store=fdb --cache-dir-bytes=1GiB",
+            "1GiB: requires --cache-dir",
+        ),
+        ("--shutdown-wait=1s", "1s: requires --cluster-size"),
+        ("--restore-at=latest", "latest: requires --cluster-size"),
+        (
+            "--cluster-size=1 --restore-identity=f",
+            "f: requires --restore-from",
+        ),
+        ("--follow-proxy", "--follow-proxy true: requires --follow"),
+        ("--shard-user=u", "u: only a shard node uses it"),
+        ("--instances-max=1", "1: requires --instance-from"),
+    ] {
+        let layers = layers(&Vec::from_iter(args.split(' ')));
+        let error = validate_strictly(&layers).err().unwrap().to_string();
+        assert!(error.contains(message), "{args}: {error}");
     }
 }
 

@@ -1,9 +1,9 @@
 //! TLS settings: server certificates and client verification.
-//!
-//! Peer settings have the prefix `peer-`. Client settings have no prefix.
 
+use super::declaration::{Declaration, Key};
 use super::layers::{Layers, Setting};
-use super::{at_least_one, parse, values};
+use super::table::*;
+use crate::client::host_url::HostUrl;
 use crate::error::UsageError;
 use crate::net::tls::{self, Side};
 use crate::net::transport::listener::ListenAddress;
@@ -14,6 +14,69 @@ use std::path::PathBuf;
 const NO_METRICS_CERTIFICATE: &str =
     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
 
+/// The settings that exist once for clients and once for peers.
+struct Keys {
+    certificate: &'static Key<Option<PathBuf>>,
+    key: &'static Key<Option<PathBuf>>,
+    authorities: &'static Key<Option<PathBuf>>,
+    /// The certificate and key for outgoing connections.
+    outgoing: &'static [&'static Key<Option<PathBuf>>],
+    revoked: &'static Key<Option<PathBuf>>,
+    allowed_names: &'static Key<Vec<String>>,
+    allowed_hosts: &'static Key<Vec<String>>,
+    cert_auth: &'static Key<bool>,
+    auto_tls: &'static Key<bool>,
+    /// The URLs whose hosts a self-signed certificate covers.
+    urls: &'static [&'static Key<Vec<HostUrl>>],
+}
+
+impl Keys {
+    fn of(side: Side) -> Self {
+        match side {
+            Side::Client => Self {
+                certificate: CERT_FILE,
+                key: KEY_FILE,
+                authorities: TRUSTED_CA_FILE,
+                outgoing: &[],
+                revoked: CLIENT_CRL_FILE,
+                allowed_names: CLIENT_CERT_ALLOWED_CN,
+                allowed_hosts: CLIENT_CERT_ALLOWED_HOSTNAME,
+                cert_auth: CLIENT_CERT_AUTH,
+                auto_tls: AUTO_TLS,
+                urls: &[
+                    LISTEN_CLIENT_URLS,
+                    LISTEN_METRICS_URLS,
+                    ADVERTISE_CLIENT_URLS,
+                ],
+            },
+            Side::Peer => Self {
+                certificate: PEER_CERT_FILE,
+                key: PEER_KEY_FILE,
+                authorities: PEER_TRUSTED_CA_FILE,
+                outgoing: &[PEER_CLIENT_CERT_FILE, PEER_CLIENT_KEY_FILE],
+                revoked: PEER_CRL_FILE,
+                allowed_names: PEER_CERT_ALLOWED_CN,
+                allowed_hosts: PEER_CERT_ALLOWED_HOSTNAME,
+                cert_auth: PEER_CLIENT_CERT_AUTH,
+                auto_tls: PEER_AUTO_TLS,
+                urls: &[LISTEN_PEER_URLS, INITIAL_ADVERTISE_PEER_URLS],
+            },
+        }
+    }
+
+    /// Returns the settings that restrict the certificates of the other end.
+    fn restrictions(&self) -> [&'static Declaration; 3] {
+        [self.revoked, self.allowed_names, self.allowed_hosts]
+    }
+
+    /// Returns the settings for CA-issued certificates, which conflict with a self-signed one.
+    fn issued(&self) -> impl Iterator<Item = &'static Declaration> {
+        let files = [self.certificate, self.key, self.authorities].into_iter();
+        let files = files.chain(self.outgoing.iter().copied());
+        files.map(|key| &key.declaration).chain(self.restrictions())
+    }
+}
+
 /// Returns the TLS options for one side. `encrypted` is the setting that has an https URL, if any.
 ///
 /// Without one, the TLS settings have no effect. The module `safety` reports that.
@@ -22,144 +85,124 @@ pub(super) fn tls_files(
     side: Side,
     encrypted: Option<&Setting>,
 ) -> Result<Option<tls::Options>, UsageError> {
-    let prefix = match side {
-        Side::Client => "",
-        Side::Peer => "peer-",
-    };
-    let setting = |key: &str| layers.get(&format!("{prefix}{key}"));
-    let if_set = |key| Some(setting(key)).filter(|setting| !setting.text.is_empty());
-    let if_enabled = |key| {
-        let is_wanted = parse(setting(key), str::parse::<bool>)?;
-        Ok::<_, UsageError>(is_wanted.then(|| setting(key)))
-    };
-
-    let certificate = if_set("cert-file");
-    let key = if_set("key-file");
-    let authorities = if_set("trusted-ca-file");
-    let cert_auth = if_enabled("client-cert-auth")?;
-    let auto_tls = if_enabled("auto-tls")?;
+    let keys = Keys::of(side);
+    let authorities = layers.value(keys.authorities)?;
+    let has_cert_auth = layers.value(keys.cert_auth)?;
+    let is_self_signed = layers.value(keys.auto_tls)?;
 
     let Some(encrypted) = encrypted else {
         return Ok(None);
     };
 
-    if let (Some(cert_auth), None) = (cert_auth, authorities) {
-        return Err(cert_auth.refuse(format!(
-            "requires a CA to verify certificates: add --{prefix}trusted-ca-file"
+    if has_cert_auth && authorities.is_none() {
+        return Err(layers.get(keys.cert_auth).refuse(format!(
+            "requires a CA to verify certificates: add --{}",
+            keys.authorities.name
         )));
     }
-    if let Some(auto_tls) = auto_tls {
-        return self_signed(layers, side, auto_tls).map(Some);
+    if is_self_signed {
+        return self_signed(layers, side).map(Some);
     }
 
-    match (certificate, key) {
+    let (certificate_flag, key_flag) = (keys.certificate.name, keys.key.name);
+    match (layers.value(keys.certificate)?, layers.value(keys.key)?) {
         (Some(certificate), Some(key)) => Ok(Some(tls::Options {
             side,
-            certificate: certificate.text.clone().into(),
-            key: key.text.clone().into(),
-            authorities: authorities.map(|setting| setting.text.clone().into()),
-            names_users: cert_auth.is_some(),
-            ..restrictions(layers, prefix, authorities.is_some())?
+            certificate,
+            key,
+            authorities,
+            names_users: has_cert_auth,
+            ..restrictions(layers, side)?
         })),
-        (Some(certificate), None) => Err(certificate.refuse(format!(
-            "a certificate needs its key: add --{prefix}key-file"
-        ))),
-        (None, Some(key)) => Err(key.refuse(format!(
-            "a key needs its certificate: add --{prefix}cert-file"
-        ))),
-        (None, None) => Err(encrypted.refuse(match encrypted.key {
-            "listen-metrics-urls" => NO_METRICS_CERTIFICATE.to_owned(),
-            _ => format!("https needs --{prefix}cert-file and --{prefix}key-file"),
-        })),
+        (Some(_), None) => {
+            let problem = format!("a certificate needs its key: add --{key_flag}");
+            Err(layers.get(keys.certificate).refuse(problem))
+        }
+        (None, Some(_)) => {
+            let problem = format!("a key needs its certificate: add --{certificate_flag}");
+            Err(layers.get(keys.key).refuse(problem))
+        }
+        (None, None) if encrypted.declaration.is(LISTEN_METRICS_URLS) => {
+            Err(encrypted.refuse(NO_METRICS_CERTIFICATE))
+        }
+        (None, None) => {
+            Err(encrypted.refuse(format!("https needs --{certificate_flag} and --{key_flag}")))
+        }
     }
 }
 
 /// Returns a setting that asks for TLS on one side.
 pub(super) fn find_request(layers: &Layers, side: Side) -> Option<&Setting> {
-    let (issued, switches) = match side {
-        Side::Client => (&CLIENT_ISSUED[..], ["client-cert-auth", "auto-tls"]),
-        Side::Peer => (&PEER_ISSUED[..], ["peer-client-cert-auth", "peer-auto-tls"]),
-    };
-    let mut settings = issued.iter().chain(&switches).map(|key| layers.get(key));
+    let keys = Keys::of(side);
+    let switches: [&Declaration; 2] = [keys.cert_auth, keys.auto_tls];
+    let mut settings = keys.issued().chain(switches).map(|key| layers.get(key));
     settings.find(|setting| setting.is_set())
 }
 
 /// Returns the options that restrict accepted certificates, TLS versions and ciphers.
-fn restrictions(
-    layers: &Layers,
-    prefix: &str,
-    requires_certificate: bool,
-) -> Result<tls::Options, UsageError> {
-    // Unlike other client settings, these have a prefix: `client-crl-file` matches `peer-crl-file`.
-    let is_peer = !prefix.is_empty();
-    let side_prefix = if is_peer { prefix } else { "client-" };
-    let list = |key: &str| -> Result<Vec<String>, UsageError> {
-        let setting = layers.get(key);
-        if !setting.text.is_empty() && !requires_certificate {
-            return Err(setting.refuse(format!(
-                "requires client certificates: add --{prefix}trusted-ca-file"
-            )));
-        }
-        let names = setting.text.split(',').filter(|name| !name.is_empty());
-        Ok(names.map(str::to_owned).collect())
-    };
+fn restrictions(layers: &Layers, side: Side) -> Result<tls::Options, UsageError> {
+    let keys = Keys::of(side);
+    if layers.non_empty(keys.authorities).is_none()
+        && let Some(setting) = keys
+            .restrictions()
+            .iter()
+            .find_map(|key| layers.non_empty(key))
+    {
+        return Err(setting.refuse(format!(
+            "requires client certificates: add --{}",
+            keys.authorities.name
+        )));
+    }
 
-    // This setting is one path and no list, so any commas in it are put back.
-    let revoked = list(&format!("{side_prefix}crl-file"))?.join(",");
     let mut options = tls::Options {
-        revoked: Some(revoked)
-            .filter(|path| !path.is_empty())
-            .map(PathBuf::from),
-        allowed_names: list(&format!("{side_prefix}cert-allowed-cn"))?,
-        allowed_hosts: list(&format!("{side_prefix}cert-allowed-hostname"))?,
+        revoked: layers.value(keys.revoked)?,
+        allowed_names: layers.value(keys.allowed_names)?,
+        allowed_hosts: layers.value(keys.allowed_hosts)?,
         ciphers: ciphers(layers)?,
         ..tls::Options::default()
     };
 
     // By default, a peer's certificate must be valid for the address that it connects from.
-    if is_peer {
-        let skip = layers.get(&format!("{prefix}skip-client-san-verification"));
-        options.is_for_caller = !parse(skip, str::parse::<bool>)?;
+    if side == Side::Peer {
+        options.is_for_caller = !layers.value(PEER_SKIP_CLIENT_SAN_VERIFICATION)?;
     }
     Ok(options)
 }
 
 fn ciphers(layers: &Layers) -> Result<tls::Ciphers, UsageError> {
     let ciphers = tls::Ciphers::default();
-    let ciphers = parse(layers.get("tls-min-version"), |version| {
-        ciphers.at_least(version)
-    })?;
-    let ciphers = parse(layers.get("tls-max-version"), |version| {
-        ciphers.at_most(version)
-    })?;
-    parse(layers.get("cipher-suites"), |names| ciphers.only(names))
+    let ciphers = layers
+        .get(TLS_MIN_VERSION)
+        .parse(|version| ciphers.at_least(version))?;
+    let ciphers = layers
+        .get(TLS_MAX_VERSION)
+        .parse(|version| ciphers.at_most(version))?;
+    layers.get(CIPHER_SUITES).parse(|names| ciphers.only(names))
 }
 
-/// Returns the options for the self-signed certificate that `setting` requests.
-fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Options, UsageError> {
-    if ["fdb", "memory"].contains(&layers.get("store").text.as_str()) {
+/// Returns the options for the self-signed certificate of one side.
+fn self_signed(layers: &Layers, side: Side) -> Result<tls::Options, UsageError> {
+    let keys = Keys::of(side);
+    let setting = layers.get(keys.auto_tls);
+    if !layers.value(STORE)?.has_directory() {
         return Err(setting.refuse(
             "requires a data directory to store the certificate: use --store raft or local",
         ));
     }
 
-    let (urls, issued) = match side {
-        Side::Client => (&CLIENT_URLS[..], &CLIENT_ISSUED[..]),
-        Side::Peer => (&PEER_URLS[..], &PEER_ISSUED[..]),
-    };
-    let mut issued = issued.iter().map(|key| layers.get(key));
-    if let Some(conflicting) = issued.find(|other| !other.text.is_empty()) {
+    if let Some(conflicting) = keys.issued().find_map(|key| layers.non_empty(key)) {
         return Err(conflicting.refuse(format!(
             "conflicts with --{}, which generates a certificate and does not verify clients: \
              set only one of them",
-            setting.key
+            setting.name()
         )));
     }
 
     let mut hosts = Vec::new();
-    for url in urls
+    for url in keys
+        .urls
         .iter()
-        .flat_map(|key| values::urls(&layers.get(key).text).unwrap_or_default())
+        .flat_map(|key| layers.value(key).unwrap_or_default())
     {
         if let ListenAddress::Tcp { host, .. } = url.place
             && !hosts.contains(&host)
@@ -168,9 +211,9 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
         }
     }
 
-    let directory = PathBuf::from(&layers.get("data-dir").text);
+    let directory = layers.value(DATA_DIR)?;
     let directory = directory.join(CERTIFICATES).join(side.to_string());
-    let years = parse(layers.get("self-signed-cert-validity"), at_least_one)?;
+    let years = layers.value(SELF_SIGNED_CERT_VALIDITY)?;
     Ok(tls::Options {
         side,
         certificate: directory.join("cert.pem"),
@@ -180,33 +223,3 @@ fn self_signed(layers: &Layers, side: Side, setting: &Setting) -> Result<tls::Op
         ..tls::Options::default()
     })
 }
-
-/// The settings whose hosts a self-signed client certificate covers.
-const CLIENT_URLS: [&str; 3] = [
-    "listen-client-urls",
-    "listen-metrics-urls",
-    "advertise-client-urls",
-];
-
-const PEER_URLS: [&str; 2] = ["listen-peer-urls", "initial-advertise-peer-urls"];
-
-/// The settings for CA-issued certificates, which conflict with a self-signed certificate.
-const CLIENT_ISSUED: [&str; 6] = [
-    "cert-file",
-    "key-file",
-    "trusted-ca-file",
-    "client-crl-file",
-    "client-cert-allowed-cn",
-    "client-cert-allowed-hostname",
-];
-
-const PEER_ISSUED: [&str; 8] = [
-    "peer-cert-file",
-    "peer-key-file",
-    "peer-trusted-ca-file",
-    "peer-client-cert-file",
-    "peer-client-key-file",
-    "peer-crl-file",
-    "peer-cert-allowed-cn",
-    "peer-cert-allowed-hostname",
-];

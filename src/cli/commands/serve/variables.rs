@@ -6,7 +6,7 @@
 use crate::cli::{Cli, variables_of};
 use crate::error::UsageError;
 use crate::server::settings::layers::variable;
-use crate::server::settings::{Layers, Source};
+use crate::server::settings::{Layers, Source, table};
 use clap::CommandFactory;
 use strsim::osa_distance;
 
@@ -30,7 +30,7 @@ const TYPOS_MAX: usize = 2;
 
 /// Fails if a `KVTOOL_*` variable is unknown, but seems to be meant as a setting.
 pub(super) fn check_own(layers: &Layers) -> Result<(), UsageError> {
-    let settings = layers.all().iter().map(|setting| setting.key);
+    let settings = layers.all().iter().map(|setting| setting.name());
     let settings = Vec::from_iter(settings.chain(["config-file"]).map(variable));
     let mut of_toolkit = variables_of(&Cli::command());
     of_toolkit.push(variable("password"));
@@ -66,12 +66,12 @@ pub(super) fn check_etcds(layers: &Layers, has_config_file: bool) -> Result<(), 
     for (suffix, value) in variables("ETCD_") {
         let key = match suffix.as_str() {
             // The image of Bitnami reads this one.
-            "ROOT_PASSWORD" => "root-password-file".to_owned(),
-            "DISCOVERY_SRV" | "DISCOVERY_ENDPOINTS" => "initial-cluster".to_owned(),
+            "ROOT_PASSWORD" => table::ROOT_PASSWORD_FILE.name.to_owned(),
+            "DISCOVERY_SRV" | "DISCOVERY_ENDPOINTS" => table::INITIAL_CLUSTER.name.to_owned(),
             _ => suffix.replace('_', "-").to_lowercase(),
         };
 
-        let is_ignored = match layers.all().iter().find(|setting| setting.key == key) {
+        let is_ignored = match layers.all().iter().find(|setting| setting.name() == key) {
             Some(setting) => setting.source == Source::Default && setting.text != value,
             None => key == "config-file" && !has_config_file,
         };

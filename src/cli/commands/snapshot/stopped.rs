@@ -12,7 +12,7 @@ use crate::mvcc::snapshot::{Part, SnapshotMeta, UNSENT_PARTS_MAX, send};
 use crate::mvcc::tenant::catalog::{self, META_TENANCY};
 use crate::mvcc::{Instance, Options};
 use crate::output::progress;
-use crate::server::settings::{Backend, Layers};
+use crate::server::settings::{Backend, table};
 use crate::server::takeover::{check_beside, store_in};
 use crate::source::store::OpenStore;
 use crate::store::disk::check_fit;
@@ -138,7 +138,7 @@ impl DataDirectory {
         let standby = StandbyRecord::load(&view, layout).await?;
 
         // The stopped server's flags are unknown, so this is the default of --etcd-version.
-        let version: EtcdVersion = Layers::of(|_| None).get("etcd-version").text.parse()?;
+        let version: EtcdVersion = table::ETCD_VERSION.default.parse()?;
         // The index, the term and the member ID are placeholders, because a restore replaces them.
         let meta = SnapshotMeta {
             version: version.cluster().storage().to_string(),
@@ -181,7 +181,7 @@ async fn own_instance(store: &Store, instances: &[(String, Bytes)]) -> Result<St
         }
     }
     // Releases up to 0.3.0 wrote no such record.
-    Ok(Layers::of(|_| None).get("instance").text.to_string())
+    Ok(table::INSTANCE.default.to_owned())
 }
 
 /// Writes the parts and their hash. This blocks.
