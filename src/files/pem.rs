@@ -1,6 +1,7 @@
 //! Reads PEM files as editors and other systems save them, and explains what is wrong with files
 //! that are not PEM.
 
+use super::text::{self, NotText};
 use std::io;
 use std::path::Path;
 use tokio_rustls::rustls::pki_types::pem::{self, PemObject, SectionKind};
@@ -17,17 +18,18 @@ pub(crate) enum Content {
     PublicKey,
 }
 
-/// Removes the bytes that PEM does not use. That removes byte-order marks, also from the middle of
-/// concatenated files, and converts UTF-16.
-pub(crate) fn ascii(file: &[u8]) -> Vec<u8> {
-    let is_used = |byte: &u8| byte.is_ascii() && *byte != 0;
-    file.iter().copied().filter(is_used).collect()
+/// Returns the text of a file without the characters that PEM does not use, such as the no-break
+/// spaces of a web page.
+pub(crate) fn ascii(file: &[u8]) -> String {
+    let mut text = text::decode(file).lossy();
+    text.retain(|character| character.is_ascii());
+    text
 }
 
 /// Returns the certificates in a file, of which there must be at least one.
 pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
     let certificates =
-        CertificateDer::pem_slice_iter(&ascii(file)).collect::<Result<Vec<_>, _>>()?;
+        CertificateDer::pem_slice_iter(ascii(file).as_bytes()).collect::<Result<Vec<_>, _>>()?;
     if certificates.is_empty() {
         return Err(pem::Error::NoItemsFound);
     }
@@ -36,14 +38,13 @@ pub(crate) fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
 
 /// Returns the first private key in a file.
 pub(crate) fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, pem::Error> {
-    PrivateKeyDer::from_pem_slice(&ascii(file))
+    PrivateKeyDer::from_pem_slice(ascii(file).as_bytes())
 }
 
 /// Returns the first public key in a file, which may be that of a certificate.
 pub(crate) fn public_key(file: &[u8]) -> Option<Vec<u8>> {
     // The parser would skip the section of a PKCS #1 key, so that section gets the usual label.
-    let text = String::from_utf8(ascii(file)).ok()?;
-    let text = text.replace(" RSA PUBLIC KEY-", " PUBLIC KEY-");
+    let text = ascii(file).replace(" RSA PUBLIC KEY-", " PUBLIC KEY-");
     let mut sections = PemObject::pem_slice_iter(text.as_bytes()).map_while(Result::ok);
     sections.find_map(|(kind, der): (SectionKind, Vec<u8>)| match kind {
         SectionKind::Certificate => key_of(&der.into()),
@@ -69,7 +70,9 @@ pub(crate) fn read(path: &Path, content: Content) -> io::Result<Vec<u8>> {
     let is_valid = match content {
         Content::Certificates => certificates(&file).is_ok(),
         Content::PrivateKey => private_key(&file).is_ok(),
-        Content::PublicKey => contains(&file, "PUBLIC KEY-----") || certificates(&file).is_ok(),
+        Content::PublicKey => {
+            ascii(&file).contains("PUBLIC KEY-----") || certificates(&file).is_ok()
+        }
     };
     if !is_valid {
         return Err(io::Error::new(
@@ -87,18 +90,17 @@ pub(crate) fn explain(file: &[u8], content: Content) -> String {
         Content::PrivateKey => ("private key", "pkey"),
         Content::PublicKey => ("public key", "pkey -pubin"),
     };
-    if matches!(content, Content::PrivateKey) && contains(file, "ENCRYPTED") {
+    let text = ascii(file);
+    if matches!(content, Content::PrivateKey) && text.contains("ENCRYPTED") {
         "the key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW_FILE`".to_owned()
-    } else if file.first() == Some(&DER_SEQUENCE) && !contains(file, "-----BEGIN") {
+    } else if file.first() == Some(&DER_SEQUENCE) && !text.contains("-----BEGIN") {
         format!(
             "the file is in DER format: convert it to PEM with `openssl {command} -inform DER -in \
              FILE -out NEW_FILE`"
         )
+    } else if text.contains("-\0-\0-\0") {
+        NotText.to_string()
     } else {
         format!("the file contains no valid {name} in PEM format")
     }
-}
-
-fn contains(file: &[u8], text: &str) -> bool {
-    String::from_utf8_lossy(&ascii(file)).contains(text)
 }

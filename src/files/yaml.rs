@@ -1,13 +1,13 @@
 //! Reads YAML files as editors and templates save them, within fixed limits.
 //!
-//! A file may be UTF-8 or UTF-16, with or without a byte-order mark, and may contain empty
-//! documents. [`Node`] keeps what `serde_yaml::Value` loses: repeated keys, and the original text
-//! of scalars such as `1.10`.
+//! A file may contain empty documents, and comments in any encoding. [`Node`] keeps what
+//! `serde_yaml::Value` loses: repeated keys, and the original text of scalars such as `1.10`.
 //!
 //! serde reveals either the kind of a value or its original text, but not both: asked for any
 //! value, it turns `1.10` into the number 1.1. A document is therefore read twice. `Shape` builds
 //! the tree, and leaves numbers and booleans empty. `Fill` then asks for those as strings.
 
+use super::text::{self, NotText};
 use serde::Deserialize;
 use serde::de::{
     self, DeserializeSeed, Deserializer, EnumAccess, IgnoredAny, MapAccess, SeqAccess,
@@ -33,6 +33,8 @@ const VALUES_MAX: usize = 10_000;
 pub(crate) enum Error {
     #[error("cannot read the file: {0}")]
     Read(io::Error),
+    #[error(transparent)]
+    NotText(NotText),
     #[error("the file is larger than {BYTES_MAX} bytes: check the path")]
     TooLarge,
     #[error("the file has more than {BRACKETS_MAX} opening brackets and braces")]
@@ -90,7 +92,12 @@ impl Document {
         if bytes.len() > BYTES_MAX {
             return Err(Error::TooLarge);
         }
-        Self::parse(decode(&bytes))
+
+        let text = text::decode(&bytes).lossy();
+        if text.contains('\0') {
+            return Err(Error::NotText(NotText));
+        }
+        Self::parse(text)
     }
 
     fn parse(text: String) -> Result<(Self, bool), Error> {
@@ -151,29 +158,6 @@ impl Document {
     }
 }
 
-/// Decodes UTF-8 or UTF-16. Invalid sequences become U+FFFD, which is harmless in a comment and is
-/// rejected in a key or a value.
-fn decode(bytes: &[u8]) -> String {
-    let utf16 = |unit: fn([u8; 2]) -> u16| {
-        let (pairs, _) = bytes.as_chunks();
-        String::from_utf16_lossy(&pairs.iter().copied().map(unit).collect::<Vec<_>>())
-    };
-
-    // Without a byte-order mark, the first character of a YAML file is ASCII. In UTF-16 one of its
-    // two bytes is then zero, and the position of that byte shows the byte order.
-    let text = match bytes {
-        [0xff, 0xfe, ..] | [_, 0, ..] => utf16(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, _, ..] => utf16(u16::from_be_bytes),
-        _ => String::from_utf8_lossy(bytes).into_owned(),
-    };
-
-    // Concatenated files have a byte-order mark at the start of each part.
-    let lines = text.split_inclusive('\n');
-    lines
-        .map(|line| line.trim_start_matches('\u{feff}'))
-        .collect()
-}
-
 /// Describes a syntax error, and adds its likely cause if that is hard to see in an editor.
 fn explain(error: &serde_yaml::Error, text: &str) -> String {
     let likely_cause = |line: &str| {
@@ -211,7 +195,7 @@ struct Usage {
 
 impl Usage {
     /// Adds the text of a key or a value to the usage, and returns it. Fails if that exceeds the
-    /// limit, or if `decode` has replaced an invalid sequence in the text.
+    /// limit, or if malformed bytes in the text have been replaced.
     fn count_text<E: de::Error>(&mut self, text: String) -> Result<String, E> {
         self.bytes += text.len();
         if self.bytes > BYTES_MAX {

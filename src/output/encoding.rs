@@ -7,7 +7,6 @@ use clap::ValueEnum;
 use serde::ser::{Error, SerializeMap};
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
-use std::fmt::Write;
 
 /// The maximum length of a name in a table. No instance name is longer.
 pub const NAME_CHARS_MAX: usize = 255;
@@ -44,7 +43,7 @@ impl Encoding {
         let (suffix, text) = match (self, std::str::from_utf8(bytes)) {
             (Self::Auto | Self::Text, Ok(text)) => ("", text.into()),
             (Self::Auto, Err(_)) | (Self::Base64, _) => ("_base64", STANDARD.encode(bytes).into()),
-            (Self::Hex, _) => ("_hex", hex(bytes).into()),
+            (Self::Hex, _) => ("_hex", hex::encode(bytes).into()),
             (Self::Text, Err(_)) => anyhow::bail!(
                 "{} is not valid UTF-8: use --encoding auto, base64 or hex",
                 bytes.escape_ascii()
@@ -83,15 +82,6 @@ impl Serialize for Name {
         map.serialize_entry(&format!("{}{suffix}", self.field), &text)?;
         map.end()
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    let mut text = String::new();
-    for byte in bytes {
-        // Writing to a String cannot fail.
-        let _ = write!(text, "{byte:02x}");
-    }
-    text
 }
 
 /// Formats bytes for display on one line. Control characters and invalid UTF-8 are escaped, and the

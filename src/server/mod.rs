@@ -89,7 +89,7 @@ use signals::{Signals, hangup};
 use std::future::pending;
 use std::pin::pin;
 use std::sync::Arc;
-use systemd::notify_init;
+use systemd::notify_ready;
 
 /// Serves until SIGTERM or SIGINT arrives or the store fails. With `discovery`, a new member first
 /// discovers the other initial members. With `node`, the server is also a node of the sharded
@@ -106,7 +106,7 @@ pub(crate) async fn serve(
     let _ignored = settings.audit_log.as_ref().map(|_| hangup()).transpose()?;
 
     let host = Host {
-        ready: &|_| notify_init("READY=1"),
+        ready: &|_| notify_ready(),
         grace: server::SHUTDOWN_GRACE,
     };
     let outcome = serve_until(settings, discovery, node, host, signals.first().boxed()).await;

@@ -6,7 +6,7 @@ use super::open_keyspaces;
 use super::settings::shard::{NodeSettings, ServiceSettings};
 use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
-use super::systemd::notify_init;
+use super::systemd::notify_ready;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::{error_message, is_transient};
 use crate::error::UsageError;
@@ -197,7 +197,7 @@ pub(crate) async fn serve_gateway(
     let serving =
         crate::runtime::task::spawn(service.serve(service.api.clone(), listeners, &limits));
     tracing::info!(%url, "ready to serve");
-    notify_init("READY=1");
+    notify_ready();
 
     signals.first().await;
     service.stop();

@@ -70,10 +70,7 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
         ("gzip", [gzip(front), gzip(back)].concat()),
         ("zstd", zstd.clone()),
         ("pzstd", [&skippable[..], &zstd].concat()),
-        ("padded gzip", [gzip(&plain), vec![0; 10_000]].concat()),
-        ("padded zstd", [zstd.clone(), vec![0; 10_000]].concat()),
         ("long zstd", with_largest_window(&plain)),
-        ("twice", gzip(&zstd)),
         ("zip", zip(&[b"settings", &plain])),
     ] {
         fs::write(path.join(name), &bytes).unwrap();
@@ -81,6 +78,7 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
     }
     for (bytes, cause) in [
         (zstd[..zstd.len() - 1].to_vec(), "cannot unpack it"),
+        ([gzip(&plain), vec![0; 100]].concat(), "cannot unpack it"),
         (gzip(&[1; 5000]), "corrupt or not a snapshot"),
         (gzip(&[front, &[1], &back[1..]].concat()), "its hash"),
     ] {
@@ -93,6 +91,7 @@ async fn compressed_snapshots_are_read_and_bad_ones_are_explained() {
     let tar = [&[b'a'; 257][..], b"ustar", &[0; 762], &plain].concat();
     for (bytes, cause) in [
         (gzip(b"text"), "it is text"),
+        (gzip(&zstd), "compressed twice"),
         (gzip(&tar), "a tar archive"),
         (zip(&[&plain, &plain]), "holds 2 snapshots"),
         (b"\xfd7zXZ\0\0\x04".to_vec(), "xz -dc"),

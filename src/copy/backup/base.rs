@@ -4,7 +4,7 @@ use super::archive::{BASES, path};
 use super::encryption::{Identities, Recipients};
 use super::error::Result;
 use super::http::with_refusal;
-use super::segment::{Base, hex};
+use super::segment::Base;
 use super::{Archive, ArchiveError};
 use crate::copy::upstream::snapshot::{database, hash_of};
 use crate::files::input::TemporaryFile;
@@ -63,7 +63,7 @@ pub(super) async fn upload(
         let _ = upload.abort().await;
         return Err(error);
     }
-    Ok((object, hex(hash)))
+    Ok((object, hex::encode(hash)))
 }
 
 /// Sends the `bytes` of `file` one part at a time, and completes the upload.
@@ -147,7 +147,7 @@ impl Download {
 
         match self.failure {
             Some(error) => Err(error),
-            None if hex(self.hash.finish()) == base.sha256 => Ok(()),
+            None if hex::encode(self.hash.finish()) == base.sha256 => Ok(()),
             None => Err(ArchiveError::hash_mismatch(&base.object)),
         }
     }

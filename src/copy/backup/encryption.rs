@@ -3,6 +3,7 @@
 use super::segment::sha256;
 use crate::error::UsageError;
 use crate::files::input::Input;
+use crate::files::text;
 use age::{DecryptError, Decryptor, Encryptor, Identity, IdentityFile, Recipient};
 use anyhow::{Result, bail};
 use aws_lc_rs::hmac;
@@ -55,13 +56,8 @@ pub(crate) struct Identities {
 /// Returns the lines of a key file, without comments. Fails if there are none.
 fn key_lines(path: &Path) -> Result<Vec<String>, UsageError> {
     let failed = |cause: String| UsageError::new(format!("cannot use {}: {cause}", path.display()));
-    let input = Input::open(path).and_then(Input::into_text);
-    let text = input.and_then(|input| io::read_to_string(input.take(KEY_FILE_BYTES_MAX + 1)));
+    let text = Input::open(path).and_then(|file| text::read(file, KEY_FILE_BYTES_MAX));
     let text = text.map_err(|error| failed(error.to_string()))?;
-
-    if text.len() as u64 > KEY_FILE_BYTES_MAX {
-        return Err(failed("it exceeds 1 MiB".into()));
-    }
 
     let lines: Vec<String> = text
         .split(['\n', '\r'])

@@ -6,12 +6,14 @@
 
 use super::Time;
 use super::http::{BoxError, Connector, failure_of};
+use crate::files::text;
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::gcp::GcpCredential;
 use object_store::{ClientOptions, CredentialProvider};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
+use std::fs::File;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
@@ -22,6 +24,7 @@ const GRANT_TYPE: &str = "urn:ietf:params:oauth:grant-type:token-exchange";
 const TOKEN_TYPE: &str = "urn:ietf:params:oauth:token-type:access_token";
 /// The longest lifetime that is assumed for a token, and the default if its response names none.
 const LIFETIME_SECONDS: u64 = 3600;
+const FILE_BYTES_MAX: u64 = 1 << 20;
 
 type Result<T> = std::result::Result<T, BoxError>;
 
@@ -47,9 +50,9 @@ fn text<'a>(json: &'a Value, pointer: &str) -> Result<&'a str> {
 }
 
 fn read(file: &str) -> Result<String> {
-    let text = std::fs::read_to_string(file);
+    let text = File::open(file).and_then(|file| text::read(file, FILE_BYTES_MAX));
     let text = text.map_err(|error| format!("cannot read {file}: {error}"))?;
-    Ok(text.trim_start_matches('\u{feff}').trim().to_owned())
+    Ok(text.trim().to_owned())
 }
 
 impl ExternalAccount {

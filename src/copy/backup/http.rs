@@ -6,6 +6,7 @@
 //!
 //! This client also notes each [`Refusal`], and [`with_refusal`] adds it to the causes of the error.
 
+use crate::files::pem;
 use crate::net::tls::{Encryption, Trust, system_authorities};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
@@ -173,7 +174,11 @@ fn authorities() -> Result<Vec<u8>, BoxError> {
     let entries = env::split_paths(&directories).flat_map(fs::read_dir);
     let files = entries.flatten().flatten().map(|entry| entry.path());
     let files: Vec<PathBuf> = files.chain(system_authorities()).collect();
-    Ok(Vec::from_iter(files.iter().flat_map(fs::read)).join(&b'\n'))
+    let texts = files
+        .iter()
+        .flat_map(fs::read)
+        .map(|file| pem::ascii(&file));
+    Ok(Vec::from_iter(texts).join("\n").into_bytes())
 }
 
 #[derive(Debug)]

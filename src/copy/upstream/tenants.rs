@@ -5,6 +5,7 @@ use super::snapshot::corrupt;
 use crate::client::Client;
 use crate::client::tenant::explain;
 use crate::error::UsageError;
+use crate::files::text;
 use crate::mvcc::tenant::catalog::{Details, Entry, STALE_LIST_HEADER};
 use crate::mvcc::tenant::replace::original_of;
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
@@ -215,17 +216,17 @@ impl Manifest {
             format: u32,
         }
 
-        // Some editors put a byte order mark at the start of a file, which is not valid JSON.
-        let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+        let text = text::decode(bytes).strict();
+        let text = text.map_err(|error| corrupt(&format!("{MANIFEST} is malformed: {error}")))?;
         let malformed = |error| corrupt(&format!("{MANIFEST} is malformed: {error}"));
-        let Front { format } = serde_json::from_slice(bytes).map_err(malformed)?;
+        let Front { format } = serde_json::from_str(&text).map_err(malformed)?;
         ensure!(
             format <= FORMAT,
             UsageError::new(format!(
                 "{MANIFEST} has the format {format}: upgrade kvtool"
             ))
         );
-        Ok(serde_json::from_slice(bytes).map_err(malformed)?)
+        Ok(serde_json::from_str(&text).map_err(malformed)?)
     }
 
     pub(crate) fn encode(&self) -> Result<String> {
@@ -256,7 +257,7 @@ pub(crate) fn file_name_of(name: &str) -> String {
         escaped.truncate(FILE_NAME_BYTES_MAX - 34);
         escaped.push_str("__");
         let hash = digest(&SHA256, name.as_bytes());
-        escaped.extend(hash.as_ref()[..16].iter().map(|byte| format!("{byte:02x}")));
+        escaped.push_str(&hex::encode(&hash.as_ref()[..16]));
     }
     escaped
 }

@@ -1,6 +1,7 @@
 //! Recognizes the forms of a backup that kvtool cannot read, so that none is called corrupt.
 
-use super::text;
+use super::compression;
+use encoding_rs::Encoding;
 use std::io::{self, ErrorKind};
 
 /// The start of a zip archive.
@@ -91,7 +92,16 @@ pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
         return Err(unsupported(what));
     }
 
+    // An input has already been decompressed once.
+    if compression::Format::of(head).is_some() {
+        return Err(unsupported("compressed twice: decompress it first"));
+    }
+
     match head {
+        [b'\n'..0x7f, 0, b'\n'..0x7f, 0, b'\n'..0x7f, 0, ..]
+        | [0, b'\n'..0x7f, 0, b'\n'..0x7f, 0, b'\n'..0x7f, ..] => Err(unsupported(
+            "text in UTF-16 without a byte-order mark: save it as UTF-8",
+        )),
         // Binary OpenPGP has no signature. It starts with a packet that holds a session key, and
         // these are the tag, the length and the version of such a packet.
         [0x84 | 0x8c | 0xc1 | 0xc3, _, 3..=6, ..] | [0x85 | 0xc1, _, _, 3 | 6, ..] => {
@@ -101,27 +111,16 @@ pub(crate) fn reject_foreign(head: &[u8]) -> io::Result<()> {
     }
 }
 
-/// Returns whether the first bytes are text in UTF-8, or in UTF-16 with a byte-order mark or an
-/// ASCII character at its start.
+/// Returns whether the first bytes are text in UTF-8, or begin with a byte-order mark.
 pub(crate) fn is_text(head: &[u8]) -> bool {
+    if Encoding::for_bom(head).is_some() {
+        return true;
+    }
+
     // DEL counts too, because it is the one control character of ASCII that JSON does not escape.
     let is_printable = |byte: &u8| *byte >= b' ' || byte.is_ascii_whitespace();
-    match text::encoding(head) {
-        // This looks like UTF-16 without a byte-order mark, as much binary data does too. It counts
-        // as text if 8 of the first 16 bytes are printable, as they are for eight ASCII characters.
-        (0, Some(_)) => {
-            head.iter()
-                .take(16)
-                .filter(|byte| is_printable(byte))
-                .count()
-                == 8
-        }
-        (_, Some(_)) => true,
-        // `head` may end in the middle of a character. The UTF-8 error then has no length, and does
-        // not count.
-        (_, None) => {
-            let error = std::str::from_utf8(head).err();
-            head.iter().all(is_printable) && error.is_none_or(|error| error.error_len().is_none())
-        }
-    }
+    // `head` may end in the middle of a character. The UTF-8 error then has no length, and does not
+    // count.
+    let error = std::str::from_utf8(head).err();
+    head.iter().all(is_printable) && error.is_none_or(|error| error.error_len().is_none())
 }

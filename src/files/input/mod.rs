@@ -1,10 +1,9 @@
-//! Reads backups in the forms in which people keep them: compressed, padded or in a pipe.
+//! Reads backups in the forms in which people keep them: compressed or in a pipe.
 //!
 //! - `compression`: decodes gzip and zstd.
 //! - `forms`: names the forms that kvtool cannot read.
 //! - `password`: reads a password file.
 //! - `temporary`: the directory for temporary files, and a file that leaves free space on its disk.
-//! - `text`: converts the encodings of editors and shells to UTF-8.
 //!
 //! An error has the kind [`ErrorKind::InvalidData`] if the input is corrupt,
 //! [`ErrorKind::Unsupported`] if it may be intact but has another form, and
@@ -14,10 +13,10 @@ mod compression;
 pub(crate) mod forms;
 pub(crate) mod password;
 mod temporary;
-mod text;
 
 pub(crate) use temporary::{TemporaryFile, temp_dir};
 
+use super::text;
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, IsTerminal, Read, Seek};
 use std::path::Path;
@@ -26,8 +25,6 @@ use std::path::Path;
 pub(crate) const STDIN: &str = "-";
 /// The number of bytes by which a form is recognized.
 const HEAD_BYTES: usize = 512;
-/// The number of compression layers. A backup job may compress a file that is compressed already.
-const LAYERS_MAX: usize = 3;
 
 /// Returns the name of an input for messages.
 pub(crate) fn name(path: &Path) -> String {
@@ -82,13 +79,11 @@ impl Input {
         Ok(input)
     }
 
-    fn decompressed(mut self) -> io::Result<Self> {
-        for _ in 0..LAYERS_MAX {
-            if let Some(format) = compression::Format::of(self.head()) {
-                self = Self::raw(compression::Decoder::new(format, self)?)?;
-            }
+    fn decompressed(self) -> io::Result<Self> {
+        match compression::Format::of(self.head()) {
+            Some(format) => Self::raw(format.decoder(self)?),
+            None => Ok(self),
         }
-        Ok(self)
     }
 
     /// Returns the first bytes without consuming them.
@@ -104,13 +99,8 @@ impl Input {
     }
 
     /// Returns the contents as UTF-8 without a byte-order mark.
-    pub(crate) fn into_text(mut self) -> io::Result<Self> {
-        let (mark_bytes, utf16) = text::encoding(self.head());
-        self.head.set_position(mark_bytes as u64);
-        match utf16 {
-            Some(decode_unit) => Self::raw(text::Utf16::new(self, decode_unit)),
-            None => Self::raw(self),
-        }
+    pub(crate) fn into_text(self) -> io::Result<Self> {
+        Self::raw(text::stream(self)?)
     }
 
     /// Returns a file with the contents, positioned at its start. That is a temporary copy unless

@@ -25,7 +25,7 @@ impl CaKey {
 
 impl fmt::Display for CaKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        (self.0.iter()).try_for_each(|byte| write!(formatter, "{byte:02x}"))
+        formatter.write_str(&hex::encode(self.0))
     }
 }
 
@@ -35,14 +35,8 @@ impl FromStr for CaKey {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         const FORM: &str =
             "expected the SHA-256 hash of a CA's public key, as 64 hexadecimal digits";
-        if text.len() != 2 * HASH_BYTES || !text.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-            return Err(FORM);
-        }
-
         let mut hash = [0; HASH_BYTES];
-        for (index, byte) in hash.iter_mut().enumerate() {
-            *byte = u8::from_str_radix(&text[2 * index..][..2], 16).map_err(|_| FORM)?;
-        }
+        hex::decode_to_slice(text, &mut hash).map_err(|_| FORM)?;
         Ok(Self(hash))
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn read(path: &Path) -> Result<HashSet<Vec<u8>>, TlsError> {
     let file = super::read(path)?;
     let from_pem = || {
         let text = pem::ascii(&file);
-        let lists = CertificateRevocationListDer::pem_slice_iter(&text);
+        let lists = CertificateRevocationListDer::pem_slice_iter(text.as_bytes());
         let lists = lists.map(|list| revoked_serials(&list.ok()?));
         let lists: Vec<_> = lists.collect::<Option<_>>()?;
         if lists.is_empty() {

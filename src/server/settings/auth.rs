@@ -3,18 +3,15 @@
 use super::Layers;
 use super::table::*;
 use crate::error::UsageError;
-use crate::files::input::Input;
+use crate::files::input::password;
 use crate::files::pem::{self, Content};
 use crate::mvcc::auth::{Jwt, TokenError, TokenOptions};
 use crate::units::duration;
-use std::io::{self, Read};
 use std::path::Path;
 use std::time::Duration;
 
 /// The default lifetime of a JSON Web Token, as in etcd.
 const JWT_TTL: Duration = Duration::from_secs(300);
-/// The most that is read of a file with a password.
-const PASSWORD_FILE_BYTES_MAX: u64 = 4096;
 
 /// Reads the password in `--root-password-file`.
 pub(super) fn root_password(layers: &Layers) -> Result<Option<String>, UsageError> {
@@ -26,13 +23,9 @@ pub(super) fn root_password(layers: &Layers) -> Result<Option<String>, UsageErro
         return Err(setting.refuse("conflicts with --instance-from and --follow: each tenant has its own users, and a standby has those of its source"));
     }
 
-    let input = Input::open(Path::new(&setting.text)).and_then(Input::into_text);
-    let text = input.and_then(|input| io::read_to_string(input.take(PASSWORD_FILE_BYTES_MAX)));
-    let text = text.map_err(|error| setting.refuse(format!("cannot read the file: {error}")))?;
-    match text.lines().next().filter(|line| !line.is_empty()) {
-        Some(password) => Ok(Some(password.to_owned())),
-        None => Err(setting.refuse("the first line of the file must hold the password")),
-    }
+    setting
+        .parse(|path| password::read(Path::new(path)))
+        .map(Some)
 }
 
 /// Parses `simple` or `jwt,OPTION=VALUE,...`. `--auth-token-ttl` applies only to simple tokens.

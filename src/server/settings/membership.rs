@@ -4,9 +4,9 @@ use super::declaration::Scope;
 use super::table::*;
 use super::{Backend, ClusterConfig, HostUrl, Layers, Settings};
 use crate::error::UsageError;
-use crate::files::input::Input;
+use crate::files::text;
 use crate::store::raft::{Member, Members};
-use std::io::{self, Read};
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -140,8 +140,7 @@ fn restore(layers: &Layers) -> Result<Option<Restore>, UsageError> {
 
 /// Reads the size of a cluster with `listed` servers from a file.
 pub(crate) fn read_size(file: &Path, listed: usize) -> Result<usize, String> {
-    let input = Input::open(file).and_then(Input::into_text);
-    let text = input.and_then(|input| io::read_to_string(input.take(SIZE_FILE_BYTES_MAX)));
+    let text = File::open(file).and_then(|file| text::read(file, SIZE_FILE_BYTES_MAX));
     let text = text.map_err(|error| format!("cannot read the file: {error}"))?;
     parse_size(&text, listed)
 }

@@ -6,6 +6,7 @@ use super::{HostUrl, Layers, Settings, Source, values};
 use crate::api::gateway::Allowed;
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
+use crate::files::input::password;
 use crate::files::yaml;
 use crate::net::tls;
 use crate::shard::api::access::Clients;
@@ -191,14 +192,15 @@ impl NodeSettings {
         }
 
         let password = layers.non_empty(SHARD_PASSWORD_FILE);
-        let password = password.map(|setting| setting.parse(|path| std::fs::read_to_string(path)));
+        let password =
+            password.map(|setting| setting.parse(|path| password::read(Path::new(path))));
         let password = password.transpose()?;
         let master = ClientArgs {
             cacert: layers.value(SHARD_CACERT)?,
             cert: layers.value(SHARD_CERT)?,
             key: layers.value(SHARD_KEY)?,
             user: layers.value(SHARD_USER)?,
-            password: password.map(|text| text.trim_end_matches(['\r', '\n']).to_owned()),
+            password,
             ..default_args(urls.text.split(',').map(str::to_owned).collect())
         };
         master.endpoints().map_err(|error| urls.refuse(error))?;

@@ -145,7 +145,7 @@ fn bytes(
             .decode(text)
             .map_err(|_| format!("{base64} is not valid base64")),
         [None, None, Some(text)] => {
-            from_hex(&text).ok_or_else(|| format!("{hex} is not valid hex"))
+            hex::decode(text).map_err(|_| format!("{hex} is not valid hex"))
         }
         _ => Err(format!("the record has more than one {plain}")),
     };
@@ -162,10 +162,4 @@ fn lease(object: &Object<'_>, encoding: Encoding) -> Result<i64> {
         }
         _ => Ok(object.integer("lease")?.unwrap_or_default()),
     }
-}
-
-fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digit = |byte: Option<&u8>| char::from(*byte?).to_digit(16);
-    let byte = |pair: &[u8]| Some((digit(pair.first())? * 16 + digit(pair.get(1))?) as u8);
-    text.as_bytes().chunks(2).map(byte).collect()
 }

@@ -179,7 +179,7 @@ async fn last_remaining_etcd_member_is_taken_over_under_systemd() {
     assert_eq!(node.all(0).await.kvs[0].mod_revision, revision);
     let first = next_notification();
     assert!(first.starts_with("EXTEND_TIMEOUT_USEC="), "{first}");
-    while next_notification() != "READY=1" {}
+    while next_notification() != "READY=1\n" {}
     assert_eq!(ours.stop(), Some(0));
 }
 

@@ -41,7 +41,6 @@ fn encodings_and_spellings_give_the_same_settings() {
     for content in [
         utf16(&marked.replace('\n', "\r\n"), u16::to_le_bytes),
         utf16(&marked, u16::to_be_bytes),
-        utf16(PLAIN, u16::to_le_bytes),
         marked.clone().into_bytes(),
         [&b"# Latin-1: \xfc\n"[..], PLAIN.as_bytes()].concat(),
         format!("---\n{PLAIN}---\n# nothing\n").into_bytes(),
@@ -104,6 +103,7 @@ fn errors_name_the_file_and_the_cause() {
             "more than one YAML document",
         ),
         (b"name: m\xfcnchen".to_vec(), "save the file as UTF-8"),
+        (owned("a\0:\0 \0b\0"), "save it as UTF-8"),
         (owned("cors:\n\t- '*'"), "line 2 is indented with a tab"),
         (owned("name:\u{a0}a\ncors: b"), "line 1 contains a no-break"),
         (owned("```yaml\nname: a\n```"), "line 1 is a Markdown code"),

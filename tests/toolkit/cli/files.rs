@@ -41,7 +41,6 @@ async fn a_dump_that_was_saved_again_has_the_same_keys() {
         reversed.collect::<String>().into(),
         utf16(&windows(&json), u16::to_le_bytes),
         utf16(&windows(&yaml), u16::to_be_bytes),
-        utf16(&jsonl, u16::to_le_bytes),
         lines(&jsonl).iter().map(pretty).collect::<String>().into(),
         pretty(&document).into(),
         pretty(&document["records"]).into(),
@@ -65,13 +64,16 @@ async fn a_dump_that_was_saved_again_has_the_same_keys() {
     );
     assert_eq!(keyspace.fail(&["diff", &format!("{path}@3")]).0, 2);
 
-    let whole = utf16(
-        &json!({"key": "d", "value": "x"}).to_string(),
-        u16::to_le_bytes,
-    );
+    let record = json!({"key": "d", "value": "x"}).to_string();
+    let whole = utf16(&windows(&record), u16::to_le_bytes);
+    // The value becomes half of a surrogate pair.
+    let mut unpaired = whole.clone();
+    unpaired[whole.len() - 5] = 0xd8;
     let cut = pretty(&document);
     for (bytes, cause) in [
-        (&whole[..whole.len() - 1], "UTF-16 text is truncated"),
+        (&whole[..whole.len() - 1], "text is truncated"),
+        (&unpaired[..], "save it as UTF-8"),
+        (&whole[2..], "without a byte-order mark: save it as UTF-8"),
         (&cut.as_bytes()[..cut.len() - 2], "truncated"),
         (b"BZh91AY&SY", "bzip2"),
         (b"revision: 4\nrecords:\n  - key: a\n", "truncated"),

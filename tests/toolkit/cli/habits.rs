@@ -103,10 +103,17 @@ async fn password_comes_from_a_file_or_from_etcdctl_variables() {
         fs::write(&file, content).unwrap();
         succeeded(dump(&from_file));
     }
+    let utf16 = "\u{feff}secret\r\n"
+        .encode_utf16()
+        .flat_map(u16::to_le_bytes);
+    fs::write(&file, Vec::from_iter(utf16)).unwrap();
+    succeeded(dump(&from_file));
+
     let too_long = "x".repeat(100_000);
     for (content, cause) in [
         ("wrong\n", "authentication failed"),
         ("\n", "the first line is empty"),
+        ("s\0e\0c\0r\0e\0t\0", "save it as UTF-8"),
         (too_long.as_str(), "the first line is longer than"),
     ] {
         fs::write(&file, content).unwrap();

@@ -1,7 +1,7 @@
 //! Notices a break in the source's history by the changes of the archive's last revision.
 
 use crate::copy::backup::encryption::Recipients;
-use crate::copy::backup::segment::{Cause, Header, hex};
+use crate::copy::backup::segment::{Cause, Header};
 use crate::copy::upstream::SourceError;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::memory_limit_bytes;
@@ -56,5 +56,5 @@ pub(super) fn fingerprint(recipients: &Recipients, changes: &[KeyValue]) -> Opti
         hash.update(&kv.key);
         hash.update(&kv.value);
     }
-    Some(hex(hash.sign()))
+    Some(hex::encode(hash.sign()))
 }
