@@ -1,21 +1,26 @@
 //! Advice for an operator on a bad day: the situation, numbered steps, and what they discard.
 //!
-//! Logs, RPCs and JSON carry an [`Advice`] as one string, which reads as prose. The command line
-//! parses that string again, and shows it as steps in a terminal.
+//! Logs and JSON have an [`Advice`] as one line of prose. Errors and RPCs carry the advice itself
+//! beside that text, so that the command line can complete its commands and show it as steps.
 //!
 //! Operators paste commands in a hurry. A procedure that discards data therefore begins with a
 //! snapshot or a copy, goes on only if that has succeeded, and uses a new file name every time. A
 //! command that does not know how to reach its server ends with a placeholder. A shell rejects that
 //! line, so it cannot change whichever server has the default endpoint.
 //!
-//! - `parse`: reads the string.
+//! - `details`: the metadata in which a server sends advice.
+//! - `explanation`: the text of an error, with any advice that it ends with.
 //! - `procedures`: the steps that many messages share.
 
-mod parse;
+mod details;
+mod explanation;
 pub(crate) mod procedures;
 
-pub(crate) use parse::split_prose;
+pub(crate) use crate::pb::kvtool::admin::v1::paragraph::Part;
+pub(crate) use crate::pb::kvtool::admin::v1::{Advice, Details, Procedure};
+pub use explanation::Explanation;
 
+use crate::pb::kvtool::admin::v1::{Paragraph, Step};
 use std::fmt::{self, Display};
 
 /// Stands for the flags that reach the server that gives the advice. A client that has asked that
@@ -59,56 +64,46 @@ macro_rules! raise_revision {
 
 pub(crate) use {after_snapshot, raise_revision, save_snapshot};
 
-/// What has happened, and what the operator can do. No text in it ends with a period.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Advice {
-    /// Begins in lowercase, like any error.
-    pub(crate) situation: String,
-    pub(crate) parts: Vec<Part>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Part {
-    /// One sentence.
-    Note(String),
-    Procedure(Procedure),
-}
-
-/// One way out of a situation.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Procedure {
-    /// When and where to take the steps, such as "Otherwise, on m3".
-    pub(crate) condition: String,
-    pub(crate) steps: Vec<Step>,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Step {
-    /// An imperative in lowercase.
-    pub(crate) action: String,
-    pub(crate) command: Option<String>,
-    /// Whether the command may run only if that of the previous step has succeeded. The string
-    /// joins such commands with `&&`.
-    pub(crate) is_chained: bool,
-    pub(crate) discards: Option<String>,
-}
-
 impl Advice {
     pub(crate) fn new(situation: impl Into<String>) -> Self {
         Self {
             situation: situation.into(),
-            parts: Vec::new(),
+            paragraphs: Vec::new(),
         }
     }
 
-    pub(crate) fn note(mut self, sentence: impl Into<String>) -> Self {
-        self.parts.push(Part::Note(sentence.into()));
+    pub(crate) fn note(self, sentence: impl Into<String>) -> Self {
+        self.with(Part::Note(sentence.into()))
+    }
+
+    pub(crate) fn offer(self, procedure: Procedure) -> Self {
+        self.with(Part::Procedure(procedure))
+    }
+
+    fn with(mut self, part: Part) -> Self {
+        self.paragraphs.push(Paragraph { part: Some(part) });
         self
     }
 
-    pub(crate) fn offer(mut self, procedure: Procedure) -> Self {
-        self.parts.push(Part::Procedure(procedure));
-        self
+    pub(crate) fn parts(&self) -> impl Iterator<Item = &Part> {
+        self.paragraphs.iter().flat_map(|paragraph| &paragraph.part)
+    }
+
+    pub(crate) fn steps_mut(&mut self) -> impl Iterator<Item = &mut Step> {
+        let paragraphs = self.paragraphs.iter_mut();
+        paragraphs.flat_map(|paragraph| match &mut paragraph.part {
+            Some(Part::Procedure(procedure)) => procedure.steps.as_mut_slice(),
+            _ => &mut [],
+        })
+    }
+
+    pub(crate) fn remove_note(&mut self, sentence: &str) {
+        let note = Some(Part::Note(sentence.to_owned()));
+        self.paragraphs.retain(|paragraph| paragraph.part != note);
+    }
+
+    fn has_steps(&self) -> bool {
+        self.parts().any(|part| matches!(part, Part::Procedure(_)))
     }
 }
 
@@ -176,7 +171,7 @@ impl Procedure {
 impl Display for Advice {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.situation)?;
-        for part in &self.parts {
+        for part in self.parts() {
             match part {
                 Part::Note(sentence) => write!(formatter, ". {sentence}")?,
                 Part::Procedure(procedure) => write!(formatter, ". {procedure}")?,
@@ -208,5 +203,26 @@ impl Display for Procedure {
             write!(formatter, ". {loss}")?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_joins_the_commands_that_depend_on_each_other() {
+        let procedure = Procedure::new("On m3")
+            .step("stop it")
+            .run("save it", "save")
+            .and_run("force it", "force")
+            .discarding("the history")
+            .run("check it", "check");
+        let advice = Advice::new("it is lost").note("Wait").offer(procedure);
+        assert_eq!(
+            advice.to_string(),
+            "it is lost. Wait. On m3: (1) stop it; (2) save it; (3) force it: `save && force`; \
+             (4) check it: `check`. Step 3 discards the history"
+        );
     }
 }

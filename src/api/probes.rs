@@ -1,9 +1,11 @@
 //! Health, version and metrics over plain HTTP, with etcd's paths, statuses and bodies.
 
+use super::grpc::conventions::is_from_own_client;
 use super::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use super::metrics::{self, CONTENT_TYPE, Metrics, descriptors_max};
 use super::tenant::Tenancy;
 use super::version::EtcdVersion;
+use crate::advice::Explanation;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::mvcc::reader::stored_alarms;
@@ -152,7 +154,7 @@ pub(crate) fn forked_router() -> Router {
         let body = health_body(false, "ALARM CORRUPT") + "\n";
         text(StatusCode::SERVICE_UNAVAILABLE, body)
     };
-    refusing_router(|| format!("{}: {HAS_FORKED}", Error::Corrupt))
+    refusing_router(|| format!("{}: {HAS_FORKED}", Error::Corrupt).into())
         .route("/health", only_get(get(health)))
         .route("/metrics", any(leaderless_metrics))
 }
@@ -162,7 +164,7 @@ pub(crate) fn forked_router() -> Router {
 pub(crate) fn waiting_router(
     reason: impl Fn() -> String + Clone + Send + Sync + 'static,
 ) -> Router {
-    refusing_router(reason)
+    refusing_router(move || reason().into())
         .route(
             "/livez",
             only_get(get(async || text(StatusCode::OK, "ok\n".to_owned()))),
@@ -179,19 +181,27 @@ async fn leaderless_metrics() -> impl IntoResponse {
 
 /// Returns a router that refuses every request with the current `reason`.
 pub(crate) fn refusing_router(
-    reason: impl Fn() -> String + Clone + Send + Sync + 'static,
+    reason: impl Fn() -> Explanation + Clone + Send + Sync + 'static,
 ) -> Router {
     let timer = Arc::new(OutageTimer::default());
     Router::new().fallback(move |request: Request| async move {
         if !is_grpc(&request) {
-            return text(StatusCode::SERVICE_UNAVAILABLE, reason() + "\n");
+            return text(StatusCode::SERVICE_UNAVAILABLE, format!("{}\n", reason()));
         }
 
         // Without a keyspace, even the calls that the rule would let through must fail.
         let call = timer.record(CallFacts::of(request.uri().path(), request.headers()));
         let decision = outage::decide(Outage::NotOpen, call, timers::request_timeout_min());
         sleep(decision.delay).await;
-        let error = decision.error(Error::relayed(Code::Unavailable, &reason()));
+
+        // Other clients have no use for the advice, and may have a low limit on metadata.
+        let text = if is_from_own_client(request.headers()) {
+            reason()
+        } else {
+            reason().to_string().into()
+        };
+        let code = Code::Unavailable;
+        let error = decision.error(Error::Relayed { code, text });
         Status::from(error).into_http()
     })
 }

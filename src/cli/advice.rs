@@ -1,7 +1,7 @@
 //! Shows advice and other long messages: as steps in a terminal, and as one line elsewhere.
 
 use super::help::break_command;
-use crate::advice::{Advice, MAY_NEED_CREDENTIALS, OWN_FLAGS, Part, Procedure, split_prose};
+use crate::advice::{Advice, Explanation, MAY_NEED_CREDENTIALS, OWN_FLAGS, Part, Procedure};
 use crate::output::encoding::shell_word;
 use crate::output::terminal;
 
@@ -15,16 +15,18 @@ const ENDPOINTS: &str = "--endpoints=";
 ///
 /// `flags` reach the server that has sent it, if that is known. `width` is that of the terminal, or
 /// `None` for a file or a pipe.
-pub(super) fn show(message: &str, flags: Option<&[String]>, width: Option<usize>) -> String {
-    // Such a message has a layout of its own.
-    if message.contains('\n') {
-        return message.to_owned();
-    }
-
-    let Some(mut advice) = Advice::parse(message) else {
+pub(super) fn show(
+    message: &Explanation,
+    flags: Option<&[String]>,
+    width: Option<usize>,
+) -> String {
+    let Some(mut advice) = message.advice().cloned() else {
+        // A message of several lines has a layout of its own.
         return match width {
-            Some(width) if message.len() > 2 * width => fill(message, "", "", width),
-            _ => message.to_owned(),
+            Some(width) if message.len() > 2 * width && !message.contains('\n') => {
+                fill(message, "", "", width)
+            }
+            _ => message.to_string(),
         };
     };
     if let Some(flags) = flags {
@@ -44,23 +46,27 @@ pub(super) struct Received {
 }
 
 struct Message {
-    text: String,
+    explanation: Explanation,
     senders: Vec<String>,
     /// The endpoint of the first sender.
     endpoint: String,
 }
 
 impl Received {
-    /// Keeps `text` if it is advice, and returns whether it is.
-    pub(super) fn add(&mut self, sender: &str, endpoint: &str, text: &str) -> bool {
-        if Advice::parse(text).is_none() {
+    /// Keeps `explanation` if it has advice, and returns whether it has.
+    pub(super) fn add(&mut self, sender: &str, endpoint: &str, explanation: Explanation) -> bool {
+        if explanation.advice().is_none() {
             return false;
         }
 
-        match self.messages.iter_mut().find(|known| known.text == text) {
+        match self
+            .messages
+            .iter_mut()
+            .find(|known| known.explanation == explanation)
+        {
             Some(known) => known.senders.push(sender.to_owned()),
             None => self.messages.push(Message {
-                text: text.to_owned(),
+                explanation,
                 senders: vec![sender.to_owned()],
                 endpoint: endpoint.to_owned(),
             }),
@@ -69,7 +75,7 @@ impl Received {
     }
 
     pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
-        self.messages.iter().map(|message| message.text.as_str())
+        self.messages.iter().map(|message| &*message.explanation)
     }
 
     /// Draws each advice once, for stdout. `flags` are the connection flags of this command, if
@@ -77,12 +83,8 @@ impl Received {
     pub(super) fn draw(&self, flags: Option<&[String]>) -> Vec<String> {
         let draw_one = |message: &Message| {
             let flags = flags.map(|flags| with_endpoint(flags, &message.endpoint));
-            let text = format!("{}: {}", message.senders.join(", "), message.text);
-            show(
-                &without_controls(&text),
-                flags.as_deref(),
-                terminal::width(),
-            )
+            let explanation = message.explanation.context(message.senders.join(", "));
+            show(&explanation, flags.as_deref(), terminal::width())
         };
         self.messages.iter().map(draw_one).collect()
     }
@@ -104,30 +106,23 @@ fn add_flags(advice: &mut Advice, flags: &[String]) {
     let uses_tls = flags.iter().any(|flag| flag.contains("https://"));
 
     let mut is_complete = true;
-    for part in &mut advice.parts {
-        let Part::Procedure(procedure) = part else {
-            continue;
-        };
-        let steps = procedure.steps.iter_mut();
-        for command in steps.filter_map(|step| step.command.as_mut()) {
-            if let Some(start) = command.strip_suffix(OWN_FLAGS) {
-                *command = format!("{start}{}", flags.join(" ")).trim_end().to_owned();
-            } else if let Some((_, url)) = command.split_once(ENDPOINTS) {
-                // A user who connects with TLS must not be led to send a password without it.
-                if uses_tls && !url.contains("https://") {
-                    is_complete = false;
-                    continue;
-                }
-                for flag in &credentials {
-                    *command += &format!(" {flag}");
-                }
+    for command in advice.steps_mut().flat_map(|step| &mut step.command) {
+        if let Some(start) = command.strip_suffix(OWN_FLAGS) {
+            *command = format!("{start}{}", flags.join(" ")).trim_end().to_owned();
+        } else if let Some((_, url)) = command.split_once(ENDPOINTS) {
+            // A user who connects with TLS must not be led to send a password without it.
+            if uses_tls && !url.contains("https://") {
+                is_complete = false;
+                continue;
+            }
+            for flag in &credentials {
+                *command += &format!(" {flag}");
             }
         }
     }
 
     if is_complete {
-        let hint = Part::Note(MAY_NEED_CREDENTIALS.to_owned());
-        advice.parts.retain(|part| *part != hint);
+        advice.remove_note(MAY_NEED_CREDENTIALS);
     }
 }
 
@@ -136,7 +131,7 @@ fn draw(advice: &Advice, width: usize) -> String {
     let mut blocks = vec![paragraph(std::slice::from_ref(&advice.situation))];
 
     let mut sentences = Vec::new();
-    for part in &advice.parts {
+    for part in advice.parts() {
         match part {
             Part::Note(sentence) => sentences.push(sentence.clone()),
             Part::Procedure(procedure) => {
@@ -159,7 +154,7 @@ fn draw(advice: &Advice, width: usize) -> String {
 pub(super) fn draw_steps(procedure: &Procedure, width: usize) -> String {
     let mut lines = vec![fill(&format!("{}:", procedure.condition), "", "", width)];
     for (number, step) in (1..).zip(&procedure.steps) {
-        // The string has `&&` to stop after a failure. Here the reader has to.
+        // One line of prose has `&&` to stop after a failure. Here the reader has to.
         let action = if step.is_chained {
             format!("If that succeeds, {}", step.action)
         } else {
@@ -186,7 +181,12 @@ pub(super) fn fill(text: &str, label: &str, indent: &str, width: usize) -> Strin
     let text = without_controls(text);
 
     let mut lines: Vec<String> = Vec::new();
-    for word in split_prose(&text, " ") {
+    let mut is_in_backticks = false;
+    let words = text.split(|character| {
+        is_in_backticks ^= character == '`';
+        character == ' ' && !is_in_backticks
+    });
+    for word in words {
         match lines.last_mut() {
             None => lines.push(format!("{label}{word}")),
             Some(line) if line.len() + word.len() < width => *line += &format!(" {word}"),
@@ -212,7 +212,7 @@ mod tests {
     use super::*;
     use crate::advice::CLUSTER_FLAGS;
 
-    fn lost_quorum(url: &str) -> String {
+    fn lost_quorum(url: &str) -> Explanation {
         let procedure = Procedure::new("Otherwise, on m3")
             .run(
                 "save it",
@@ -224,7 +224,7 @@ mod tests {
             .note("Bring the disks back")
             .offer(procedure)
             .note(MAY_NEED_CREDENTIALS)
-            .to_string()
+            .into()
     }
 
     fn flags() -> [String; 3] {
@@ -254,7 +254,7 @@ mod tests {
     #[test]
     fn credentials_of_a_tls_connection_go_to_no_plain_url() {
         let text = lost_quorum("http://m3");
-        assert_eq!(show(&text, Some(&flags()), None), text);
+        assert_eq!(show(&text, Some(&flags()), None), &*text);
     }
 
     #[test]
@@ -262,12 +262,12 @@ mod tests {
         let procedure = Procedure::new("Now")
             .raise_revision(CLUSTER_FLAGS)
             .run_after_snapshot("copy again", "kvtool resync");
-        let text = Advice::new("it differs").offer(procedure).to_string();
+        let text = Explanation::from(Advice::new("it differs").offer(procedure));
 
         let mut received = Received::default();
-        assert!(received.add("m2", "https://m2", &text));
-        assert!(received.add("m3", "https://m3", &text));
-        assert!(!received.add("m3", "https://m3", "no leader"));
+        assert!(received.add("m2", "https://m2", text.clone()));
+        assert!(received.add("m3", "https://m3", text.clone()));
+        assert!(!received.add("m3", "https://m3", "no leader".into()));
         assert_eq!(received.texts().count(), 1);
 
         let shown = show(&text, Some(&with_endpoint(&flags(), "https://m2")), None);
@@ -277,7 +277,7 @@ mod tests {
 
     #[test]
     fn server_cannot_control_the_terminal() {
-        let text = lost_quorum("\x1b[2J").replace("m3", "\x1b[2J");
+        let text = lost_quorum("\x1b[2J").context("\x1b[2J");
         for width in [None, Some(80)] {
             assert!(!show(&text, None, width).contains('\x1b'));
         }

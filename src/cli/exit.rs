@@ -1,7 +1,8 @@
 //! Error reporting for commands: the message on stderr and the exit code.
 
 use super::advice;
-use crate::client::errors::error_message;
+use crate::advice::Explanation;
+use crate::client::errors::{advice_of, error_message};
 use crate::client::{ConnectError, is_too_many};
 use crate::copy::upstream::SourceError;
 use crate::error::retry::{broken_connection, timed_out};
@@ -38,7 +39,17 @@ pub(super) fn print_error(result: anyhow::Result<()>, flags: Option<&[String]>) 
     let code = exit_code(&error);
     if code != 0 {
         let message = format!("kvtool: {}", error_message(&error));
-        let shown = advice::show(&message, flags, terminal::stderr_width());
+        let advice = error
+            .chain()
+            .find_map(|cause| match cause.downcast_ref::<SourceError>() {
+                Some(error) => error.advice(),
+                None => advice_of(cause),
+            });
+        let shown = advice::show(
+            &Explanation::new(message, &advice),
+            flags,
+            terminal::stderr_width(),
+        );
         // The write fails if the terminal is gone, and there is nowhere to report that.
         let _ = writeln!(io::stderr(), "{shown}");
     }

@@ -3,8 +3,12 @@
 // `cli::compat` exports this function under its released path.
 pub use crate::error::retry::is_transient;
 
+use super::survey::Problem;
+use crate::advice::{Advice, Details, Explanation};
 use crate::error::retry::{broken_connection, timed_out};
+use crate::error::{Error, UsageError};
 use crate::net::transport::dialer::error_chain;
+use crate::store::StoreError;
 use std::error::Error as StdError;
 use tonic::{Code, Status};
 
@@ -24,6 +28,33 @@ pub(crate) fn chain_message(error: &(dyn StdError + 'static)) -> String {
         parts.push(cause.to_string());
     }
     parts.join(": ")
+}
+
+/// Returns all causes on one line, with the advice that the last one gives.
+pub(crate) fn explain(error: &anyhow::Error) -> Explanation {
+    Explanation::new(error_message(error), &error.chain().find_map(advice_of))
+}
+
+/// Returns the advice of one cause in an error's chain.
+pub(crate) fn advice_of(cause: &(dyn StdError + 'static)) -> Option<Advice> {
+    if let Some(status) = cause.downcast_ref::<Status>() {
+        return Details::of(status.metadata()).advice.pop();
+    }
+
+    let explanation = if let Some(error) = cause.downcast_ref::<Error>() {
+        &error.explanation()
+    } else if let Some(error) = cause.downcast_ref::<StoreError>() {
+        &error.explanation()
+    } else if let Some(UsageError(text)) = cause.downcast_ref() {
+        text
+    } else if let Some(Problem::Rejected(text, _) | Problem::Unreachable(text)) =
+        cause.downcast_ref()
+    {
+        text
+    } else {
+        cause.downcast_ref::<Explanation>()?
+    };
+    explanation.advice().cloned()
 }
 
 /// Returns whether a message says that one side has rejected the other's TLS handshake. The HTTP/2

@@ -44,6 +44,7 @@ pub use crate::shard::client as sharded;
 pub use builder::{ClientBuilder, DialError};
 pub(crate) use server_kind::ServerKind;
 
+use crate::advice::Details;
 use crate::error::Error;
 use crate::error::retry::is_transient;
 use crate::files::input::password;
@@ -132,6 +133,13 @@ impl ConnectError {
     }
 }
 
+/// What kvtool sends beside etcd's status.
+pub(crate) struct StatusMetadata {
+    /// Only a Raft member has one.
+    pub(crate) summary: Option<Summary>,
+    pub(crate) details: Details,
+}
+
 /// The service clients of one connection to a server. Clones share the connection.
 #[derive(Debug, Clone)]
 pub struct Client {
@@ -210,8 +218,8 @@ impl Client {
             .and_then(|status| status.record))
     }
 
-    /// Returns the server's status, and the summary of a Raft member of kvtool.
-    pub(crate) async fn status(&self) -> Result<(StatusResponse, Option<Summary>), Status> {
+    /// Returns the server's status, and what kvtool adds to it.
+    pub(crate) async fn status(&self) -> Result<(StatusResponse, StatusMetadata), Status> {
         let mut request = self.request(StatusRequest {});
         // kvtool puts the summary in a response header if the request has the same header.
         let wanted = tonic::metadata::MetadataValue::from_bytes(&[1]);
@@ -220,7 +228,8 @@ impl Client {
         let response = self.maintenance.clone().status(request).await?;
         let header = response.metadata().get_bin(Summary::HEADER);
         let summary = header.and_then(|value| prost::Message::decode(value.to_bytes().ok()?).ok());
-        Ok((response.into_inner(), summary))
+        let details = Details::of(response.metadata());
+        Ok((response.into_inner(), StatusMetadata { summary, details }))
     }
 
     /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has

@@ -6,13 +6,13 @@
 //! A *given* endpoint is one from `--endpoints`. An *advertised* URL is one from the member list.
 
 use super::endpoint::{Endpoint, Unprotected};
-use super::errors::error_message;
+use super::errors::explain;
 use super::host_url::HostUrl;
 use super::{Client, Dialer, kine};
+use crate::advice::{Details, Explanation};
 use crate::error::retry::may_succeed_later;
 use crate::pb::etcdserverpb::{
-    self as pb, MemberListRequest, MemberListResponse, ResponseHeader, StatusRequest,
-    StatusResponse,
+    self as pb, MemberListRequest, MemberListResponse, ResponseHeader, StatusResponse,
 };
 use anyhow::{Context, bail};
 use futures_util::future::join_all;
@@ -41,14 +41,14 @@ pub(crate) enum Problem {
     Balanced(String),
     /// The server has returned a permanent error. Holds the full message, and the status.
     #[error("{0}")]
-    Rejected(String, Status),
+    Rejected(Explanation, Status),
     #[error("{0}")]
-    Unreachable(String),
+    Unreachable(Explanation),
 }
 
 impl From<anyhow::Error> for Problem {
     fn from(error: anyhow::Error) -> Self {
-        let message = error_message(&error);
+        let message = explain(&error);
         match error.downcast() {
             Ok(status) if !may_succeed_later(&status) => Self::Rejected(message, status),
             _ => Self::Unreachable(message),
@@ -98,15 +98,19 @@ pub(crate) struct Reached {
     pub(crate) id: Identity,
     pub(crate) client: Client,
     pub(crate) status: StatusResponse,
+    pub(crate) details: Details,
 }
 
 impl Reached {
     /// Requests the status of the server that `client` is connected to.
-    pub(crate) async fn over(mut client: Client) -> Result<Self, Status> {
-        let request = client.request(StatusRequest {});
-        let status = client.maintenance.status(request).await?.into_inner();
-        let id = Identity::of(status.header);
-        Ok(Self { id, client, status })
+    pub(crate) async fn over(client: Client) -> Result<Self, Status> {
+        let (status, metadata) = client.status().await?;
+        Ok(Self {
+            id: Identity::of(status.header),
+            client,
+            status,
+            details: metadata.details,
+        })
     }
 
     pub(crate) fn revision(&self) -> i64 {
@@ -419,7 +423,7 @@ async fn reach_within(
         Ok(outcome) => outcome,
         Err(_) => {
             let message = format!("{} did not respond in time", endpoint.url());
-            Err(Problem::Unreachable(message))
+            Err(Problem::Unreachable(message.into()))
         }
     }
 }

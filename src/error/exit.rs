@@ -1,6 +1,7 @@
 //! The exit codes of the command line, and the errors that only a command has.
 
 use super::Error;
+use crate::advice::Explanation;
 use crate::store::StoreError;
 use tonic::Code;
 
@@ -50,12 +51,12 @@ impl Error {
 /// Invalid flags or arguments. No request was sent.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{0}")]
-pub struct UsageError(String);
+pub struct UsageError(pub(crate) Explanation);
 
 impl UsageError {
     /// Creates a usage error with this message.
     pub fn new(message: impl Into<String>) -> Self {
-        Self(message.into())
+        Self(Explanation::from(message.into()))
     }
 }
 

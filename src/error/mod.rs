@@ -16,6 +16,7 @@ pub use exit::{
     Interrupted, UsageError, exit_code,
 };
 
+use crate::advice::Explanation;
 use crate::store::raft::{NotChanged, Refused};
 use crate::store::{ApplyError, StoreError};
 use std::sync::Arc;
@@ -379,11 +380,20 @@ pub enum Error {
         /// The gRPC status code that the other server sent.
         code: Code,
         /// The error message.
-        text: Arc<str>,
+        text: Explanation,
     },
 }
 
 impl Error {
+    /// Returns the text, with any advice that it has.
+    pub(crate) fn explanation(&self) -> Explanation {
+        match self {
+            Self::Store(error) => error.explanation(),
+            Self::Relayed { text, .. } => text.clone(),
+            error => error.to_string().into(),
+        }
+    }
+
     /// Returns whether the store or its leader was briefly unavailable, so that a retry in a new
     /// view may succeed. A write that failed in this way may have taken effect.
     pub(crate) fn is_transient(&self) -> bool {

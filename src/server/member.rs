@@ -525,7 +525,7 @@ async fn check_membership(
     }
 
     if has_started(own_id, &known) {
-        return Err(UsageError::new(already_started(own_id)).into());
+        return Err(UsageError(already_started(own_id)).into());
     }
     Ok((own_id, known))
 }

@@ -229,10 +229,10 @@ impl Serving<'_> {
                 if instance.has_vanished() && matches!(self.store, Store::Fdb(_)) {
                     return Some(Interruption::Vanished.into());
                 }
-                Some(anyhow!("{reason}"))
+                Some(reason.into())
             }
             reason = self.witness.interrupted(instance, name) => Some(reason.into()),
-            reason = self.store.failed() => Some(anyhow!("{reason}")),
+            reason = self.store.failed() => Some(reason.into()),
             reason = tenancy_record::changed(instance, wish) => Some(anyhow!("{reason}")),
             () = stop => None,
         }
@@ -330,7 +330,7 @@ impl Serving<'_> {
         if let (Some(manager), Some(raft)) = (self.manager, self.store.member()) {
             let interrupted = tokio::select! {
                 biased;
-                reason = raft.failed() => Some(Err(anyhow!("{reason}"))),
+                reason = raft.failed() => Some(Err(reason.into())),
                 () = extend_start(manager.ready(raft)) => None,
                 never = server::serve_probes_of(probes, limits, starting.clone()) => never,
                 () = &mut stop => Some(Ok(None)),

@@ -100,12 +100,7 @@ impl OpenStore {
 /// Makes an error name the `original` data directory instead of its temporary `copy`.
 fn with_original_path(error: Error, (copy, original): &(String, String)) -> Error {
     match error {
-        Error::Store(StoreError::Fatal(text)) => {
-            StoreError::Fatal(text.replace(copy, original).into()).into()
-        }
-        Error::Store(StoreError::Unreadable(text)) => {
-            StoreError::Unreadable(text.replace(copy, original).into()).into()
-        }
+        Error::Store(error) => error.with_original_path(copy, original).into(),
         error => error,
     }
 }

@@ -1,8 +1,8 @@
 //! Write batches: operations that are applied atomically if a guard holds.
 
 use super::StoreError;
+use crate::advice::Explanation;
 use bytes::Bytes;
-use std::sync::Arc;
 
 /// One operation of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -90,7 +90,7 @@ pub enum ApplyError {
     /// The store has failed permanently. The batch was not acknowledged, but may turn out to be
     /// applied after a restart.
     #[error("{0}")]
-    Fatal(Arc<str>),
+    Fatal(Explanation),
     /// As with `Fatal`, because the Raft member with this ID was removed from the cluster.
     #[error("{}", StoreError::Removed(*.0))]
     Removed(u64),
@@ -101,7 +101,7 @@ impl ApplyError {
     pub(super) fn stopped(reason: StoreError) -> Self {
         match reason {
             StoreError::Removed(id) => Self::Removed(id),
-            reason => Self::Fatal(reason.to_string().into()),
+            reason => Self::Fatal(reason.explanation()),
         }
     }
 }

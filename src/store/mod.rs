@@ -44,6 +44,7 @@ pub(crate) mod space;
 pub(crate) mod testing;
 mod view;
 
+use crate::advice::Explanation;
 use crate::stats::Distribution;
 pub use batch::{ApplyError, Batch, BatchId, Guard, Limits, Op};
 use bytes::Bytes;
@@ -71,10 +72,10 @@ pub enum StoreError {
     Unavailable(Arc<str>),
     /// The store has failed permanently or cannot be opened.
     #[error("{0}")]
-    Fatal(Arc<str>),
+    Fatal(Explanation),
     /// The stored data is corrupt or has a newer format.
     #[error("{0}")]
-    Unreadable(Arc<str>),
+    Unreadable(Explanation),
     /// The Raft member with this ID has stopped, because it was removed from the cluster. The
     /// message begins as etcd's does, because scripts wait for it.
     #[error(
@@ -89,7 +90,24 @@ impl StoreError {
     fn into_fatal(self) -> Self {
         match self {
             Self::Fatal(_) | Self::Removed(_) => self,
-            cause => Self::Fatal(cause.to_string().into()),
+            cause => Self::Fatal(cause.explanation()),
+        }
+    }
+
+    /// Returns the text, with any advice that it has.
+    pub(crate) fn explanation(&self) -> Explanation {
+        match self {
+            Self::Fatal(explanation) | Self::Unreadable(explanation) => explanation.clone(),
+            error => error.to_string().into(),
+        }
+    }
+
+    /// Makes the error name the `original` directory instead of its temporary `copy`.
+    pub(crate) fn with_original_path(self, copy: &str, original: &str) -> Self {
+        match self {
+            Self::Fatal(text) => Self::Fatal(text.with_original_path(copy, original)),
+            Self::Unreadable(text) => Self::Unreadable(text.with_original_path(copy, original)),
+            error => error,
         }
     }
 }
@@ -171,7 +189,7 @@ pub(crate) const DISK_IS_FULL: &str = "there is too little free disk space, so p
     disk, or delete keys and run `kvtool compact`";
 
 /// Returns the error message for calls on a closed store.
-fn closed() -> Arc<str> {
+fn closed() -> Explanation {
     "the store is closed".into()
 }
 
@@ -536,7 +554,7 @@ impl Store {
 
     /// Completes with the reason when the store fails permanently. Never completes for stores that
     /// do not detect failure in the background.
-    pub async fn failed(&self) -> Arc<str> {
+    pub async fn failed(&self) -> Explanation {
         match self {
             Store::Raft(store) => store.failed().await,
             _ => std::future::pending().await,

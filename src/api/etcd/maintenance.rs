@@ -1,6 +1,7 @@
 //! `etcdserverpb.Maintenance`.
 
 use super::authenticate::{Authenticator, credentials};
+use crate::advice::Details;
 use crate::api::version::EtcdVersion;
 use crate::error::Error;
 use crate::mvcc::Instance;
@@ -200,17 +201,21 @@ impl maintenance_server::Maintenance for Maintenance {
 
         let lacks_vote_or_leader = leader == 0 || status.progress.is_learner;
         let mut errors = Vec::from_iter(no_leader);
-        if lacks_vote_or_leader {
-            errors.extend(problem);
+        let mut details = Details::default();
+        if lacks_vote_or_leader && let Some(problem) = problem {
+            errors.push(problem.to_string());
+            details.advice.extend(problem.advice().cloned());
         }
         if !instance.is_tenant() {
             errors.extend(shortfall);
         }
         errors.extend(status.alarms.iter().map(alarm_text));
-        errors.extend(instance.store().corruption());
+        details.corruption = instance.store().corruption();
+        errors.extend(details.corruption.clone());
         // A full store has no stored alarm, and its remedy differs from that of a quota.
         if instance.store().is_remote_full() {
             errors.push(FDB_IS_FULL.to_owned());
+            details.full_store = Some(FDB_IS_FULL.to_owned());
         } else if instance.store().is_full() {
             errors.push(DISK_IS_FULL.to_owned());
         }
@@ -241,6 +246,7 @@ impl maintenance_server::Maintenance for Maintenance {
 
         if request.metadata().contains_key(Summary::HEADER) {
             add_summary(&instance, &mut response);
+            details.add_to(response.metadata_mut());
         }
         Ok(response)
     }

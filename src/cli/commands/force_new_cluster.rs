@@ -3,6 +3,7 @@
 //! Without `--online`, the command rewrites the data directory of a stopped member itself. With it,
 //! the command leaves a request in the directory of a running server, and polls for the response.
 
+use crate::advice::{Advice, Explanation};
 use crate::error::UsageError;
 use crate::files::output::check_writable;
 use crate::mvcc::keyspace::bump::clock_warning;
@@ -20,6 +21,7 @@ use crate::store::raft::directory::force_new_cluster::Force;
 use crate::store::raft::directory::marker;
 use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
+use prost::Message;
 use rustix::{fs::statvfs, process::geteuid};
 use serde::Serialize;
 use std::os::unix::fs::MetadataExt;
@@ -136,7 +138,11 @@ fn force_online(args: &ForceArgs) -> Result<(Recovered, Vec<Choice>)> {
         even_if_alive: args.even_if_alive,
     };
 
-    let Response { outcome, choices } = send_and_wait(&args.data_dir, request)?;
+    let Response {
+        outcome,
+        advice,
+        choices,
+    } = send_and_wait(&args.data_dir, request)?;
     match outcome {
         Ok(recovered) => Ok((recovered, choices)),
         Err(reason) => {
@@ -144,7 +150,8 @@ fn force_online(args: &ForceArgs) -> Result<(Recovered, Vec<Choice>)> {
                 let table = draw_choices(&choices);
                 progress::note(format_args!("the choices are\n{}", table.trim_end()));
             }
-            bail!("the server has refused, and nothing was changed: {reason}");
+            let reason = Explanation::new(reason, &Advice::decode(&*advice));
+            bail!(reason.context("the server has refused, and nothing was changed"));
         }
     }
 }

@@ -9,7 +9,7 @@
 
 use super::confirm::confirm;
 use super::standby_members::{Members, record_of};
-use crate::advice::{Advice, OWN_FLAGS, Procedure};
+use crate::advice::{Advice, Explanation, OWN_FLAGS, Procedure};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer};
 use crate::error::Error;
@@ -216,12 +216,14 @@ async fn ask_leader(args: &PromoteArgs, members: &Members) -> Result<PromoteResp
         let text = "the standby has been promoted and may have new writes, so the switch cannot be \
                     aborted: to go back, restore a snapshot of it";
         ensure!(!args.abort, Status::failed_precondition(text));
-        let text = Advice::new("the standby was already promoted without this bump")
+        let advice = Advice::new("the standby was already promoted without this bump")
             .note("Restart its clients")
-            .offer(Procedure::new("If you cannot").raise_revision(OWN_FLAGS))
-            .to_string();
+            .offer(Procedure::new("If you cannot").raise_revision(OWN_FLAGS));
         let has_bump = args.bump_revision.is_none_or(|bump| bump == record.bump);
-        ensure!(has_bump, Status::failed_precondition(text));
+        ensure!(
+            has_bump,
+            Explanation::from(advice).to_status(tonic::Code::FailedPrecondition)
+        );
         return Ok(PromoteResponse::default());
     }
 
@@ -298,17 +300,16 @@ async fn await_promotion(
         )
     })?;
 
-    let error = members
-        .reached
-        .iter()
-        .find_map(|member| member.status.errors.first());
+    let cause = members.reached.iter().find_map(|member| {
+        let error = member.status.errors.first()?;
+        Some(Explanation::new(error, &member.status.advice))
+    });
+    let cause = cause.unwrap_or_else(|| {
+        "--abort was used, the switch took too long, or another standby was being promoted".into()
+    });
     ensure!(
         members.record().is_promoted(),
-        "the switch was aborted, and the standby still follows its source: {}",
-        error.map_or(
-            "--abort was used, the switch took too long, or another standby was being promoted",
-            String::as_str
-        )
+        cause.context("the switch was aborted, and the standby still follows its source")
     );
     Ok(members.record())
 }

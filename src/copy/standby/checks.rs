@@ -15,7 +15,7 @@ use super::problem::resync;
 use super::revisions::Keyspace;
 use super::switch::Connected;
 use super::unversioned::{catch_up, copy_compaction, copy_leases};
-use crate::advice::{Advice, Procedure};
+use crate::advice::{Advice, Explanation, Procedure};
 use crate::client::endpoint::Endpoint;
 use crate::client::kine::{HEALTH_KEY, ONLY_SLASH_KEYS};
 use crate::client::metrics::Metrics;
@@ -156,7 +156,10 @@ async fn check_lag(standby: &Standby<'_>, source: &mut Upstream<'_>) -> Result<(
     // The status also lists problems that no task has, such as a NOSPACE alarm on the source. That
     // is one more reason to switch, so the status counts only if a task has failed.
     if has_failed && let Some(error) = status.errors.first() {
-        bail!("the standby {error}");
+        bail!(Explanation::new(
+            format!("the standby {error}"),
+            &status.advice
+        ));
     }
 
     let Ok(caught_up) = caught_up else {
@@ -191,7 +194,7 @@ fn problems_of(dialer: &Dialer, survey: &Survey, reached_all_members: bool) -> V
         .failures
         .iter()
         .filter(|(endpoint, _)| !reached_all_members && dialer.is_given(endpoint.url()));
-    let failures = failures.map(|(endpoint, error)| (endpoint, describe(error)));
+    let failures = failures.map(|(endpoint, error)| (endpoint, describe(error).to_string()));
     let errors = survey
         .reached
         .values()
@@ -295,13 +298,14 @@ async fn compare_once(
         None => Ok("keys"),
         Some(difference) => {
             let url = source.client.url();
-            let message = Advice::new(format!("the standby differs from {url} ({difference})"))
+            let text = Advice::new(format!("the standby differs from {url} ({difference})"))
                 .note("Check the source's members")
                 .offer(resync(Procedure::new(
                     "If their data is right, on the standby",
                 )))
-                .to_string();
-            Err(Error::relayed(tonic::Code::DataLoss, &message).into())
+                .into();
+            let code = tonic::Code::DataLoss;
+            Err(Error::Relayed { code, text }.into())
         }
     }
 }

@@ -312,6 +312,7 @@ impl Link {
         if self.is_left_fenced() && !record.is_switching() {
             let advice = kept_fence("has a fenced source, so neither accepts writes");
             status.errors.push(advice.to_string());
+            status.advice.push(advice);
         }
     }
 }
@@ -401,12 +402,14 @@ impl Source for Link {
 
         let mut status = StandbyStatus {
             record,
-            errors: shown
-                .map(|(task, problem)| format!("cannot {task}: {}", problem.message))
-                .collect(),
             stopped: reason.map_or("", Reason::name).to_owned(),
             ..StandbyStatus::default()
         };
+        for (task, problem) in shown {
+            let error = problem.message.context(format_args!("cannot {task}"));
+            status.errors.push(error.to_string());
+            status.advice.extend(error.advice().cloned());
+        }
 
         if let Some(record) = record.filter(|record| !record.is_promoted()) {
             self.add_lag_and_health(&mut status, record, revision);

@@ -1,6 +1,6 @@
 //! Describes the errors of a standby with its flags and remedies.
 
-use crate::advice::{Advice, Procedure};
+use crate::advice::{Advice, Explanation, Procedure};
 use crate::copy::upstream::SourceError;
 use crate::copy::upstream::continuity::Mismatch;
 use crate::error::Error;
@@ -34,7 +34,7 @@ pub(super) fn resync(procedure: Procedure) -> Procedure {
 
 /// The last error of a task.
 pub(super) struct Problem {
-    pub(super) message: String,
+    pub(super) message: Explanation,
     pub(super) reason: Option<Reason>,
 }
 
@@ -82,7 +82,7 @@ impl Reason {
 ///
 /// The client's errors are written for commands, and name flags such as `--cacert`. On a standby
 /// that flag is `--follow-cacert`, and there is no `--command-timeout`.
-pub(crate) fn describe(error: &SourceError) -> String {
+pub(crate) fn describe(error: &SourceError) -> Explanation {
     let message = error.message().replace("; see --command-timeout", "");
     let words = message.split(' ').map(|word| {
         if FLAGS.contains(&word.trim_end_matches([',', ':', ';', ')'])) {
@@ -94,7 +94,7 @@ pub(crate) fn describe(error: &SourceError) -> String {
     with_remedy(Vec::from_iter(words).join(" "), error)
 }
 
-fn with_remedy(message: String, error: &SourceError) -> String {
+fn with_remedy(message: String, error: &SourceError) -> Explanation {
     let is_denied = |status: &Status| {
         Error::relayed(status.code(), status.message()) == Error::PermissionDenied
     };
@@ -104,7 +104,7 @@ fn with_remedy(message: String, error: &SourceError) -> String {
             .offer(resync(Procedure::new(
                 "If it names the right cluster, on the standby",
             )))
-            .to_string(),
+            .into(),
         Some(Reason::Mismatch(_)) => {
             let promote = Procedure::new("To keep the standby's data instead")
                 .step("stop the source, and take the next steps on the standby")
@@ -115,18 +115,21 @@ fn with_remedy(message: String, error: &SourceError) -> String {
                     "To keep the source's data, on the standby",
                 )))
                 .offer(promote)
-                .to_string()
+                .into()
         }
-        Some(Reason::Compacted) => format!("{message}: the standby's leader makes a new copy"),
+        Some(Reason::Compacted) => {
+            format!("{message}: the standby's leader makes a new copy").into()
+        }
         Some(Reason::Fenced) => {
             let follow = Procedure::new("To follow a promoted standby, on this standby")
                 .step("name the promoted one in --follow, and restart");
-            Advice::new(message).offer(resync(follow)).to_string()
+            Advice::new(message).offer(resync(follow)).into()
         }
         None if error.status().is_some_and(is_denied) => {
             format!("{message}: the user of --follow-user or --follow-cert needs the root role")
+                .into()
         }
-        None => message,
+        None => Explanation::new(message, &error.advice()),
     }
 }
 
@@ -144,7 +147,7 @@ mod tests {
     fn flags_are_renamed_but_file_names_are_not() {
         let error = anyhow::anyhow!("--key: cannot read etcd--key.pem: check --cacert, --cert");
         assert_eq!(
-            describe(&error.into()),
+            &*describe(&error.into()),
             "--follow-key: cannot read etcd--key.pem: check --follow-cacert, --follow-cert"
         );
     }

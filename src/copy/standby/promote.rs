@@ -10,6 +10,7 @@ use super::problem::kept_fence;
 use super::resync::Replacer;
 use super::switch::{Connected, commit, next_floor};
 use super::{checks, describe, fence, former_source};
+use crate::advice::Explanation;
 use crate::client::Dialer;
 use crate::client::endpoint::Endpoint;
 use crate::copy::upstream::{SourceError, Upstream};
@@ -43,7 +44,10 @@ async fn respond<T>(mut reply: Reply<T>, work: impl Future<Output = Result<T>>) 
         // A plain error of this server keeps its own status code, from which the command can tell
         // whether to repeat its request. Any other error is final, and is sent with its causes.
         SourceError::Local(local) if local.source().is_none() => local,
-        error => Error::relayed(Code::FailedPrecondition, &describe(&error)),
+        error => Error::Relayed {
+            code: Code::FailedPrecondition,
+            text: describe(&error),
+        },
     }));
 }
 
@@ -208,10 +212,9 @@ async fn abort(standby: &Standby<'_>) -> Result<()> {
     }
 
     match cleanup {
-        Cleanup::Keep => bail!(
-            "{}",
-            kept_fence("the switch is aborted, but the source stays fenced")
-        ),
+        Cleanup::Keep => bail!(Explanation::from(kept_fence(
+            "the switch is aborted, but the source stays fenced"
+        ))),
         Cleanup::Nothing if !before.is_switching() => {
             bail!("no switch is in progress, so there is nothing to abort")
         }

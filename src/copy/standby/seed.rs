@@ -51,9 +51,9 @@ pub(crate) async fn seed(
             Ok(true) => return Ok(()),
             Ok(false) => "the leader is copying the source".to_owned(),
             Err(error) if is_outage(&error) || wait_for_other_writer(store, name, &error).await => {
-                describe(&error)
+                describe(&error).to_string()
             }
-            Err(error) => return Err(anyhow!("cannot copy the source: {}", describe(&error))),
+            Err(error) => return Err(anyhow!(describe(&error).context("cannot copy the source"))),
         };
 
         if logged.len() < REASONS_MAX && logged.insert(reason.clone()) {

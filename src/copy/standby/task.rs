@@ -148,7 +148,7 @@ impl Task {
             }
 
             if instance.leadership().borrow().leads() {
-                tracing::error!(error = describe(error), "the standby stops copying");
+                tracing::error!(error = &*describe(error), "the standby stops copying");
                 // If this fails, the next attempt of the task finds the mismatch again.
                 let _ = instance.update(vec![Update::Mismatch(mismatch)]).await;
             }
@@ -159,7 +159,7 @@ impl Task {
         let reason = problem.reason;
         let previous = standby.link.errors.lock().insert(self, problem);
         if previous.is_none_or(|previous| previous.reason != reason) {
-            tracing::warn!(error = message, "cannot {self}; retrying");
+            tracing::warn!(error = &*message, "cannot {self}; retrying");
         }
     }
 }

@@ -1,8 +1,9 @@
 //! The errors of reading from a source, and of applying its changes to a copy.
 
 use super::continuity::Mismatch;
+use crate::advice::Advice;
 use crate::client::ConnectError;
-use crate::client::errors::{chain_message, status_message};
+use crate::client::errors::{advice_of, chain_message, status_message};
 use crate::error::retry::may_succeed_later;
 use crate::error::{Error, UsageError};
 use tonic::Status;
@@ -94,6 +95,18 @@ impl SourceError {
             Self::Connect(_) | Self::WatchFailed(_) => true,
             Self::Status(status) => may_succeed_later(status),
             _ => false,
+        }
+    }
+
+    /// Returns the advice with which the message ends. The chain of causes skips the errors that
+    /// these variants hold.
+    pub(crate) fn advice(&self) -> Option<Advice> {
+        match self.root() {
+            Self::Status(status) => advice_of(status),
+            Self::Local(error) => advice_of(error),
+            Self::Usage(error) => advice_of(error),
+            Self::Other(error) => error.chain().find_map(advice_of),
+            _ => None,
         }
     }
 

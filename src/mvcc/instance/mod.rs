@@ -50,6 +50,7 @@ use super::write::forward;
 use super::write::queue::{Handle, QueueSlots, Taken};
 use super::write::renew::Renewer;
 use super::write::request::Response;
+use crate::advice::Explanation;
 use crate::error::{Error, Result};
 use crate::memory::Account;
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
@@ -455,11 +456,11 @@ impl Instance {
 
     /// Waits until the instance fails permanently, for example by a disk failure or deletion, and
     /// returns the reason.
-    pub async fn failed(&self) -> Arc<str> {
+    pub async fn failed(&self) -> Explanation {
         let mut failed = self.inner.failed.subscribe();
         loop {
             if let Some(reason) = failed.borrow_and_update().as_ref() {
-                return reason.to_string().into();
+                return reason.explanation();
             }
             // The sender lives as long as `self`.
             let _ = failed.changed().await;

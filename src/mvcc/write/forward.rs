@@ -39,7 +39,14 @@ const DUPLICATE_NAME_TIMEOUT: Duration = Duration::from_secs(30);
 /// For how many election timeouts after an election writes wait for the link to the new leader.
 const LINK_WAIT_TIMEOUTS: u32 = 2;
 
-const NOT_REGISTERED: &str = "the leader has not registered its address";
+/// Why there is no link to the leader.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+enum NoLink {
+    #[error("the leader has not registered its address")]
+    NotRegistered,
+    #[error("{0}")]
+    Failed(String),
+}
 
 /// The outcome of a forwarded request.
 #[derive(Debug)]
@@ -229,7 +236,7 @@ pub async fn connect_forever(
             Err(reason) => {
                 link_wait.end();
                 // It is normal that the leader has not opened a tenant, so that is not logged.
-                let is_unopened_tenant = job.runs_everywhere && reason == NOT_REGISTERED;
+                let is_unopened_tenant = job.runs_everywhere && reason == NoLink::NotRegistered;
 
                 // If this server was forwarding to another leader, ask the new one to open the
                 // instance, once. If the same leader has closed the tenant, forget the link, so
@@ -243,7 +250,11 @@ pub async fn connect_forever(
                 }
 
                 if !is_unopened_tenant && logged_reason.as_ref() != Some(&reason) {
-                    tracing::info!(leader, reason, "cannot forward writes to the leader");
+                    tracing::info!(
+                        leader,
+                        reason = reason.to_string(),
+                        "cannot forward writes to the leader"
+                    );
                     logged_reason = Some(reason);
                 }
                 pause = RETRY_PAUSE_MAX.min(2 * pause);
@@ -374,13 +385,13 @@ async fn warn_of_duplicate_name<T>(change: impl Future<Output = T>) -> T {
     change.await
 }
 
-/// Reads the record of `leader` and connects to it. The error is the reason for the log.
+/// Reads the record of `leader` and connects to it.
 async fn connect(
     job: &Job,
     leader: u64,
     peers: &dyn Peers,
     tailer: &Arc<Tailer>,
-) -> Result<Arc<dyn Link>, String> {
+) -> Result<Arc<dyn Link>, NoLink> {
     // A Raft member almost always has the leader's record already. A linearizable read would have
     // to wait for the new leader's first commit, so it is made only if that record does not work.
     let mut failed_attempt = None;
@@ -396,8 +407,11 @@ async fn connect(
     let record = find_leader(job, leader, Consistency::Linearizable).await?;
     // The same token means the same record, which need not be tried a second time.
     match failed_attempt {
-        Some((token, reason)) if token == record.token => Err(reason),
-        _ => peers.connect(record, tailer.clone()).await,
+        Some((token, reason)) if token == record.token => Err(NoLink::Failed(reason)),
+        _ => peers
+            .connect(record, tailer.clone())
+            .await
+            .map_err(NoLink::Failed),
     }
 }
 
@@ -405,13 +419,15 @@ async fn find_leader(
     job: &Job,
     leader: u64,
     consistency: Consistency,
-) -> Result<PeerRecord, String> {
+) -> Result<PeerRecord, NoLink> {
     let lookup = async {
         let view = job.store.view(consistency).await?;
         registry::find(&view, &job.layout, leader).await
     };
-    let registered = lookup.await.map_err(|error| error.to_string())?;
-    let mut record = registered.ok_or(NOT_REGISTERED)?;
+    let registered = lookup
+        .await
+        .map_err(|error| NoLink::Failed(error.to_string()))?;
+    let mut record = registered.ok_or(NoLink::NotRegistered)?;
 
     // The Raft membership has the current peer URLs, which may differ from the leader's flags.
     if let Some(raft) = job.store.member()

@@ -41,7 +41,7 @@ pub(super) fn choose(
         let saved = save(Procedure::new(condition), &directory);
         advice = advice.offer(force(mark_as_older(saved, &directory), &directory));
     }
-    StoreError::Unreadable(advice.to_string().into())
+    StoreError::Unreadable(advice.into())
 }
 
 /// Returns the refusal of a member that has or had peers.
@@ -57,7 +57,7 @@ pub(super) fn replace(path: &Path, sign: Sign) -> StoreError {
         .note("A member must not go back without the others")
         .offer(replace_member("If the other members have a quorum", None))
         .offer(go_back);
-    StoreError::Unreadable(advice.to_string().into())
+    StoreError::Unreadable(advice.into())
 }
 
 fn save(procedure: Procedure, directory: &str) -> Procedure {

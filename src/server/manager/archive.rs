@@ -280,7 +280,7 @@ impl Manager {
         let url = source
             .as_ref()
             .map_or(&options.url, |(archive, ..)| &archive.url);
-        *self.status.problem.lock() = Some(format!("this server restores {url}"));
+        *self.status.problem.lock() = Some(format!("this server restores {url}").into());
         tracing::warn!(archive = url, "restoring --restore-from");
 
         let path = self.on_disk(aside::begin_restore).await?;

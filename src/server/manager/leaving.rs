@@ -118,7 +118,7 @@ impl Manager {
 
             let problem = "this server keeps running until the other members have a quorum without \
                  it, or until they have removed it";
-            warnings.note(Some(problem.to_owned()));
+            warnings.note(Some(problem.into()));
             // Servers that ask at the same time see each other leave, and all wait. A random pause
             // lets one of them go first in the next round.
             sleep(POLL_INTERVAL.mul_f64(rand::random_range(1.0..8.0))).await;

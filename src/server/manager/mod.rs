@@ -33,8 +33,8 @@ use super::member;
 use super::settings::membership::{Membership, Server, read_size};
 use super::settings::{ClusterConfig, Settings};
 use super::takeover::keep_etcd_out;
-use crate::advice::Advice;
 use crate::advice::procedures::replace_member;
+use crate::advice::{Advice, Explanation};
 use crate::api::probes::refusing_router;
 use crate::api::server::serve_refusals;
 use crate::error::{Error, UsageError};
@@ -553,7 +553,7 @@ pub(super) async fn check_sole_voter(
         "If you have run force-new-cluster to keep only this member, stop the other servers first",
     )
     .offer(replace_member("Otherwise", None));
-    Err(UsageError::new(advice.to_string()).into())
+    Err(UsageError(advice.into()).into())
 }
 
 /// Returns whether the reply `other` may show that the sole voter `own` is outdated. A reply from
@@ -587,7 +587,7 @@ struct Warnings {
 }
 
 impl Warnings {
-    fn note(&mut self, problem: Option<String>) {
+    fn note(&mut self, problem: Option<Explanation>) {
         let Some(problem) = problem else {
             self.due = None;
             return;

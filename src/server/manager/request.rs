@@ -7,9 +7,11 @@
 
 use super::decide::{recovery::Plan, survey::Peer};
 use super::{Choice, Keep, Request};
+use crate::advice::Explanation;
 use crate::store::local::{RELEASE, RELEASE_NEW};
 use crate::store::raft::ForcedCluster;
 use anyhow::{Result, ensure};
+use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
@@ -24,6 +26,9 @@ const FILE_BYTES_MAX: usize = 1 << 20;
 pub(crate) struct Response {
     /// The error says why nothing was changed.
     pub(crate) outcome: Result<Recovered, String>,
+    /// The encoded `Advice` with which the error ends, or nothing.
+    #[serde(default)]
+    pub(crate) advice: Vec<u8>,
     pub(crate) choices: Vec<Choice>,
 }
 
@@ -151,8 +156,17 @@ impl Pending {
     }
 
     pub(super) fn respond(mut self, outcome: Result<Recovered>, choices: Vec<Choice>) {
-        let outcome = outcome.map_err(|error| format!("{error:#}"));
-        let line = serde_json::to_string(&Response { outcome, choices }).unwrap_or_default() + "\n";
+        let refusal = outcome
+            .as_ref()
+            .err()
+            .and_then(|error| error.downcast_ref());
+        let advice = refusal.and_then(Explanation::advice);
+        let response = Response {
+            advice: advice.map(Message::encode_to_vec).unwrap_or_default(),
+            outcome: outcome.map_err(|error| format!("{error:#}")),
+            choices,
+        };
+        let line = serde_json::to_string(&response).unwrap_or_default() + "\n";
         if let Err(error) = self.file.write_all(line.as_bytes()) {
             tracing::warn!(%error, "cannot respond to force-new-cluster");
         }

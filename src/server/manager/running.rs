@@ -137,7 +137,7 @@ impl Manager {
             }
 
             let no_space = described.report.no_space.as_ref().map(|cause| {
-                format!("the cluster's data does not fit on this server's disk: {cause}")
+                format!("the cluster's data does not fit on this server's disk: {cause}").into()
             });
             let (problem, short) = if described.report.has_leader {
                 (None, shortfall(&survey, desired))
@@ -150,7 +150,7 @@ impl Manager {
             let is_settled = described.report.has_leader && short.is_none();
             let is_leader = raft.leadership().borrow().leads();
             let shortfall_text = match short {
-                Some(short) if is_leader => Some(short.text),
+                Some(short) if is_leader => Some(short.text.into()),
                 _ => None,
             };
             warnings.note(problem.or(shortfall_text));

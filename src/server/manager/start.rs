@@ -4,6 +4,7 @@ use super::decide::bootstrap::{Step, choose};
 use super::decide::survey::Survey;
 use super::request::Pending;
 use super::{Event, Manager, POLL_INTERVAL, Warnings};
+use crate::advice::Explanation;
 use crate::error::Error;
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::net::transport::listener::Listener;
@@ -130,7 +131,7 @@ impl Manager {
                     tracing::info!("choosing a new member ID, {reason}");
                     return Ok(None);
                 }
-                Step::Wait(_) if self.is_in_memory => WAITING_IN_MEMORY.to_owned(),
+                Step::Wait(_) if self.is_in_memory => WAITING_IN_MEMORY.into(),
                 Step::Wait(problem) => problem,
                 Step::RestoreOnly(_) | Step::Bootstrap if has_restored => {
                     if self.finish_restore().await? {
@@ -141,13 +142,13 @@ impl Manager {
                 Step::RestoreOnly(problem) => {
                     match self.try_restore(own, has_data, &mut restore).await {
                         Attempt::Built => continue,
-                        Attempt::Failed(failure) => failure,
-                        Attempt::NothingToRestore => problem,
+                        Attempt::Failed(failure) => failure.into(),
+                        Attempt::NothingToRestore => problem.into(),
                     }
                 }
                 Step::Bootstrap => match self.try_restore(own, has_data, &mut restore).await {
                     Attempt::Built => continue,
-                    Attempt::Failed(failure) => failure,
+                    Attempt::Failed(failure) => failure.into(),
                     Attempt::NothingToRestore if has_directory_changed() => return Ok(None),
                     Attempt::NothingToRestore => {
                         return self.bootstrap(own.clone()).await.map(Some);
@@ -166,13 +167,13 @@ impl Manager {
     }
 
     /// Reports why the server has no member, in its status and to `force-new-cluster --online`.
-    fn report_waiting(&self, problem: &str) {
+    fn report_waiting(&self, problem: &Explanation) {
         if let Some(pending) = Pending::receive(&self.path) {
-            let refusal = anyhow!("this server has no member: {problem}");
+            let refusal = anyhow!(problem.context("this server has no member"));
             pending.respond(Err(refusal), Vec::new());
         }
         self.lock_for_requests();
-        *self.status.problem.lock() = Some(problem.to_owned());
+        *self.status.problem.lock() = Some(problem.clone());
     }
 
     /// Builds a store from `--restore-from`, unless the server has data. For a while after a

@@ -39,7 +39,7 @@ pub(crate) use verify::verify_member;
 
 use super::settings::Backend;
 use super::systemd;
-use crate::advice::{Advice, Procedure};
+use crate::advice::{Advice, Explanation, Procedure};
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
 use crate::mvcc::keyspace::bump::recovery_term;
@@ -523,7 +523,7 @@ fn check_alone(database: &Database, log: &Log, unapplied: &Unapplied) -> Result<
             .step("start this one with --force-new-cluster")
             .discarding("any writes that only they have");
         let advice = Advice::new(format!("it is one of {} members", members.len()));
-        bail!("{}", advice.offer(restore).offer(force));
+        bail!(Explanation::from(advice.offer(restore).offer(force)));
     }
     Ok(())
 }

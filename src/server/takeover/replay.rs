@@ -4,7 +4,7 @@
 //! stop too, because etcd saved its applied index only when a key changed.
 
 use super::wal::{CONF_CHANGE, ConfChange, Entry, Log};
-use crate::advice::{Advice, Procedure};
+use crate::advice::{Advice, Explanation, Procedure};
 use crate::error::Error;
 use crate::mvcc::auth::Caller;
 use crate::mvcc::{Instance, Options};
@@ -263,7 +263,7 @@ async fn fails_in_etcd_too(instance: &Instance, error: &Error) -> Result<bool, E
 }
 
 /// Says what to do about entries that only etcd can apply.
-pub(super) fn apply_with_etcd(situation: String) -> String {
+pub(super) fn apply_with_etcd(situation: String) -> Explanation {
     let procedure = Procedure::new("Let etcd apply its WAL")
         .step("start that etcd again, with the other members if it has any")
         .step("with etcd 3.4, delete a key that does not exist, which also works under NOSPACE")
@@ -274,5 +274,5 @@ pub(super) fn apply_with_etcd(situation: String) -> String {
             "If the other members are lost, copy its data directory and use --force-new-cluster, \
              which discards any writes that only they have",
         )
-        .to_string()
+        .into()
 }

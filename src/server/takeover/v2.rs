@@ -10,7 +10,7 @@
 use super::RAFT_SNAPSHOTS;
 use super::verify::{numbered_files, read_snap_file};
 use super::wal::Entry;
-use crate::advice::{Advice, Procedure};
+use crate::advice::{Advice, Explanation, Procedure};
 use crate::copy::upstream::tenants::some_of;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
@@ -194,7 +194,7 @@ pub(super) fn check_no_keys(data_dir: &Path, writes: &[Write]) -> Result<()> {
     ))
     .note("Nothing was changed")
     .offer(delete);
-    bail!("{advice}")
+    bail!(Explanation::from(advice))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use super::file::{Header, Reader, Writer};
 use super::file_error;
 use crate::error;
 use crate::files::output::sync_name;
+use crate::files::text;
 use crate::mvcc::keyspace::KeyRange;
 use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::pb::mvccpb::KeyValue;
@@ -15,7 +16,7 @@ use crate::shard::layout::{data_range, fence_range, user_key};
 use crate::shard::{Error, Result};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, DirBuilder, File, TryLockError};
-use std::io::{self, ErrorKind, Read, Write};
+use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use tonic::Code;
@@ -354,19 +355,17 @@ fn read_manifest(directory: &Path) -> Result<Configuration> {
         ));
     }
 
-    let mut text = Vec::new();
-    let read =
-        File::open(&path).and_then(|file| file.take(MANIFEST_BYTES_MAX).read_to_end(&mut text));
-    read.and_then(|_| decode_manifest(&text))
+    let read = File::open(&path).and_then(|file| text::read(file, MANIFEST_BYTES_MAX));
+    read.and_then(|text| decode_manifest(&text))
         .map_err(|error| file_error(&path.display().to_string(), error))
 }
 
-fn decode_manifest(text: &[u8]) -> io::Result<Configuration> {
+fn decode_manifest(text: &str) -> io::Result<Configuration> {
     let invalid = |problem: String| io::Error::new(ErrorKind::InvalidData, problem);
     let malformed = |error: serde_json::Error| invalid(format!("it is malformed: {error}"));
 
     // A later format may not parse as a configuration, so the number is checked first.
-    let manifest: Manifest<serde_json::Value> = serde_json::from_slice(text).map_err(malformed)?;
+    let manifest: Manifest<serde_json::Value> = serde_json::from_str(text).map_err(malformed)?;
     if manifest.format != FORMAT {
         let format = manifest.format;
         return Err(invalid(format!(

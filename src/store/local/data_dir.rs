@@ -365,7 +365,7 @@ impl DataDir {
         ))
         .note("If you have a backup, restore it to a new directory")
         .offer(self.accept_loss("To continue without those commits"));
-        Err(StoreError::Unreadable(advice.to_string().into()))
+        Err(StoreError::Unreadable(advice.into()))
     }
 
     /// Fails if the Raft log and the state both end before the last acknowledged entry.
@@ -385,7 +385,7 @@ impl DataDir {
         ))
         .note("Otherwise restore a backup to a new directory")
         .offer(self.accept_loss("With neither, to continue without those entries"));
-        Err(StoreError::Unreadable(advice.to_string().into()))
+        Err(StoreError::Unreadable(advice.into()))
     }
 
     /// Returns the steps after which the directory opens although it lacks acknowledged writes.

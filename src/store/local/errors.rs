@@ -146,7 +146,7 @@ pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> Stor
         "Without other members, restore a backup to a new directory, or see \"Recover from \
              corrupt data\" in docs/OPERATIONS.md",
     );
-    StoreError::Unreadable(advice.to_string().into())
+    StoreError::Unreadable(advice.into())
 }
 
 /// Diagnoses a failure of the engine's background thread, which does not report its cause, by

@@ -132,5 +132,5 @@ pub(in crate::store) fn refusal(problem: impl Display) -> StoreError {
             "Otherwise restore a backup to a new directory, or see \"Recover from a corrupt log\" \
              in docs/OPERATIONS.md",
         );
-    StoreError::Unreadable(advice.to_string().into())
+    StoreError::Unreadable(advice.into())
 }

@@ -47,6 +47,7 @@ use super::{
     ApplyError, Batch, Consistency, Leadership, Limits, Progress, Replica, StoreError, Usage,
     closed,
 };
+use crate::advice::Explanation;
 use crate::runtime::timers;
 use crate::stats::{Distribution, Histogram};
 use ::raft::eraftpb::Message;
@@ -275,7 +276,7 @@ impl Raft {
 
     /// Returns the error message if the member has stopped because its history has forked from the
     /// cluster's.
-    pub(crate) fn fork(&self) -> Option<Arc<str>> {
+    pub(crate) fn fork(&self) -> Option<Explanation> {
         match self.failure()? {
             Failure::Forked(message) => Some(message.clone()),
             _ => None,
@@ -309,15 +310,15 @@ impl Raft {
 
     /// Waits until the member stops serving, and returns the reason. This includes a removed member
     /// that is still running only to vote.
-    pub async fn failed(&self) -> Arc<str> {
+    pub async fn failed(&self) -> Explanation {
         let mut members = self.members();
         let is_gone = |members: &Members| members.was_removed(self.id);
         if members.wait_for(is_gone).await.is_ok() {
-            return StoreError::Removed(self.id).to_string().into();
+            return StoreError::Removed(self.id).explanation();
         }
         match self.local.shared().engine() {
             Ok(_) => closed(),
-            Err(reason) => reason.to_string().into(),
+            Err(reason) => reason.explanation(),
         }
     }
 

@@ -10,7 +10,6 @@ use crate::error::retry::is_transient;
 use crate::mvcc::check::{Findings, Kind, quoted};
 use crate::pb::etcdserverpb::{HashKvRequest, HashKvResponse, LeaseLeasesRequest, RangeRequest};
 use crate::source::server::Server;
-use crate::store::IS_CORRUPT;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -57,11 +56,7 @@ fn voters<'a>(survey: &'a Survey, findings: &mut Findings) -> Vec<&'a Reached> {
     let mut voters = Vec::new();
     for member in &survey.members {
         if let Ok(server) = &member.reached
-            && let Some(error) = server
-                .status
-                .errors
-                .iter()
-                .find(|text| text.ends_with(IS_CORRUPT))
+            && let Some(error) = &server.details.corruption
         {
             findings.add(Kind::Checksum, format!("member {}: {error}", name(server)));
         }

@@ -112,7 +112,9 @@ pub(super) async fn catch_up(client: &Client) -> Result<()> {
 
 async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     let server = member.reached.clone()?;
-    let Reached { id, client, status } = &server;
+    let Reached {
+        id, client, status, ..
+    } = &server;
     ensure!(status.leader != 0, Error::NoLeader);
     if !status.is_learner {
         catch_up(client).await?;

@@ -13,7 +13,6 @@ use super::{Report, causes, risks, symptoms};
 use crate::advice::save_snapshot;
 use crate::client::foundationdb::State::Full;
 use crate::error::Error;
-use crate::store::FDB_IS_FULL;
 
 /// A rolling restart or defragmentation can cause this many.
 const LEADER_CHANGES_MAX: u64 = 3;
@@ -190,9 +189,10 @@ fn reports(member: &Member) -> Vec<Finding> {
     let name = &member.name;
     let mut findings = Vec::new();
     for error in &member.errors {
-        // A status has its errors only as texts. These two repeat what other findings say.
+        // These two errors repeat what other findings say.
         let is_repetition = (member.state == LEADERLESS && *error == Error::NoLeader.to_string())
-            || (member.probes.foundationdb == Some(Full) && error == FDB_IS_FULL);
+            || (member.probes.foundationdb == Some(Full)
+                && member.details.full_store.as_ref() == Some(error));
         if matches!(member.state, State::Up(_)) && !is_repetition {
             let evidence = format!("{name} reports: {error}.");
             findings.push(finding(Kind::MemberError, evidence, FOLLOW_ADVICE));

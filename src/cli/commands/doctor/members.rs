@@ -7,9 +7,11 @@
 use super::measures::{HEARTBEAT_MS, Measures, active_peers, now};
 use super::probe::{Probes, Sample, is_denial, role};
 use super::{Database, DoctorArgs, Report, agreement};
+use crate::advice::{Details, Explanation};
 use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, discover, milliseconds};
 use crate::cli::commands::top::metrics_endpoints;
 use crate::client::endpoint::{ClientArgs, Endpoint};
+use crate::client::errors::advice_of;
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::split::{self, Split};
@@ -42,6 +44,9 @@ pub struct Member {
     #[serde(rename = "role")]
     pub(crate) state: State,
     pub errors: Vec<String>,
+    /// What the member has sent beside the texts of `errors`.
+    #[serde(skip)]
+    pub details: Details,
     /// How far its revision at the end of the interval is behind the highest one at the start.
     pub lag_revisions: Option<i64>,
     /// The fastest linearizable read, or the timeout if none has succeeded.
@@ -338,6 +343,12 @@ impl Member {
             && upper_quartile.is_none_or(|ms| ms - pings.ms[0] < HEARTBEAT_MS / 2.0)
     }
 
+    /// Returns the errors, each with its advice.
+    pub fn explanations(&self) -> impl Iterator<Item = Explanation> {
+        let errors = self.errors.iter();
+        errors.map(|error| Explanation::new(error, &self.details.advice))
+    }
+
     /// Adds what the samples show to this member and to the report.
     fn add_samples(&mut self, first: &Sample, last: &Sample, report: &mut Report) {
         self.kept_leading = [first.role(), last.role()] == [Some(Role::Leader); 2];
@@ -353,6 +364,9 @@ impl Member {
                 let problem = error.downcast_ref::<Problem>();
                 self.is_displaced = matches!(problem, Some(Problem::OtherServer(_)));
                 self.errors.push(error_message(error));
+                self.details
+                    .advice
+                    .extend(error.chain().find_map(advice_of));
             }
         }
     }
@@ -402,6 +416,9 @@ impl Member {
     /// Without a quorum, the alarms cannot be listed. They still appear among the errors of the
     /// status, in the form `memberID:1 alarm:NOSPACE`.
     fn add_errors_and_alarms(&mut self, server: &Reached, report: &mut Report) {
+        self.details = server.details.clone();
+        self.details.advice.append(&mut self.probes.standby_advice);
+
         let errors = &server.status.errors;
         for error in errors.iter().chain(&self.probes.standby_errors) {
             match error.rsplit_once("alarm:").map(|(_, alarm)| alarm.trim()) {

@@ -21,7 +21,7 @@ mod text;
 mod usage;
 
 use super::top;
-use crate::advice::{Advice, OWN_FLAGS};
+use crate::advice::{Explanation, OWN_FLAGS};
 use crate::client::errors::error_message;
 use crate::client::split::Split;
 use crate::client::{Client, ConnectError, Dialer};
@@ -260,12 +260,12 @@ fn ensure_any_responds(members: &[members::Member]) -> Result<(), ConnectError> 
     }
 
     // The report has already shown the steps of any advice.
-    let without_steps = |error: &String| match Advice::parse(error) {
-        Some(advice) => advice.situation,
-        None => error.clone(),
+    let without_steps = |error: Explanation| match error.advice() {
+        Some(advice) => advice.situation.clone(),
+        None => error.to_string(),
     };
     let errors = members.iter().map(|member| {
-        let errors = Vec::from_iter(member.errors.iter().map(without_steps));
+        let errors = Vec::from_iter(member.explanations().map(without_steps));
         format!("{}: {}", member.name, errors.join("; "))
     });
     Err(ConnectError::new(Vec::from_iter(errors).join("; ")))

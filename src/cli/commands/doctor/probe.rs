@@ -1,5 +1,6 @@
 //! Sends requests to one member, and records how it responds.
 
+use crate::advice::Advice;
 use crate::cli::commands::top::member::{Late, STEP_TIMEOUT, in_time, milliseconds};
 use crate::client::errors::status_message;
 use crate::client::foundationdb::State;
@@ -140,6 +141,7 @@ pub struct Probes {
     /// The likely kind of the server, or `None` if there is no connection to it.
     pub server_kind: Option<ServerKind>,
     pub standby_errors: Vec<String>,
+    pub standby_advice: Vec<Advice>,
     pub warnings: Vec<String>,
     pub foundationdb: Option<State>,
 }
@@ -168,6 +170,7 @@ impl Probes {
 
         if let Ok(Ok(Some(standby))) = standby {
             probes.standby_errors = standby.errors;
+            probes.standby_advice = standby.advice;
         }
 
         let requests = async {
@@ -224,7 +227,7 @@ async fn send_writes(client: &Client, server_kind: ServerKind, interval: Duratio
 
 async fn warnings(client: &Client) -> Vec<String> {
     match timeout(STEP_TIMEOUT, client.status()).await {
-        Ok(Ok((_, Some(summary)))) => summary.warnings,
+        Ok(Ok((_, metadata))) => metadata.summary.unwrap_or_default().warnings,
         _ => Vec::new(),
     }
 }

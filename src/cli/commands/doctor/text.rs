@@ -29,7 +29,7 @@ pub fn draw(report: &Report, flags: &[String]) -> String {
 
     let mut received = Received::default();
     for member in &report.members {
-        for error in &member.errors {
+        for error in member.explanations() {
             received.add(&member.name, &member.endpoint, error);
         }
     }

@@ -102,16 +102,16 @@ fn terminating_in_dump(objects: &Objects) -> Option<String> {
     };
     let message = format!(
         "the deletion of {} had begun when the dump was made, and Kubernetes will finish it: use \
-         an older backup or --rev, or add --force",
+         an older backup or --rev",
         describe(namespaces().filter(|(_, object)| object.is_terminating))?
     );
 
     // A dump of a whole cluster may well contain a namespace that is meant to go.
     if namespaces().any(|(_, object)| !object.is_terminating) {
-        progress::warn(message.trim_end_matches(", or add --force"));
+        progress::warn(message);
         return None;
     }
-    Some(message)
+    Some(format!("{message}, or add --force"))
 }
 
 /// Warns about orphans, for a server on which no Kubernetes has run yet.

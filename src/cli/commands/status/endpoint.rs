@@ -1,10 +1,12 @@
 //! Queries one endpoint for its status.
 
 use super::Requirement;
-use super::row::{Compression, EndpointStatus, FoundationDb, RaftMember, Row, Standby};
+use super::row::{
+    Compression, EndpointStatus, FoundationDb, RaftMember, Row, Standby, TenantWarning,
+};
 use crate::cli::commands::tenant_load::alarm_texts;
 use crate::client::endpoint::Endpoint;
-use crate::client::errors::{error_message, is_transient, status_message};
+use crate::client::errors::{advice_of, error_message, is_transient, status_message};
 use crate::client::survey::{self, Identity, Problem, Reached};
 use crate::client::{Client, Dialer, ServerKind, is_denied, kine};
 use crate::copy::upstream::tenants::{list_with_reserved, some_of};
@@ -18,8 +20,6 @@ use tonic::{Code, Status};
 /// How long the list of tenants may take, which reads the store for each. A check depends on that
 /// list, and so has only the request's own timeout.
 const TENANTS_TIMEOUT: Duration = Duration::from_secs(5);
-/// The end of the warning about a tenant that has no data yet.
-pub(super) const AWAITS_RESTORE: &str = "waits for a restore";
 
 pub(super) async fn query_row(
     dialer: &Dialer,
@@ -48,8 +48,13 @@ pub(super) fn row_of(
         Ok(status) => status.denial.clone(),
         Err(error) => error.downcast_ref().and_then(denial_of),
     };
+    let advice = match &fetched {
+        Ok(status) => status.server.details.advice.clone(),
+        Err(error) => Vec::from_iter(error.chain().find_map(advice_of)),
+    };
     Row {
         denial,
+        advice,
         endpoint: url.to_owned(),
         error: fetched.as_ref().err().map(message),
         status: fetched.ok(),
@@ -73,7 +78,7 @@ async fn fetch_status(
     if matches!(&response, Err(error) if error.code() == Code::Unavailable) {
         *foundationdb = FoundationDb::fetch(&client).await;
     }
-    let (mut status, summary) = response?;
+    let (mut status, mut metadata) = response?;
     let latency = started.elapsed();
 
     // If the member list has this URL, the response must come from a member that advertises it.
@@ -125,6 +130,7 @@ async fn fetch_status(
     }
     if let Some(standby) = &mut standby {
         status.errors.append(&mut standby.errors);
+        metadata.details.advice.append(&mut standby.advice);
     }
 
     let is_readable =
@@ -145,10 +151,11 @@ async fn fetch_status(
             id: Identity::of(status.header),
             client,
             status: status.clone(),
+            details: metadata.details,
         },
         denial,
         tenant_warnings,
-        member: summary.map(|summary| RaftMember {
+        member: metadata.summary.map(|summary| RaftMember {
             generation: format!("{:x}", summary.generation.id),
             warnings: summary.warnings,
             site: summary.site,
@@ -185,7 +192,7 @@ async fn alarms_of(client: &mut Client, member_id: u64) -> Result<Vec<String>, S
 }
 
 /// Describes the tenants that cannot work. Returns `None` unless the client is an operator of tenants.
-async fn tenant_warnings(client: &Client, requirement: Requirement) -> Option<Vec<String>> {
+async fn tenant_warnings(client: &Client, requirement: Requirement) -> Option<Vec<TenantWarning>> {
     let selection = client.selection().await.ok()??;
     if !selection.is_operator {
         return None;
@@ -195,14 +202,21 @@ async fn tenant_warnings(client: &Client, requirement: Requirement) -> Option<Ve
         Requirement::Reachable => TENANTS_TIMEOUT,
         Requirement::Healthy => Duration::MAX,
     };
+    let problem = |text| TenantWarning {
+        text,
+        awaits_restore: false,
+    };
     let listed = timeout(limit, list_with_reserved(client)).await;
     let (listed, reserved) = match listed.context("cannot list the instances").flatten() {
         Ok(lists) => lists,
-        Err(error) => return Some(vec![error_message(&error)]),
+        Err(error) => return Some(vec![problem(error_message(&error))]),
     };
 
-    let alarms = listed.tenants.iter().flat_map(alarm_texts);
-    let waits = |name| format!("the tenant {} {AWAITS_RESTORE}", some_of(&[name]));
+    let alarms = listed.tenants.iter().flat_map(alarm_texts).map(problem);
+    let waits = |name| TenantWarning {
+        text: format!("the tenant {} waits for a restore", some_of(&[name])),
+        awaits_restore: true,
+    };
     Some(alarms.chain(reserved.iter().map(waits)).collect())
 }
 

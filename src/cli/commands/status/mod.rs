@@ -25,7 +25,6 @@ use crate::output::{OutputArgs, progress};
 use anyhow::Result;
 use clap::Args;
 use cluster::query_rows;
-use endpoint::AWAITS_RESTORE;
 use row::Row;
 use std::collections::HashSet;
 use std::time::{Duration, Instant};
@@ -194,8 +193,8 @@ fn require_healthy_tenants(rows: &mut [Row], args: &StatusArgs) {
     }
     for status in rows.iter_mut().flat_map(|row| &mut row.status) {
         if let Some(warnings) = &mut status.tenant_warnings {
-            let is_error = |text: &mut String| args.check || !text.ends_with(AWAITS_RESTORE);
-            status.errors.extend(warnings.extract_if(.., is_error));
+            let errors = warnings.extract_if(.., |warning| args.check || !warning.awaits_restore);
+            status.errors.extend(errors.map(|warning| warning.text));
         }
     }
 }

@@ -1,5 +1,6 @@
 //! What `kvtool status` reports about one endpoint. The command's help describes the fields.
 
+use crate::advice::Advice;
 use crate::client::Client;
 use crate::client::survey::Reached;
 use crate::output::bytes;
@@ -18,6 +19,9 @@ pub(super) struct Row {
     /// Why the server has rejected this client's credentials, if it has.
     #[serde(skip)]
     pub(super) denial: Option<String>,
+    /// The advice in `error`, or in the errors of the status.
+    #[serde(skip)]
+    pub(super) advice: Vec<Advice>,
 }
 
 #[derive(Debug, Serialize)]
@@ -42,13 +46,22 @@ pub(super) struct EndpointStatus {
     pub(super) errors: Vec<String>,
     pub(super) latency_ms: f64,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) tenant_warnings: Option<Vec<String>>,
+    pub(super) tenant_warnings: Option<Vec<TenantWarning>>,
     #[serde(flatten)]
     pub(super) member: Option<RaftMember>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) standby: Option<Standby>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) compression: Option<Compression>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(transparent)]
+pub(super) struct TenantWarning {
+    pub(super) text: String,
+    /// Whether the tenant only has no data yet.
+    #[serde(skip)]
+    pub(super) awaits_restore: bool,
 }
 
 #[derive(Debug, Serialize)]

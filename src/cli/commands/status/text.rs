@@ -1,6 +1,7 @@
 //! Draws the rows as a table, which is followed by notes, errors and advice.
 
 use super::row::{Compression, EndpointStatus, Row};
+use crate::advice::Explanation;
 use crate::cli::advice::{self, Received};
 use crate::output::{bytes, or_dash, table, terminal};
 
@@ -41,7 +42,7 @@ pub(super) fn draw(rows: &[Row], flags: Option<&[String]>) -> String {
 
     let mut blocks = vec![table.draw().trim_end().to_owned()];
     if !notes.is_empty() {
-        let show = |note: &String| advice::show(note, None, terminal::width());
+        let show = |note: &String| advice::show(&note.as_str().into(), None, terminal::width());
         blocks.push(Vec::from_iter(notes.iter().map(show)).join("\n"));
     }
     blocks.extend(received.draw(flags));
@@ -79,14 +80,14 @@ fn notes_of(row: &Row, received: &mut Received) -> String {
 
         let of_member = status.member.iter().flat_map(|member| &member.warnings);
         let of_tenants = status.tenant_warnings.iter().flatten();
-        for warning in of_member.chain(of_tenants) {
+        for warning in of_member.chain(of_tenants.map(|warning| &warning.text)) {
             notes += &format!("\n{endpoint}: warning: {warning}");
         }
     }
 
     let reported = row.status.iter().flat_map(|status| &status.errors);
     for error in row.error.iter().chain(reported) {
-        if received.add(endpoint, endpoint, error) {
+        if received.add(endpoint, endpoint, Explanation::new(error, &row.advice)) {
             continue;
         }
         if error.contains(endpoint) {

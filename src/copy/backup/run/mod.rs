@@ -397,7 +397,7 @@ impl Backup {
 async fn identify(client: &Client, cluster: u64) -> Result<Source> {
     let summary = match client.status().await {
         Err(status) if is_unsupported(&status) => None,
-        status => status.map_err(SourceError::from)?.1,
+        status => status.map_err(SourceError::from)?.1.summary,
     };
     Ok(Source { cluster, summary })
 }

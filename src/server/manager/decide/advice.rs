@@ -7,7 +7,8 @@ use super::recovery::{
 use super::survey::{Peer, Survey, names};
 use crate::advice::procedures::{copy_directory, quoted};
 use crate::advice::{
-    Advice, CLUSTER_FLAGS, MAY_NEED_CREDENTIALS, Procedure, raise_revision, save_snapshot,
+    Advice, CLUSTER_FLAGS, Explanation, MAY_NEED_CREDENTIALS, Procedure, raise_revision,
+    save_snapshot,
 };
 use crate::copy::upstream::tenants::some_of;
 use crate::output::encoding::shell_word;
@@ -86,10 +87,14 @@ fn offer_keep_own(advice: Advice, peer: Peer<'_>, condition: &str) -> Advice {
 
 /// Says why the server has no leader, and what the operator can do. Returns `None` if the server
 /// only has to wait.
-pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
+pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<Explanation> {
+    without_leader(survey).map(Explanation::from)
+}
+
+fn without_leader(survey: &Survey<'_>) -> Option<Advice> {
     let own = survey.own;
     let Some(others) = names(survey.working()) else {
-        return Some(lost_quorum(survey, newest(survey)?).to_string());
+        return Some(lost_quorum(survey, newest(survey)?));
     };
     if !own.has_state() || is_in_quorum(survey) {
         return None;
@@ -108,7 +113,11 @@ pub(in crate::server) fn diagnose(survey: &Survey<'_>) -> Option<String> {
         own.report.data_dir,
     ));
     let advice = advice.offer(join).note(BUMP_TENANTS);
-    Some(offer_keep_own(advice, own, "To keep this server's data instead").to_string())
+    Some(offer_keep_own(
+        advice,
+        own,
+        "To keep this server's data instead",
+    ))
 }
 
 /// Says why the cluster has no quorum, and what to do. `best` is the survivor with the newest log.
@@ -201,13 +210,13 @@ fn lost_quorum(survey: &Survey<'_>, best: Peer<'_>) -> Advice {
 }
 
 /// Says why the command has changed nothing.
-pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> String {
+pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> Explanation {
     use Refusal::*;
-    let state =
-        diagnose(survey).unwrap_or("the cluster has a quorum, or is electing a leader".into());
-    match refusal {
+    let state = without_leader(survey)
+        .unwrap_or_else(|| Advice::new("the cluster has a quorum, or is electing a leader"));
+    let advice = match refusal {
         HasQuorum | NothingToJoin | NotNewest | SurvivorsForked => state,
-        Alive(_) => format!("{state}. Add --even-if-alive only if no other member can be serving"),
+        Alive(_) => state.note("Add --even-if-alive only if no other member can be serving"),
         RevisionBehind => {
             let procedure = Procedure::new("Before this server joins")
                 .raise_revision(CLUSTER_FLAGS)
@@ -215,7 +224,6 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
             Advice::new("this server's clients may have seen higher revisions than the cluster has")
                 .offer(procedure)
                 .note(BUMP_TENANTS)
-                .to_string()
         }
         ArchiveForked => {
             let own = survey.own;
@@ -226,7 +234,7 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
             );
             let situation = "the archive and this server may each have writes that the other lacks";
             let advice = Advice::new(situation).offer(restore);
-            offer_keep_own(advice, own, "To keep this server's data instead").to_string()
+            offer_keep_own(advice, own, "To keep this server's data instead")
         }
         // The cause may be transient. This text therefore has no complete command that an operator
         // could paste, and so discard the archive's writes in haste.
@@ -241,13 +249,11 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> S
             let situation = format!(
                 "the archive may be newer than this server, but one of them cannot be read ({cause})"
             );
-            Advice::new(situation)
-                .offer(retry)
-                .offer(give_up)
-                .to_string()
+            Advice::new(situation).offer(retry).offer(give_up)
         }
-        NoBackup => "--restore-from has no backup of this cluster".into(),
-    }
+        NoBackup => Advice::new("--restore-from has no backup of this cluster"),
+    };
+    advice.into()
 }
 
 fn explain_sign(sign: Sign<'_>) -> String {

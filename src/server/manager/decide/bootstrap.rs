@@ -2,6 +2,7 @@
 
 use super::advice::diagnose;
 use super::survey::{Peer, Survey, names};
+use crate::advice::Explanation;
 use crate::server::settings::membership::Server;
 use crate::store::raft::Members;
 
@@ -15,7 +16,7 @@ pub(in crate::server) enum Step {
     RestoreOnly(String),
     /// The leader added and removed this ID before the server joined, and never adds it again.
     ChangeId,
-    Wait(String),
+    Wait(Explanation),
 }
 
 /// Returns the next step of a server that wants to become the member `id`. The first rule that fits
@@ -36,9 +37,9 @@ pub(in crate::server) fn choose(
     let own = survey.own;
     if !desired.contains(own.server) {
         let size = desired.len();
-        return Step::Wait(format!(
-            "this server is not needed while --cluster-size is {size}"
-        ));
+        return Step::Wait(
+            format!("this server is not needed while --cluster-size is {size}").into(),
+        );
     }
 
     let mut members = survey.survivors().filter(|peer| !peer.is_out());
@@ -57,7 +58,7 @@ pub(in crate::server) fn choose(
     }
     if !may_bootstrap || *own.server != desired[0] {
         let first = &desired[0].name;
-        return Step::Wait(format!("waiting for {first} to bootstrap the cluster"));
+        return Step::Wait(format!("waiting for {first} to bootstrap the cluster").into());
     }
 
     match names(survey.responding().filter(|peer| peer.report.has_replaced)) {
@@ -72,7 +73,7 @@ pub(in crate::server) fn choose(
 }
 
 /// Returns why no server may bootstrap a cluster.
-fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
+fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<Explanation> {
     let own = survey.own;
     let members = names(survey.others().filter(|peer| peer.waiting().is_none()));
     if own.report.has_data
@@ -82,7 +83,7 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
             "this server has restored data, but a cluster runs on {members}: to join that cluster, \
              stop this server and move its data directory aside; to serve this data in place of \
              all that the cluster has, do that with those servers"
-        ));
+        ).into());
     }
 
     // `report.desired` is a hash of the settings that must be equal. A server without
@@ -96,18 +97,19 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
             "--cluster-size, --initial-cluster or --restore-from is different on {others}: make \
              them equal"
         )
+        .into()
     });
 
     if members.is_some() {
-        let waiting = || "waiting for the leader to add this server".to_owned();
+        let waiting = || "waiting for the leader to add this server".into();
         return Some(diagnose(survey).or(difference).unwrap_or_else(waiting));
     }
     let mut silent = survey.silent.iter();
     if let Some((server, reason)) = silent.find(|(server, _)| desired.contains(server)) {
         let name = &server.name;
-        return Some(format!(
-            "waiting for {name}, which may hold the cluster's data ({reason})"
-        ));
+        return Some(
+            format!("waiting for {name}, which may hold the cluster's data ({reason})").into(),
+        );
     }
 
     difference.or_else(|| {
@@ -116,7 +118,7 @@ fn obstacle(survey: &Survey<'_>, desired: &[Server]) -> Option<String> {
             "waiting for the restored data on {others}: exactly one of the first --cluster-size \
              servers may have restored data, so stop the others and move their data directories \
              aside"
-        ))
+        ).into())
     })
 }
 

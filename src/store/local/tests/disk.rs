@@ -2,6 +2,7 @@
 
 use super::super::tree::{Tree, spare_bytes};
 use super::*;
+use crate::advice::Explanation;
 use futures_util::FutureExt;
 use std::process::Command;
 
@@ -286,7 +287,7 @@ impl Drop for SmallDisk {
 
 /// Checks that a store that ran out of disk space stays failed after space is freed, and has all
 /// data after a restart.
-async fn check_failed(disk: &SmallDisk, store: Local, message: Arc<str>, acknowledged: u32) {
+async fn check_failed(disk: &SmallDisk, store: Local, message: Explanation, acknowledged: u32) {
     assert!(message.contains("is full"), "{message}");
     assert!(
         message.contains("free some space and restart kvtool"),

@@ -93,14 +93,8 @@ pub(crate) fn force_new_cluster(
     let copy = scratch::Scratch::new(path)?;
     scratch::fill(path, &copy.path())?;
     // Errors should name the operator's directory, and not the temporary copy.
-    let with_original_path = |text: &str| {
-        let text = text.replace(&*copy.path().to_string_lossy(), &path.to_string_lossy());
-        text.into()
-    };
-    force(&copy.path(), options).map_err(|error| match error {
-        StoreError::Fatal(text) => StoreError::Fatal(with_original_path(&text)),
-        StoreError::Unreadable(text) => StoreError::Unreadable(with_original_path(&text)),
-        error => error,
+    force(&copy.path(), options).map_err(|error| {
+        error.with_original_path(&copy.path().to_string_lossy(), &path.to_string_lossy())
     })
 }
 

@@ -4,7 +4,7 @@
 //! until it finds the evidence again, and after a change of leader it might never find it.
 
 use crate::advice::procedures::{force_stopped, quoted, replace_member};
-use crate::advice::{Advice, CLUSTER_FLAGS};
+use crate::advice::{Advice, CLUSTER_FLAGS, Explanation};
 use crate::store::StoreError;
 use crate::store::local::sync_directory;
 use crate::store::raft::protocol::fork::Fork;
@@ -46,8 +46,8 @@ pub(in crate::store::raft) const AFTER_RESTORE: &str = "If you have just restore
     data directories aside, and restore the snapshot on every one";
 
 /// Returns the error message for a member that has found a fork.
-pub(in crate::store::raft) fn forked(fork: Fork, directory: &Path) -> String {
-    fork_advice(format!("{HAS_FORKED}: {fork}"), directory).to_string()
+pub(in crate::store::raft) fn forked(fork: Fork, directory: &Path) -> Explanation {
+    fork_advice(format!("{HAS_FORKED}: {fork}"), directory).into()
 }
 
 /// Durably writes the marker `name`, with the reason for people to read. A failure is only logged,
@@ -91,7 +91,7 @@ pub(in crate::store::raft) fn check(directory: &Path) -> Result<(), StoreError> 
     } else {
         return Ok(());
     };
-    Err(StoreError::Unreadable(advice.to_string().into()))
+    Err(StoreError::Unreadable(advice.into()))
 }
 
 /// Returns whether the member may have committed entries that the cluster lacks.

@@ -35,7 +35,7 @@ fn ahead_advice() -> Advice {
         .note(AFTER_RESTORE)
 }
 
-fn log_lost_advice() -> Advice {
+pub(in crate::store::raft) fn log_lost_advice() -> Advice {
     Advice::new("this member's log has lost entries that it had acknowledged")
         .offer(replace_member("If the other members have a quorum", None))
         .note(AFTER_RESTORE)

@@ -1,11 +1,10 @@
 //! The reasons for which a member stops or does not start, and their messages.
 
-use crate::advice::Advice;
 use crate::advice::procedures::replace_member;
+use crate::advice::{Advice, Explanation};
 use crate::store::StoreError;
 use crate::store::raft::directory::marker::AFTER_RESTORE;
 use crate::store::raft::directory::marker::ALREADY_STARTED;
-use std::sync::Arc;
 
 /// Why a member has stopped or does not start. Unlike [`StoreError`], it distinguishes the cases
 /// that need their own handling.
@@ -14,7 +13,7 @@ pub(in crate::store::raft) enum Failure {
     /// The member with this ID was removed from the cluster.
     Removed(u64),
     /// The member's history has forked from the cluster's, as the message describes.
-    Forked(Arc<str>),
+    Forked(Explanation),
     /// The files of the state are corrupt, which a snapshot from the leader can repair.
     CorruptState(StoreError),
     /// Any other error, including a corrupt log.
@@ -53,7 +52,11 @@ pub(in crate::store::raft) const HALF_FORCED: &str = "`kvtool force-new-cluster`
     add it again";
 
 /// Returns the error message for a member that has started before but lost its data.
-pub fn already_started(id: u64) -> String {
+pub fn already_started(id: u64) -> Explanation {
+    lost_data_advice(id).into()
+}
+
+fn lost_data_advice(id: u64) -> Advice {
     Advice::new(format!(
         "member {id:x} has already been bootstrapped, and its data directory has lost what it held"
     ))
@@ -62,15 +65,14 @@ pub fn already_started(id: u64) -> String {
         Some(id),
     ))
     .note(AFTER_RESTORE)
-    .to_string()
 }
 
 /// Like [`already_started`], for a member that has bootstrapped a single-member cluster a second
 /// time.
-pub(in crate::store::raft) fn bootstrapped_again(id: u64) -> String {
-    let reason = already_started(id);
-    format!(
-        "{reason}. If the members connecting to it belong to another cluster, stop \
-         them and delete the file {ALREADY_STARTED} in its data directory"
-    )
+pub(in crate::store::raft) fn bootstrapped_again(id: u64) -> Explanation {
+    let other_cause = format!(
+        "If the members connecting to it belong to another cluster, stop them and delete the file \
+         {ALREADY_STARTED} in its data directory"
+    );
+    lost_data_advice(id).note(other_cause).into()
 }

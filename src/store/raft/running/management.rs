@@ -2,6 +2,7 @@
 
 use super::driver::DriverRequest;
 use super::liveness::Liveness;
+use crate::advice::Explanation;
 use crate::stats::Counter;
 use crate::store::StoreError;
 use crate::store::raft::{Facts, Generation, Raft};
@@ -32,7 +33,7 @@ pub(crate) struct Management {
     /// A hash of the first listed server's peer URLs, which tells a cluster from its copies.
     pub(crate) site: u64,
     /// Why the server is not in a cluster with a quorum, and what an operator can do.
-    pub(crate) problem: Mutex<Option<String>>,
+    pub(crate) problem: Mutex<Option<Explanation>>,
     /// Why a cluster that has a leader still differs from the desired one, once that has outlasted
     /// a grace period. The period is longer while a server joins.
     pub(crate) shortfall: Mutex<Option<String>>,

@@ -82,8 +82,8 @@ impl Raft {
         };
 
         marker::write(&self.path, ALREADY_STARTED, &reason);
-        self.stop(DriverRequest::Stop(reason.as_str().into())).await;
-        Err(reason)
+        self.stop(DriverRequest::Stop(reason.clone())).await;
+        Err(reason.to_string())
     }
 
     /// Returns whether this member bootstrapped alone and never added a member, so that no peer can

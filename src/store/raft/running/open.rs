@@ -219,7 +219,7 @@ fn check_may_start(path: &Path, data_dir: &DataDir) -> Result<(), StoreError> {
         return Err(StoreError::Fatal(HALF_FORCED.into()));
     }
     if path.join(ALREADY_STARTED).exists() {
-        return Err(StoreError::Fatal(bootstrapped_again(log.owner).into()));
+        return Err(StoreError::Fatal(bootstrapped_again(log.owner)));
     }
     Ok(())
 }

@@ -166,7 +166,7 @@ impl World {
             Err(Refusal::Alive(_)) => self.note(number, "sees a sign of life"),
             Err(_) => {}
         }
-        Ok((plan.map_err(|it| explain(&survey, it))?, known))
+        Ok((plan.map_err(|it| explain(&survey, it).to_string())?, known))
     }
 
     pub(super) fn carry_out(

@@ -3,6 +3,7 @@
 use super::CloseReply;
 use super::publish::{Publisher, Status};
 use super::snapshots::Snapshots;
+use crate::advice::Explanation;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::protocol::transfer::Reason;
 use crate::store::raft::running::snapshot::{Arrived, Report};
@@ -40,7 +41,7 @@ pub(in crate::store::raft) enum DriverRequest {
     /// Stops the member because its peers report that it was removed.
     StopRemoved,
     /// Stops the member for another reason that its peers reported.
-    Stop(Arc<str>),
+    Stop(Explanation),
     /// Finishes earlier requests, then releases the data directory.
     Close(CloseReply),
 }

@@ -1,13 +1,14 @@
 //! Gives peer messages to the node, and handles those that it rejects.
 
 use super::Driver;
+use crate::advice::Explanation;
 use crate::store::StoreError;
 use crate::store::raft::directory::marker;
 use crate::store::raft::protocol::fork::Fork;
+use crate::store::raft::protocol::validate::log_lost_advice;
 use crate::store::raft::running::failure::Failure;
 use crate::store::raft::{History, Refusal, Relation};
 use raft::eraftpb::{Message, MessageType};
-use std::sync::Arc;
 
 impl Driver {
     /// Gives a message to the node. Fails if the message shows that the member must stop.
@@ -90,7 +91,8 @@ impl Driver {
         match (self.node.fork(), refusal) {
             (Some(fork), _) => Err(self.stop_forked(from, fork)),
             (None, Refusal::LogLost) => {
-                let reason = self.block_restart(from, marker::ROLLED_BACK, refusal.to_string());
+                let reason =
+                    self.block_restart(from, marker::ROLLED_BACK, log_lost_advice().into());
                 Err(StoreError::Fatal(reason).into())
             }
             (None, _) => {
@@ -106,10 +108,10 @@ impl Driver {
     }
 
     /// Logs `reason`, and writes it to the file that keeps the member from starting.
-    fn block_restart(&self, leader: u64, file: &str, reason: String) -> Arc<str> {
+    fn block_restart(&self, leader: u64, file: &str, reason: Explanation) -> Explanation {
         tracing::error!(leader = format!("{leader:x}"), "{reason}");
         marker::write(&self.path, file, &reason);
-        reason.into()
+        reason
     }
 
     /// Logs a rejected message, once per sender and reason.
