@@ -50,10 +50,8 @@ pub(crate) struct Pruned {
 /// What `delete_unneeded` has done, and what may be merged afterwards.
 pub(super) struct Deletion {
     pruned: Pruned,
-    /// The first segment that remains, or `None` if nothing may be merged. That is the case while
-    /// the log ends in format 1: the old backup that writes such a log cannot read merged objects,
-    /// and would take their segments for lost.
-    merge_from: Option<u64>,
+    /// The first segment that remains.
+    first_segment: u64,
 }
 
 /// Deletes and merges objects, so that the last `keep` can still be restored. A timeline before a
@@ -66,13 +64,8 @@ pub(crate) async fn prune(
 ) -> Result<Pruned> {
     let deletion = delete_unneeded(archive, keep, expirable, is_dry_run).await?;
     let mut pruned = deletion.pruned;
-    let Some(first_segment) = deletion.merge_from else {
-        let text = "no segments are merged until a backup of 0.3.0 or later writes the archive";
-        progress::note(text);
-        return Ok(pruned);
-    };
 
-    let (merges, _) = merge::plan(archive, first_segment).await?;
+    let (merges, _) = merge::plan(archive, deletion.first_segment).await?;
     let sizes = merges
         .iter()
         .map(|merge| merge.span.last - merge.span.first + 1);
@@ -149,13 +142,9 @@ pub(super) async fn delete_unneeded(
     let thinned = pruner.thin_periods(&catalog, oldest_kept, spacing).await;
     thinned.map_err(|error| error.context("cannot thin out the old bases"))?;
 
-    let may_merge = catalog
-        .periods
-        .last()
-        .is_some_and(|period| period.end.format > 1);
     Ok(Deletion {
         pruned: pruner.pruned,
-        merge_from: may_merge.then_some(oldest_kept.first_segment),
+        first_segment: oldest_kept.first_segment,
     })
 }
 

@@ -27,9 +27,6 @@ pub(crate) struct Header {
     /// The SHA-256 of this header's line.
     #[serde(skip)]
     pub(super) hash: String,
-    /// The format in the segment's first line.
-    #[serde(skip)]
-    pub(super) format: u32,
     pub(super) number: u64,
     /// The hash of the preceding segment's header.
     pub(super) previous: String,
@@ -90,9 +87,7 @@ pub(crate) enum Cause {
     OtherKeys,
     #[error("objects of the archive were missing or corrupt")]
     DataLoss,
-    /// Earlier releases reject a cause that they do not know, so this one is stored as the nearest.
     #[error("a revision was too large for the backup's memory limit")]
-    #[serde(rename(serialize = "compacted"))]
     LargeRevision,
 }
 
@@ -264,7 +259,6 @@ impl Header {
         self.records_sha256 = sha256(records);
         let line = serde_json::to_string(self)?;
         self.hash = sha256(line.as_bytes());
-        self.format = FORMAT;
         Ok(format!("{MAGIC} {FORMAT} {}\n{line}\n", self.hash))
     }
 
@@ -281,16 +275,15 @@ impl Header {
         let [MAGIC, format, hash] = Vec::from_iter(first_line.split(' '))[..] else {
             return Err(corrupt("it is not a segment"));
         };
-        let format = match format.parse() {
-            Ok(format @ 1..=FORMAT) if hash == sha256(json_line) => format,
+        match format.parse() {
+            Ok(1..=FORMAT) if hash == sha256(json_line) => {}
             Ok(format) if format > FORMAT => return Err(ArchiveError::NewerFormat(format)),
             _ => return Err(corrupt("its header does not match its hash")),
-        };
+        }
 
         let mut header: Self =
             serde_json::from_slice(json_line).map_err(|_| corrupt("its header is malformed"))?;
         header.hash = hash.to_owned();
-        header.format = format;
         Ok((header, records))
     }
 }

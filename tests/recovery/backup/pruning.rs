@@ -79,9 +79,8 @@ impl Filled {
     }
 }
 
-/// The backup of 0.2.0 writes format 1, and would take merged segments for lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn segments_are_not_merged_until_the_backup_is_upgraded() {
+async fn segments_of_format_1_are_merged() {
     let (store, mut source) = (MockS3::start().await, Source::start(&Program::Kvtool).await);
     let archive = archive_at(store.port);
     let mut backup = archive.run(&source.server, &[SHORT_INTERVAL]);
@@ -92,15 +91,10 @@ async fn segments_are_not_merged_until_the_backup_is_upgraded() {
             *object = [b"kvtool-backup 1", rest].concat().into();
         }
     }
-    let original = store.bucket().objects.clone();
-    assert_eq!(archive.json("prune", &["--keep=7d"])["merged_segments"], 0);
-    assert!(store.bucket().objects == original);
 
-    let mut backup = archive.run(&source.server, &[SHORT_INTERVAL]);
-    add_segments(&mut source, &backup, 1).await;
-    assert!(backup.terminate().success());
     let pruned = archive.json("prune", &["--keep=7d"]);
     assert!(pruned["merged_segments"].as_u64() > Some(0), "{pruned}");
+    archive.json("verify", &[]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
