@@ -4,6 +4,7 @@
 //! Each module depends only on those listed after it:
 //!
 //! - `server`: runs all services on their listeners until shutdown.
+//! - `beside`: serves another API on the same ports.
 //! - `gateway`: etcd's JSON gateway.
 //! - `dispatch`: the middleware and router that take a gRPC call to its service.
 //! - `probes`: health, version and metrics endpoints over plain HTTP.
@@ -14,6 +15,7 @@
 //! - `grpc`: the unary fast path, call metrics, health checks and etcd's gRPC conventions.
 //! - `version`: the etcd version that the server reports.
 
+pub(crate) mod beside;
 pub mod control;
 pub mod dispatch;
 pub mod etcd;

@@ -1,5 +1,6 @@
 //! Serves instances on their listeners until shutdown.
 
+use super::beside::{Beside, SideApi};
 use super::control::{Control, ControlPlanes};
 use super::dispatch::middleware::{Middleware, ServiceFactory};
 use super::dispatch::router::Services;
@@ -19,8 +20,6 @@ use crate::net::transport::listener::{Listener, connections};
 use crate::net::transport::{ConnectionService, Transport};
 use crate::pb::health::health_server::HealthServer;
 use crate::peer::forward;
-use crate::shard::api::ShardApi;
-use crate::shard::api::beside::Beside;
 use crate::store::Leadership;
 use futures_util::StreamExt;
 use futures_util::future::{Either, pending, ready};
@@ -90,7 +89,7 @@ pub async fn run(
     shutdown: impl Future<Output = ()>,
 ) {
     let surroundings = Surroundings {
-        shard: None,
+        side_api: None,
         kamaji: None,
         grace: SHUTDOWN_GRACE,
         memory: Memory::unlimited(),
@@ -99,9 +98,9 @@ pub async fn run(
 }
 
 /// What a server has beyond the arguments of [`run`].
-pub(crate) struct Surroundings<'a> {
-    /// The data plane of a shard node, which the client and HTTP ports then also serve.
-    pub(crate) shard: Option<&'a ShardApi>,
+pub(crate) struct Surroundings {
+    /// Another API that the client and HTTP ports serve.
+    pub(crate) side_api: Option<Arc<dyn SideApi>>,
     /// The tenants, if Kamaji manages them.
     pub(crate) kamaji: Option<CertificateTenancy>,
     /// How long in-flight requests get to finish at shutdown.
@@ -123,11 +122,11 @@ pub(crate) async fn run_with(
     tenancy: impl Tenancy,
     metrics: Metrics,
     limits: Limits,
-    surroundings: Surroundings<'_>,
+    surroundings: Surroundings,
     shutdown: impl Future<Output = ()>,
 ) {
     let Surroundings {
-        shard,
+        side_api,
         kamaji,
         grace,
         memory,
@@ -136,7 +135,7 @@ pub(crate) async fn run_with(
     let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
     let version = metrics.version();
     let (clients_max, auxiliary_max) = divide(limits.max_connections, ports.auxiliary_kinds());
-    let metrics = metrics.with_shard(shard.map(ShardApi::calls));
+    let metrics = metrics.with_source(side_api.as_ref().map(|api| api.metrics()));
     let metrics = Arc::new(metrics.with_connections_max(clients_max));
 
     let operators = tenancy.of_operators();
@@ -185,14 +184,14 @@ pub(crate) async fn run_with(
         Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
     };
 
-    let http = Beside::new(with_gateway(http), shard);
+    let http = Beside::new(with_gateway(http), side_api.clone());
     let http = shared.serve(http, ports.http, &tenancy, http_limit);
     // Without ports for plain HTTP, the client ports serve the JSON gateway too.
     let clients = if shared.has_http_ports {
-        let clients = Beside::new(clients, shard);
+        let clients = Beside::new(clients, side_api);
         Either::Left(shared.serve(clients, ports.clients, &tenancy, clients_limit))
     } else {
-        let clients = Beside::new(with_gateway(clients.clone()), shard);
+        let clients = Beside::new(with_gateway(clients.clone()), side_api);
         Either::Right(shared.serve(clients, ports.clients, &tenancy, clients_limit))
     };
 

@@ -48,7 +48,6 @@ mod memory_balance;
 mod memory_group;
 pub(crate) mod memory_limit;
 mod namesake;
-mod open_keyspaces;
 mod out_of_service;
 mod peer_urls;
 mod resources;

@@ -18,6 +18,7 @@ use super::settings::{Settings, Tenants};
 use super::shard;
 use super::systemd::extend_start;
 use super::tenancy_record::{self, Wish};
+use crate::api::beside::SideApi;
 use crate::api::metrics::Metrics;
 use crate::api::probes::Starting;
 use crate::api::server::{self, Ports, Surroundings};
@@ -28,7 +29,7 @@ use crate::mvcc::{Instance, Options, Resources};
 use crate::net::limits::Limits;
 use crate::net::transport::listener::Listener;
 use crate::peer::raft::{PeerHashClient, PeerPort};
-use crate::shard::api::ShardApi;
+use crate::shard::server::Service;
 use crate::store::disk_cache::DiskCache;
 use crate::store::{Store, StoreError};
 use anyhow::{Context, Result, anyhow};
@@ -196,7 +197,7 @@ impl Serving<'_> {
             }
         };
 
-        let shard = node.as_ref().map(|node| &node.api);
+        let shard = node.as_ref().map(Service::side_api);
         self.serve_ports(&instance, options, limits, ports, shard, shutdown)
             .await?;
         drop(node);
@@ -246,12 +247,12 @@ impl Serving<'_> {
         options: Options,
         limits: Limits,
         ports: Ports,
-        shard: Option<&ShardApi>,
+        side_api: Option<Arc<dyn SideApi>>,
         shutdown: impl Future<Output = ()>,
     ) -> Result<()> {
         let metrics = self.metrics();
-        let surroundings = |shard, kamaji| Surroundings {
-            shard,
+        let surroundings = |side_api, kamaji| Surroundings {
+            side_api,
             kamaji,
             grace: self.host.grace,
             memory: self.resources.memory.clone(),
@@ -264,7 +265,7 @@ impl Serving<'_> {
                     instance.clone(),
                     metrics,
                     limits,
-                    surroundings(shard, None),
+                    surroundings(side_api, None),
                     shutdown,
                 )
                 .await;

@@ -1,9 +1,8 @@
-//! Runs the sharded service, as a gateway or as a node inside a server.
+//! Binds the ports of a gateway or a shard node, and ties the sharded service to the process.
 
 use super::file_limit::{left_for_clients, raise_file_limit};
 use super::listeners::{self, bind_all};
-use super::open_keyspaces;
-use super::settings::shard::{NodeSettings, ServiceSettings};
+use super::settings::shard::NodeSettings;
 use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
 use super::systemd::notify_ready;
@@ -12,122 +11,17 @@ use crate::client::errors::{error_message, is_transient};
 use crate::error::UsageError;
 use crate::mvcc::Instance;
 use crate::net::limits::Limits;
-use crate::net::shutdown::{SHUTDOWN_GRACE, Stopping};
-use crate::net::transport::Transport;
-use crate::net::transport::listener::{Listener, connections};
-use crate::runtime::timers;
-use crate::shard::api::ShardApi;
-use crate::shard::api::access::Access;
-use crate::shard::api::metrics::{HealthCheck, ShardCalls};
+use crate::net::shutdown::SHUTDOWN_GRACE;
+use crate::net::transport::listener::Listener;
+use crate::shard::Router;
 use crate::shard::remote::Remote;
-use crate::shard::{self, DataPlane, Operator, Router};
+use crate::shard::server::{MASTER_TIMEOUT, Service, ServiceSettings};
 use anyhow::Result;
-use std::sync::Arc;
-use std::time::Duration;
-use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::timeout;
 use tonic::Status;
 
-/// The maximum number of connections to the control plane.
-const CONTROL_CONNECTIONS_MAX: usize = 64;
 /// The file descriptors that a gateway keeps for connections to groups.
 const GROUP_CONNECTIONS: usize = 1024;
-/// The longest delay between a node's attempts to register.
-const REGISTER_DELAY_MS: u64 = 1000;
-/// How many times a node must find itself registered before it stops checking. Once is not enough,
-/// because another member that registers at the same time may overwrite the group's URLs.
-const CONFIRMATIONS: usize = 3;
-/// How often a node warns that it cannot register.
-const WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// How long a health check waits for the master.
-const MASTER_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The data plane and the background tasks of a gateway or node. Dropping it ends the tasks.
-pub(super) struct Service {
-    pub(super) api: ShardApi,
-    stop: watch::Sender<bool>,
-    stopping: Stopping,
-    tasks: JoinSet<()>,
-}
-
-impl Service {
-    /// Starts the control plane on the listeners `control`, if there are any, and the background
-    /// tasks. The caller serves `api`. A node passes its `keyspace`, and a gateway has none.
-    fn start(
-        router: Router<Remote>,
-        master: ClientArgs,
-        settings: ServiceSettings,
-        keyspace: Option<Instance>,
-        control: Vec<Listener>,
-        limits: &Limits,
-    ) -> Self {
-        let (stop, stopping) = Stopping::new();
-        let is_protected = settings.clients.is_some() || settings.has_authorities();
-        let clients = settings.clients;
-        let access = Access { clients, keyspace };
-        let operator = Operator::new(router.clone());
-        let plane = DataPlane::new(router.clone(), settings.pipeline);
-        let mut service = Self {
-            api: ShardApi::data(plane, access.clone(), settings.hosts, stopping.clone()),
-            stop,
-            stopping,
-            tasks: JoinSet::new(),
-        };
-
-        if let Some(url) = control.first().map(Listener::url) {
-            tracing::info!(url, "serving the control plane of the sharded service");
-            let api = ShardApi::control(operator.clone(), access, settings.snapshot_dir);
-            let limits = Limits {
-                max_connections: CONTROL_CONNECTIONS_MAX,
-                ..*limits
-            };
-            let serving = service.serve(api, control, &limits);
-            service.tasks.spawn(serving);
-        }
-
-        let checking = check_health_forever(router.clone(), service.api.calls());
-        service.tasks.spawn(checking);
-
-        // Credentials for this service are of no use if a client can reach the same keys through
-        // the etcd API of a group.
-        if is_protected {
-            let warning = open_keyspaces::warn_forever(router, master);
-            service.tasks.spawn(warning);
-        }
-        service.tasks.spawn(async move { operator.attend().await });
-        service
-    }
-
-    fn serve(
-        &self,
-        api: ShardApi,
-        listeners: Vec<Listener>,
-        limits: &Limits,
-    ) -> impl Future<Output = ()> + use<> {
-        let stopping = self.stopping.clone();
-        let connections = connections(listeners, limits.max_connections);
-        Transport::new(limits).serve(api, connections, async move { stopping.wait().await })
-    }
-
-    /// Closes the listeners and ends the streams.
-    pub(super) fn stop(&self) {
-        self.stop.send_replace(true);
-    }
-}
-
-/// Keeps the health metrics current. A check can take seconds, so a scrape does not wait for one.
-async fn check_health_forever(router: Router<Remote>, metrics: Arc<ShardCalls>) {
-    loop {
-        sleep(timers::SHARD_HEALTH_INTERVAL.get()).await;
-        let master = timeout(MASTER_TIMEOUT, router.check_master()).await;
-        let service = router.monitored_health().await;
-        metrics.note_health(HealthCheck {
-            is_master_healthy: matches!(master, Ok(Ok(_))),
-            service,
-        });
-    }
-}
 
 /// Warns about each URL at which other machines can use the service without credentials, or must
 /// send them in the clear.
@@ -194,8 +88,7 @@ pub(crate) async fn serve_gateway(
 
     let url = listeners::urls(&listeners);
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
-    let serving =
-        crate::runtime::task::spawn(service.serve(service.api.clone(), listeners, &limits));
+    let serving = crate::runtime::task::spawn(service.serve_data(listeners, &limits));
     tracing::info!(%url, "ready to serve");
     notify_ready();
 
@@ -256,64 +149,16 @@ impl Node {
         limits: &Limits,
     ) -> Service {
         let router = Router::with_home(self.master, Some((self.group, instance.clone())));
-        let operator = Operator::new(router.clone());
         let keyspace = Some(instance.clone());
         let mut service = Service::start(
-            router,
+            router.clone(),
             self.master_args,
             self.settings,
             keyspace,
             self.control,
             limits,
         );
-
-        let registering = register(operator, instance.clone(), own_urls.to_vec());
-        service.tasks.spawn(registering);
+        service.register(router, instance.clone(), own_urls.to_vec());
         service
-    }
-}
-
-/// Adds this server to the configuration. A node does this only at startup.
-async fn register(operator: Operator<Remote>, instance: Instance, own_urls: Vec<String>) {
-    let mut confirmed = 0;
-    let mut warned_at = Instant::now();
-    while confirmed < CONFIRMATIONS {
-        let members = instance.members(false).await.unwrap_or_default();
-        let urls = members
-            .into_iter()
-            .flat_map(|member| member.client_ur_ls)
-            .collect();
-        match operator.register(&own_urls, urls).await {
-            // The configuration needed no change.
-            Ok(true) => {
-                if confirmed == 0 {
-                    tracing::info!("this server is registered with the shard master");
-                }
-                confirmed += 1;
-            }
-            // This node has just changed the configuration, which the next round confirms.
-            Ok(false) => continue,
-            Err(shard::Error::NoSuchGroup(group)) => {
-                tracing::warn!(
-                    "group {group} has left the sharded service, so this node does not register \
-                     it: run `kvtool shard join {group} {} <connection flags>` to add it again",
-                    own_urls.join(",")
-                );
-                return;
-            }
-            Err(error) if error.is_copy() => {
-                tracing::error!(%error, "this server does not register with the shard master");
-                return;
-            }
-            Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {
-                tracing::warn!(%error, "cannot register with the shard master; retrying");
-                warned_at = Instant::now();
-            }
-            Err(error) => tracing::debug!(%error, "cannot register with the shard master yet"),
-        }
-
-        // The delay is random, so that members do not keep interrupting each other.
-        let delay = rand::random_range(REGISTER_DELAY_MS / 10..REGISTER_DELAY_MS);
-        sleep(Duration::from_millis(delay)).await;
     }
 }

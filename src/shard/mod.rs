@@ -64,6 +64,7 @@ mod request;
 mod retry;
 mod router;
 mod saved;
+pub(crate) mod server;
 mod service;
 mod session;
 pub(crate) mod snapshot;

@@ -23,13 +23,19 @@ use crate::mvcc::Instance;
 use crate::net::tls;
 use crate::pb::etcdserverpb::DowngradeInfo;
 use crate::peer::stats::Traffic;
-use crate::shard::api::metrics::ShardCalls;
 use crate::stats::Counter;
 use crate::store::Store;
 use crate::store::disk_cache::DiskCache;
+use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 use text::Page;
+
+/// Metrics that a higher layer adds to the page.
+pub(crate) trait MetricsSource: Debug + Send + Sync {
+    /// Appends the current values.
+    fn write(&self, page: &mut Page);
+}
 
 /// Server-wide metrics, shared by all instances.
 #[derive(Debug)]
@@ -46,7 +52,7 @@ pub struct Metrics {
     version: EtcdVersion,
     started: SystemTime,
     traffic: Arc<Traffic>,
-    shard: Option<Arc<ShardCalls>>,
+    source: Option<Arc<dyn MetricsSource>>,
     disk_cache: Option<Arc<DiskCache>>,
     is_named_etcd: bool,
     /// The TLS options of the ports whose certificates are reported.
@@ -111,7 +117,7 @@ impl Metrics {
             version,
             started: SystemTime::now(),
             traffic,
-            shard: None,
+            source: None,
             disk_cache: None,
             is_named_etcd: false,
             certificates: Vec::new(),
@@ -119,9 +125,9 @@ impl Metrics {
         }
     }
 
-    /// Adds the requests of a shard node to the page.
-    pub(crate) fn with_shard(self, shard: Option<Arc<ShardCalls>>) -> Self {
-        Self { shard, ..self }
+    /// Adds the metrics of `source` to the page.
+    pub(crate) fn with_source(self, source: Option<Arc<dyn MetricsSource>>) -> Self {
+        Self { source, ..self }
     }
 
     /// Sets the connection limit of the client ports.
@@ -183,8 +189,8 @@ impl Metrics {
 
         self.write_certificates(&mut page).await;
         self.write_calls(&mut page);
-        if let Some(shard) = &self.shard {
-            shard.write(&mut page);
+        if let Some(source) = &self.source {
+            source.write(&mut page);
         }
         process::write(&mut page, self.started);
         page.into_text()

@@ -96,7 +96,7 @@ impl Serving<'_> {
         ports.control.clear();
 
         let surroundings = Surroundings {
-            shard: None,
+            side_api: None,
             kamaji: None,
             grace: self.host.grace,
             memory: self.resources.memory.clone(),

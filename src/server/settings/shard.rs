@@ -13,11 +13,12 @@ use crate::shard::api::access::Clients;
 use crate::shard::check_group_name;
 use crate::shard::client::default_args;
 use crate::shard::pipeline::Pipeline;
+use crate::shard::server::ServiceSettings;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::marker::PhantomData;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 /// The default `--max-request-bytes` of a shard node. With the shortest keys, the transaction for a
@@ -36,29 +37,6 @@ pub(crate) struct ServiceFlags<'a> {
     pub(crate) snapshot_dir: Option<&'a Path>,
     /// The TLS options of all https URLs.
     pub(crate) tls: Option<tls::Options>,
-}
-
-/// The validated settings that gateways and shard nodes share.
-#[derive(Clone)]
-pub(crate) struct ServiceSettings {
-    /// The clients from the auth file, or `None` if there is no such file.
-    pub(crate) clients: Option<Arc<Clients>>,
-    /// The lowercase host names that REST requests may use, apart from `localhost`.
-    pub(crate) hosts: Allowed,
-    pub(crate) pipeline: Pipeline,
-    pub(crate) control_url: Option<HostUrl>,
-    /// The canonical path of the directory for the control plane's snapshot files.
-    pub(crate) snapshot_dir: Option<PathBuf>,
-    pub(crate) tls: Option<tls::Options>,
-}
-
-impl ServiceSettings {
-    /// Returns whether the clients of https URLs need a certificate.
-    pub(crate) fn has_authorities(&self) -> bool {
-        self.tls
-            .as_ref()
-            .is_some_and(|tls| tls.authorities.is_some())
-    }
 }
 
 impl ServiceFlags<'_> {

@@ -1,8 +1,8 @@
 //! The metrics of the sharded service: the requests to its data plane, and its health.
 
 use crate::api::grpc::call_metrics::CODES;
-use crate::api::metrics::process;
 use crate::api::metrics::text::Page;
+use crate::api::metrics::{MetricsSource, process};
 use crate::shard::{ProblemKind, ServiceHealth};
 use crate::stats::Histogram;
 use parking_lot::Mutex;
@@ -140,8 +140,10 @@ impl ShardCalls {
         process::write(&mut page, self.started);
         page.into_text()
     }
+}
 
-    pub(crate) fn write(&self, page: &mut Page) {
+impl MetricsSource for ShardCalls {
+    fn write(&self, page: &mut Page) {
         let labels = |index: usize| [("api", METHODS[index].0), ("method", METHODS[index].1)];
         let name = "kvtool_shard_request_duration_seconds";
         let help = "Time until the response to a request of the sharded service starts.";

@@ -1,16 +1,15 @@
 //! The APIs of the sharded service, for gateways and shard nodes alike.
 //!
-//! - `beside`: adds the data plane to the client ports of a server.
 //! - `data` and `rest`: the data plane over gRPC and over plain HTTP.
 //! - `control` and `jobs`: the control plane, and its snapshots and restores.
 //! - `access`: identifies callers by token or certificate.
+//! - `metrics`: counts requests, and reports the health of the service.
 //! - `service_id`: rejects calls that are meant for another sharded service.
 //! - `wire`: conversions to and from protobuf messages.
 //!
 //! [`ShardApi`] checks the caller's role before it routes a request, so no handler has to.
 
 pub(crate) mod access;
-pub(crate) mod beside;
 mod control;
 mod data;
 mod jobs;
@@ -19,8 +18,10 @@ mod rest;
 mod service_id;
 pub(crate) mod wire;
 
+use crate::api::beside::{ResponseFuture, SideApi};
 use crate::api::gateway::Allowed;
 use crate::api::grpc::health::Health;
+use crate::api::metrics::MetricsSource;
 use crate::mvcc::TenantLimits;
 use crate::mvcc::tenant::rate_limit::Rates;
 use crate::net::origin::Origin;
@@ -59,6 +60,13 @@ use tonic_reflection::server::Builder;
 pub(crate) const REQUEST_BYTES_MAX: usize = 4 << 20;
 /// The rate limit of the control plane.
 const CONTROL_CALLS_PER_SECOND: u64 = 10;
+/// The path prefixes that belong to the data plane, on ports that also serve etcd's API.
+const DATA_PLANE_PREFIXES: [&str; 4] = [
+    data::PACKAGE_PREFIX,
+    "/grpc.reflection.",
+    "/v1/",
+    "/openapi.json",
+];
 /// The descriptors of all files in `proto/`.
 const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
@@ -135,6 +143,34 @@ impl ShardApi {
     /// Returns the metrics of the requests.
     pub(crate) fn calls(&self) -> Arc<ShardCalls> {
         self.calls.clone()
+    }
+}
+
+/// A shard node serves the data plane beside etcd's API. The URLs of a group in the configuration
+/// thus also lead to its nodes.
+impl SideApi for ShardApi {
+    fn owns(&self, path: &str) -> bool {
+        DATA_PLANE_PREFIXES
+            .iter()
+            .any(|prefix| path.starts_with(prefix))
+    }
+
+    fn respond(&self, request: Request<Body>) -> ResponseFuture {
+        let origin = request.extensions().get::<Arc<Origin>>();
+        let call = ShardCall::start(&request);
+        let calls = self.calls();
+        let origin = origin.map(|origin| &**origin);
+        let response_future = match self.shared.rejection(&request, origin) {
+            Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
+            None => Either::Right(self.routes.clone().call(request)),
+        };
+        response_future
+            .inspect_ok(move |response| calls.finish(call, response))
+            .boxed()
+    }
+
+    fn metrics(&self) -> Arc<dyn MetricsSource> {
+        self.calls()
     }
 
     /// Starts a `Get` or `Put` that can bypass tonic and run on the connection's task. Any other
@@ -271,24 +307,14 @@ async fn not_found(headers: HeaderMap) -> axum::response::Response {
 impl Service<Request<Body>> for ShardApi {
     type Response = Response<Body>;
     type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let origin = request.extensions().get::<Arc<Origin>>();
-        let call = ShardCall::start(&request);
-        let calls = self.calls();
-        let origin = origin.map(|origin| &**origin);
-        let response_future = match self.shared.rejection(&request, origin) {
-            Some(refusal) => Either::Left(ready(Ok::<_, Infallible>(refusal))),
-            None => Either::Right(self.routes.call(request)),
-        };
-        response_future
-            .inspect_ok(move |response| calls.finish(call, response))
-            .boxed()
+        self.respond(request)
     }
 }
 

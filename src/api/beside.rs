@@ -1,8 +1,7 @@
-//! Serves the data plane of a shard node beside the etcd API, on the same ports. The URLs of a group
-//! in the configuration thus also lead to its nodes.
+//! Serves another API beside etcd's, on the same ports. A shard node does this with its data plane.
 
-use super::{ShardApi, data};
-use crate::api::grpc::call_metrics::{CountedResponseBody, count_response};
+use super::grpc::call_metrics::{CountedResponseBody, count_response};
+use super::metrics::MetricsSource;
 use crate::net::origin::Origin;
 use crate::net::transport::ConnectionService;
 use crate::net::transport::request_body::RequestBody;
@@ -16,30 +15,39 @@ use tonic::body::Body;
 use tonic::codegen::Service;
 use tonic::codegen::http::{Request, Response};
 
-/// The path prefixes that belong to the data plane.
-const PREFIXES: [&str; 4] = [
-    data::PACKAGE_PREFIX,
-    "/grpc.reflection.",
-    "/v1/",
-    "/openapi.json",
-];
+/// The response of a [`SideApi`].
+pub(crate) type ResponseFuture = BoxFuture<'static, Result<Response<Body>, Infallible>>;
 
-/// Passes requests to the data plane, if this server has one, or else to `etcd`.
+/// An API that shares the client and HTTP ports with etcd's.
+pub(crate) trait SideApi: Send + Sync {
+    /// Returns whether requests to `path` belong to this API.
+    fn owns(&self, path: &str) -> bool;
+
+    /// Serves a request that belongs to this API.
+    fn respond(&self, request: Request<Body>) -> ResponseFuture;
+
+    /// Starts such a request on the connection's task, or hands it back if it cannot run there.
+    fn start_inline(
+        &self,
+        request: Request<RequestBody>,
+        origin: &Origin,
+    ) -> Either<BoxFuture<'static, Response<UnaryBody>>, Request<RequestBody>>;
+
+    /// Returns what this API adds to the server's metrics page.
+    fn metrics(&self) -> Arc<dyn MetricsSource>;
+}
+
+/// Passes each request to the side API if it belongs there, or else to `etcd`.
 #[derive(Clone)]
-pub(crate) struct Beside<S> {
+pub(super) struct Beside<S> {
     etcd: S,
-    shard: Option<ShardApi>,
+    side_api: Option<Arc<dyn SideApi>>,
 }
 
 impl<S> Beside<S> {
-    pub(crate) fn new(etcd: S, shard: Option<&ShardApi>) -> Self {
-        let shard = shard.cloned();
-        Self { etcd, shard }
+    pub(super) fn new(etcd: S, side_api: Option<Arc<dyn SideApi>>) -> Self {
+        Self { etcd, side_api }
     }
-}
-
-fn is_for_shard(path: &str) -> bool {
-    PREFIXES.iter().any(|prefix| path.starts_with(prefix))
 }
 
 impl<S: ConnectionService<Body = CountedResponseBody>> Service<Request<Body>> for Beside<S> {
@@ -52,9 +60,9 @@ impl<S: ConnectionService<Body = CountedResponseBody>> Service<Request<Body>> fo
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        match &mut self.shard {
-            Some(shard) if is_for_shard(request.uri().path()) => {
-                let response_future = shard.call(request);
+        match &self.side_api {
+            Some(api) if api.owns(request.uri().path()) => {
+                let response_future = api.respond(request);
                 Either::Right(
                     response_future
                         .map_ok(|response| count_response(response, None))
@@ -79,9 +87,9 @@ impl<S: ConnectionService<Body = CountedResponseBody>> ConnectionService for Bes
         impl Future<Output = Response<UnaryBody>> + Send + 'static + use<S>,
         Request<RequestBody>,
     > {
-        match &self.shard {
-            Some(shard) if request.uri().path().starts_with(data::PATH_PREFIX) => {
-                match shard.start_inline(request, origin) {
+        match &self.side_api {
+            Some(api) if api.owns(request.uri().path()) => {
+                match api.start_inline(request, origin) {
                     Either::Left(response_future) => Either::Left(Either::Left(response_future)),
                     Either::Right(request) => Either::Right(request),
                 }

@@ -1,0 +1,64 @@
+//! Registers the group of a shard node with the master.
+
+use crate::mvcc::Instance;
+use crate::shard::remote::Remote;
+use crate::shard::{Error, Operator};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The longest delay between a node's attempts to register.
+const REGISTER_DELAY_MS: u64 = 1000;
+/// How many times a node must find itself registered before it stops checking. Once is not enough,
+/// because another member that registers at the same time may overwrite the group's URLs.
+const CONFIRMATIONS: usize = 3;
+/// How often a node warns that it cannot register.
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Adds this server to the configuration. A node does this only at startup.
+pub(super) async fn register(
+    operator: Operator<Remote>,
+    instance: Instance,
+    own_urls: Vec<String>,
+) {
+    let mut confirmed = 0;
+    let mut warned_at = Instant::now();
+    while confirmed < CONFIRMATIONS {
+        let members = instance.members(false).await.unwrap_or_default();
+        let urls = members
+            .into_iter()
+            .flat_map(|member| member.client_ur_ls)
+            .collect();
+        match operator.register(&own_urls, urls).await {
+            // The configuration needed no change.
+            Ok(true) => {
+                if confirmed == 0 {
+                    tracing::info!("this server is registered with the shard master");
+                }
+                confirmed += 1;
+            }
+            // This node has just changed the configuration, which the next round confirms.
+            Ok(false) => continue,
+            Err(Error::NoSuchGroup(group)) => {
+                tracing::warn!(
+                    "group {group} has left the sharded service, so this node does not register \
+                     it: run `kvtool shard join {group} {} <connection flags>` to add it again",
+                    own_urls.join(",")
+                );
+                return;
+            }
+            Err(error) if error.is_copy() => {
+                tracing::error!(%error, "this server does not register with the shard master");
+                return;
+            }
+            Err(error) if warned_at.elapsed() > WARNING_INTERVAL => {
+                tracing::warn!(%error, "cannot register with the shard master; retrying");
+                warned_at = Instant::now();
+            }
+            Err(error) => tracing::debug!(%error, "cannot register with the shard master yet"),
+        }
+
+        // The delay is random, so that members do not keep interrupting each other.
+        let delay = rand::random_range(REGISTER_DELAY_MS / 10..REGISTER_DELAY_MS);
+        sleep(Duration::from_millis(delay)).await;
+    }
+}
