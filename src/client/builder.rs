@@ -3,7 +3,7 @@
 use super::endpoint::ClientArgs;
 use super::errors::error_message;
 use super::{Client, ConnectError, Dialer};
-use crate::shard::client::default_args;
+use clap::{Args, Command, FromArgMatches};
 use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -44,6 +44,16 @@ pub enum DialError {
     /// A server has rejected the login or the choice of the tenant.
     #[error("{0}")]
     Rejected(String),
+}
+
+/// Returns the default connection settings for `endpoints`, ignoring the environment.
+pub fn default_args(endpoints: Vec<String>) -> ClientArgs {
+    let command = ClientArgs::augment_args(Command::new("kvtool"));
+    let command = command.mut_args(|arg| arg.env(None::<&'static str>));
+    match ClientArgs::from_arg_matches(&command.get_matches_from(["kvtool"])) {
+        Ok(args) => ClientArgs { endpoints, ..args },
+        Err(error) => unreachable!("every connection flag has a default: {error}"),
+    }
 }
 
 impl Client {

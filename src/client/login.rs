@@ -8,12 +8,11 @@
 //! checks whether the last token still works, and logs in only if it does not. After a costly login
 //! has failed, new connections get the same error for a while, without another login.
 
-use super::{Token, is_auth_off};
+use super::{Token, any_stale_read, is_auth_off};
 use crate::error::retry::{broken_connection, needs_reauthentication, timed_out};
 use crate::pb::etcdserverpb::AuthenticateRequest;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
-use crate::shard::any_stale_read;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;

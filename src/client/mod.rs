@@ -12,6 +12,7 @@
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
 // - `server_kind`: tells kvtool, etcd and kine apart.
+// - `sharded`: exports the client of the sharded service, which lives in `shard/client/`.
 // - `split`: finds servers that look like one cluster, but are separate ones.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
@@ -31,6 +32,7 @@ pub(crate) mod metrics;
 #[cfg_attr(doc, doc(hidden))]
 pub mod scan;
 mod server_kind;
+pub mod sharded;
 pub(crate) mod split;
 pub(crate) mod survey;
 pub(crate) mod tenant;
@@ -39,8 +41,7 @@ pub(crate) mod testing;
 mod tls_files;
 pub(crate) mod watch;
 
-#[doc(inline)]
-pub use crate::shard::client as sharded;
+pub(crate) use builder::default_args;
 pub use builder::{ClientBuilder, DialError};
 pub(crate) use server_kind::ServerKind;
 
@@ -614,6 +615,16 @@ impl Dialer {
     }
 }
 
+/// Returns a small request that a server can answer without a quorum.
+pub(crate) fn any_stale_read() -> RangeRequest {
+    RangeRequest {
+        key: "health".into(),
+        serializable: true,
+        count_only: true,
+        ..RangeRequest::default()
+    }
+}
+
 /// Returns a response header with the server's current revision and IDs, by counting `key`.
 ///
 /// # Errors
@@ -652,6 +663,12 @@ pub fn is_too_many(status: &Status) -> bool {
 pub fn is_learner(status: &Status) -> bool {
     // The code differs between the versions of etcd.
     status.message().ends_with("not supported for learner")
+}
+
+/// Returns whether the server lacks a method. kine says so with the code Unknown.
+pub(crate) fn is_unsupported(status: &Status) -> bool {
+    status.code() == Code::Unimplemented
+        || (status.code() == Code::Unknown && status.message().ends_with("is not supported"))
 }
 
 /// Returns whether the credentials are missing, are wrong or lack a permission.

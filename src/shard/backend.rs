@@ -75,62 +75,33 @@ pub trait Keyspace: Clone + Send + Sync + 'static {
     /// Revokes a lease.
     fn revoke(&self, lease: i64) -> impl Future<Output = Result<(), Fault>> + Send;
 
-    /// Reads a range. By default this takes a transaction, in which kvtool has to walk the rest of
-    /// the range to count it, for every page.
+    /// Reads a range.
     fn range(
         &self,
         request: RangeRequest,
-    ) -> impl Future<Output = Result<RangeResponse, Fault>> + Send {
-        async move {
-            let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
-            let header = response.header;
-            let result = range_responses(response).next().unwrap_or_default();
-            Ok(RangeResponse { header, ..result })
-        }
-    }
+    ) -> impl Future<Output = Result<RangeResponse, Fault>> + Send;
 
     /// Returns whether any server responds, even one that has no quorum.
-    fn responds(&self) -> impl Future<Output = bool> + Send {
-        async move { !matches!(self.range(any_stale_read()).await, Err(Fault::Unsettled(_))) }
-    }
+    fn responds(&self) -> impl Future<Output = bool> + Send;
 
-    /// Reads a page of a range, and abandons it if it turns out to be too large. By default, no page
-    /// is abandoned.
+    /// Reads a page of a range, and abandons it if it turns out to be too large.
     fn range_page(
         &self,
         request: RangeRequest,
-    ) -> impl Future<Output = Result<Received, Fault>> + Send {
-        async move { self.range(request).await.map(Received::Complete) }
-    }
+    ) -> impl Future<Output = Result<Received, Fault>> + Send;
 
-    /// Opens a watch. Without this method, a partition has no change log, and it is unavailable for
-    /// longer while it moves.
+    /// Opens a watch.
     fn watch(
         &self,
-        _request: WatchCreateRequest,
-    ) -> impl Future<Output = Result<WatchStream, Fault>> + Send {
-        let unsupported = Error::Unsupported("this keyspace does not support watches");
-        std::future::ready(Err(Fault::Refused(unsupported)))
-    }
+        request: WatchCreateRequest,
+    ) -> impl Future<Output = Result<WatchStream, Fault>> + Send;
 
     /// Opens a watch that reports its progress every few milliseconds. Returns `None` if the
     /// keyspace cannot do that reliably, and a move then reads the changes of the whole group.
     fn watch_with_progress(
         &self,
-        _request: WatchCreateRequest,
-    ) -> impl Future<Output = Result<Option<WatchStream>, Fault>> + Send {
-        std::future::ready(Ok(None))
-    }
-}
-
-/// Returns a small request that a server can answer without a quorum.
-pub(crate) fn any_stale_read() -> RangeRequest {
-    RangeRequest {
-        key: "health".into(),
-        serializable: true,
-        count_only: true,
-        ..RangeRequest::default()
-    }
+        request: WatchCreateRequest,
+    ) -> impl Future<Output = Result<Option<WatchStream>, Fault>> + Send;
 }
 
 /// Returns the requests that create a watch and keep its stream open.

@@ -37,8 +37,7 @@ mod backend;
 mod balance;
 mod changes;
 mod cleanup;
-#[doc(hidden)]
-pub mod client;
+pub(crate) mod client;
 mod config;
 mod full_group;
 mod group;
@@ -93,7 +92,7 @@ pub use router::Router;
 #[cfg_attr(doc, doc(hidden))]
 pub use session::{ClientId, RequestId};
 
-pub(crate) use backend::{any_stale_read, batches, create_watch, create_watch_with_progress};
+pub(crate) use backend::{batches, create_watch, create_watch_with_progress};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;

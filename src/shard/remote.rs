@@ -7,7 +7,7 @@
 use crate::api::version::EtcdVersion;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
-use crate::client::{Client, ConnectError, Dialer, Token};
+use crate::client::{Client, ConnectError, Dialer, Token, any_stale_read};
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::{
@@ -15,7 +15,7 @@ use crate::pb::etcdserverpb::{
     WatchCreateRequest, WatchRequest,
 };
 use crate::shard::{
-    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, any_stale_read, create_watch,
+    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, create_watch,
     create_watch_with_progress, receive_page,
 };
 use anyhow::Result;

@@ -31,7 +31,7 @@ pub(crate) use error::{Result, SourceError};
 use crate::bolt::Database;
 use crate::client::kine::{HEALTH_KEY, Kine, least_version};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
-use crate::client::{Client, Dialer, ServerKind, header, is_compacted};
+use crate::client::{Client, Dialer, ServerKind, header, is_compacted, is_unsupported};
 use crate::error::retry::needs_reauthentication;
 use crate::mvcc::snapshot::Listing;
 use crate::output::progress;
@@ -44,7 +44,7 @@ use snapshot::{database, download};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
-use tonic::{Code, Response, Status};
+use tonic::{Response, Status};
 
 /// A snapshot in an unnamed temporary file, and its size.
 pub type Snapshot = (Arc<Database>, u64);
@@ -244,12 +244,6 @@ async fn newest(client: &mut Client) -> Result<ResponseHeader> {
 
 fn cannot_save(directory: &Path) -> String {
     format!("cannot save a snapshot in {}", directory.display())
-}
-
-/// Returns whether the source lacks a method. kine says so with the code Unknown.
-pub fn is_unsupported(status: &Status) -> bool {
-    status.code() == Code::Unimplemented
-        || (status.code() == Code::Unknown && status.message().ends_with("is not supported"))
 }
 
 /// Returns the message of a response, or `None` if the source lacks the method.

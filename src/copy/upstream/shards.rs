@@ -1,8 +1,7 @@
 //! The clusters of a sharded service.
 
-use super::is_unsupported;
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, ConnectError, is_denied};
+use crate::client::{Client, ConnectError, is_denied, is_unsupported};
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::MASTER_KEY;

@@ -1,10 +1,10 @@
 //! Reads what watch events do not carry: leases, users and roles.
 
 use super::continuity::Mismatch;
-use super::{Result, SourceError, Upstream, if_supported, is_unsupported, logged_in};
+use super::{Result, SourceError, Upstream, if_supported, logged_in};
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
-use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many};
+use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many, is_unsupported};
 use crate::error::retry::Backoff;
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, UNKNOWN_LEASE_SECONDS};

@@ -1,39 +1,9 @@
-//! A client for the sharded service.
-//!
-//! ```
-//! use kvtool::client::sharded::ShardClient;
-//! use kvtool::server::EmbeddedServer;
-//!
-//! # #[tokio::main]
-//! # async fn main() -> anyhow::Result<()> {
-//! let master = EmbeddedServer::start()?;
-//! let flags = ["--shard-group", "a", "--shard-master", master.endpoint()];
-//! let node = EmbeddedServer::with_flags(flags)?;
-//!
-//! let client = ShardClient::new([node.endpoint()])?;
-//! // The node registers its group with the master in the background.
-//! for _ in 0..1000 {
-//!     if client.get("greeting").await.is_ok() {
-//!         break;
-//!     }
-//!     tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-//! }
-//! client.append("greeting", "hello").await?;
-//! assert_eq!(client.get("greeting").await?, Some("hello".into()));
-//! client.close().await;
-//! # Ok(())
-//! # }
-//! ```
-//!
-//! The endpoints are either gateways or shard nodes. With nodes, the client caches the configuration,
-//! sends each request to the owning group and follows `BadNode` errors. It numbers its writes and
-//! retries them for 30 seconds, so each call is applied at most once. It stays with the service that
-//! first responds to it: a server of another service rejects its calls.
+//! The client of the sharded service. `client/sharded.rs` exports it, and has an example.
 
 mod routing;
 mod streams;
 
-pub use crate::shard::api::wire::bad_node;
+pub(crate) use crate::client::default_args;
 pub use streams::{Changes, Scan};
 
 use crate::client::endpoint::ClientArgs;
@@ -41,22 +11,11 @@ use crate::pb::kvtool::data::v1 as pb;
 use crate::shard::{ClientId, Session, Ticket};
 use anyhow::Result;
 use bytes::Bytes;
-use clap::{Args, Command, FromArgMatches};
 use routing::{Routing, Target};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tonic::Status;
-
-/// Returns the default connection settings for `endpoints`, ignoring the environment.
-pub fn default_args(endpoints: Vec<String>) -> ClientArgs {
-    let command = ClientArgs::augment_args(Command::new("kvtool"));
-    let command = command.mut_args(|arg| arg.env(None::<&'static str>));
-    match ClientArgs::from_arg_matches(&command.get_matches_from(["kvtool"])) {
-        Ok(args) => ClientArgs { endpoints, ..args },
-        Err(error) => unreachable!("every connection flag has a default: {error}"),
-    }
-}
 
 /// A client for the sharded service. Clones share their connections and request numbers.
 ///

@@ -1,15 +1,18 @@
 //! Keyspaces for tests.
 
+use crate::client::any_stale_read;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RequestOp, TxnRequest, TxnResponse,
-    WatchCreateRequest,
+    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, RequestOp, TxnRequest,
+    TxnResponse, WatchCreateRequest,
 };
-use crate::shard::backend::{create_watch, create_watch_with_progress, put, when, with_values};
+use crate::shard::backend::{
+    create_watch, create_watch_with_progress, put, range, range_responses, when, with_values,
+};
 use crate::shard::layout::whole_range;
 use crate::shard::local::{self, fault};
-use crate::shard::{Fault, Keyspace, Operator, Router, WatchStream};
+use crate::shard::{Fault, Keyspace, Operator, Received, Router, WatchStream};
 use crate::store::Store;
 use crate::store::memory::Memory;
 use bytes::Bytes;
@@ -248,6 +251,22 @@ impl Keyspace for Network {
             _ => {}
         }
         self.instance()?.txn(request).await.map_err(fault)
+    }
+
+    /// Reads in a transaction, so that it meets the same faults.
+    async fn range(&self, request: RangeRequest) -> Result<RangeResponse, Fault> {
+        let response = self.txn(when(Vec::new(), vec![range(request)])).await?;
+        let header = response.header;
+        let result = range_responses(response).next().unwrap_or_default();
+        Ok(RangeResponse { header, ..result })
+    }
+
+    async fn responds(&self) -> bool {
+        !matches!(self.range(any_stale_read()).await, Err(Fault::Unsettled(_)))
+    }
+
+    async fn range_page(&self, request: RangeRequest) -> Result<Received, Fault> {
+        self.range(request).await.map(Received::Complete)
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {

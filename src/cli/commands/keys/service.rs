@@ -1,8 +1,7 @@
 //! Reaches the keys of a sharded service through its master, for `get`, `put` and `del` as well as
 //! for `shard get` and its siblings. Requests go to the groups directly, so no pipeline applies.
 
-use crate::client::{Client, Dialer, is_denied};
-use crate::copy::upstream::is_unsupported;
+use crate::client::{Client, Dialer, is_denied, is_unsupported};
 use crate::error::{Error, UsageError};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;

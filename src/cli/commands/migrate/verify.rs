@@ -1,9 +1,9 @@
 //! Compares the copy with its source.
 
-use crate::client::is_compacted;
+use crate::client::{is_compacted, is_unsupported};
 use crate::copy::upstream::snapshot::corrupt;
 use crate::copy::upstream::verify::first_difference;
-use crate::copy::upstream::{Result, Upstream, is_unsupported};
+use crate::copy::upstream::{Result, Upstream};
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
