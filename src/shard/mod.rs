@@ -38,6 +38,7 @@ mod balance;
 mod changes;
 mod cleanup;
 pub(crate) mod client;
+pub(crate) mod clusters;
 mod config;
 mod full_group;
 mod group;

@@ -2,8 +2,8 @@
 
 use super::each::{Named, Repetition, Reported};
 use crate::client::endpoint::ClientArgs;
-use crate::copy::upstream::shards::Service;
 use crate::output::OutputArgs;
+use crate::shard::clusters::Service;
 use crate::shard::snapshot::Contents;
 use anyhow::Result;
 use serde::Serialize;

@@ -7,7 +7,6 @@
 //! - `scope` says whether an address stands for a keyspace, for tenants or for a sharded service.
 //! - `coverage` finds data of the source that a copy of its keyspace would leave out.
 //! - `tenants` records the instances of a source.
-//! - `shards` reaches the groups of a sharded service.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.
 
@@ -20,7 +19,6 @@ mod kine;
 pub(crate) mod origin;
 pub(crate) mod replica;
 pub(crate) mod scope;
-pub(crate) mod shards;
 pub(crate) mod snapshot;
 pub(crate) mod tenants;
 pub(crate) mod unversioned;

@@ -1,10 +1,10 @@
 //! What an address stands for. A command covers all of that, or fails before it starts.
 
-use super::shards::{self, Role};
 use super::tenants::some_of;
 use crate::client::survey::{self, Reached};
 use crate::client::{Client, Dialer, is_denied};
 use crate::error::UsageError;
+use crate::shard::clusters::{self, Role};
 use anyhow::{Context, Result};
 use tonic::Code;
 
@@ -28,7 +28,7 @@ impl Scope {
             return Ok(Self::Tenants);
         }
 
-        match shards::role(client).await {
+        match clusters::role(client).await {
             Ok(None) => Ok(Self::Keyspace),
             Ok(Some(Role::Master)) => Ok(Self::Service),
             Ok(Some(Role::Group(name))) => Ok(Self::Group(name)),

@@ -1,7 +1,6 @@
 //! Saves snapshots of a stopped server's data directory.
 
 use crate::api::version::EtcdVersion;
-use crate::copy::upstream::shards::is_part_of_service;
 use crate::copy::upstream::tenants::{Manifest, some_of};
 use crate::error::{Error, UsageError};
 use crate::memory::Reservation;
@@ -14,6 +13,7 @@ use crate::mvcc::{Instance, Options};
 use crate::output::progress;
 use crate::server::settings::{Backend, table};
 use crate::server::takeover::{check_beside, store_in};
+use crate::shard::clusters::is_part_of_service;
 use crate::source::store::OpenStore;
 use crate::store::disk::check_fit;
 use crate::store::local::ETCD_DATABASE;

@@ -1,13 +1,13 @@
 //! The clusters of a sharded service.
 
+use super::remote::Remote;
+use super::{Configuration, Router};
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Client, ConnectError, is_denied, is_unsupported};
 use crate::error::{Error, UsageError};
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::MASTER_KEY;
 use crate::pb::etcdserverpb::RangeRequest;
-use crate::shard::remote::Remote;
-use crate::shard::{self, Configuration, Router};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use tonic::Status;
@@ -31,7 +31,7 @@ impl Service {
         let router = Router::new(master.clone());
 
         let configuration = match router.newest_known().await {
-            Err(shard::Error::NoGroups) => bail!(UsageError::new(format!(
+            Err(super::Error::NoGroups) => bail!(UsageError::new(format!(
                 "{} is not the master of a sharded service that has groups: give the master in \
                  --endpoints, or use --own-keyspace for this cluster alone",
                 client.url()
@@ -56,7 +56,7 @@ impl Service {
         let router = Router::new(Remote::new(args.clone())?);
         match router.newest_known().await {
             Ok(_) => Ok(true),
-            Err(shard::Error::NoGroups) => Ok(false),
+            Err(super::Error::NoGroups) => Ok(false),
             Err(error) => Err(Error::from(error).into()),
         }
     }
@@ -90,14 +90,14 @@ impl ShardGroup {
 }
 
 /// The part that a cluster has in a sharded service.
-pub(super) enum Role {
+pub(crate) enum Role {
     /// The master, which may be a group too.
     Master,
     Group(String),
 }
 
 /// Returns the cluster's part in a sharded service, if it has one. This needs no quorum.
-pub(super) async fn role(client: &Client) -> Result<Option<Role>, Status> {
+pub(crate) async fn role(client: &Client) -> Result<Option<Role>, Status> {
     let records = tokio::try_join!(try_read(client, MASTER_KEY), try_read(client, GROUP_KEY));
     match records {
         Ok((Some(_), _)) => Ok(Some(Role::Master)),
