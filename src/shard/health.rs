@@ -9,7 +9,7 @@ use super::layout::{change_key, fence_key, fence_range};
 use super::lock::Record;
 use super::master::Stored;
 use super::router::{REFRESH_TIMEOUT, Router};
-use super::snapshot::Unfinished;
+use super::unfinished_restore::Unfinished;
 use super::{Error, Result};
 use futures_util::FutureExt;
 use futures_util::future::join_all;

@@ -4,7 +4,6 @@
 //! latest, and under a key with its number, which is kept for a while. The transaction compares the
 //! mod revision of the fixed key, so only one process can store the successor of a configuration.
 
-mod address;
 mod prune;
 
 use super::backend::{
@@ -215,7 +214,7 @@ impl<K: Keyspace> Master<K> {
     }
 
     /// Returns the URLs that `key` holds, separated by commas.
-    async fn read_urls(&self, key: &Bytes) -> Result<Vec<String>> {
+    pub(super) async fn read_urls(&self, key: &Bytes) -> Result<Vec<String>> {
         let kv = self.0.read_key(key).await?;
         let text = kv.map(|kv| kv.value).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);

@@ -49,6 +49,7 @@ mod layout;
 mod local;
 mod lock;
 mod master;
+mod master_address;
 mod membership;
 mod operator;
 mod ordered;
@@ -56,6 +57,7 @@ mod outcome;
 mod page;
 mod partitions;
 pub mod pipeline;
+mod pipeline_queues;
 mod read;
 mod rebuild;
 pub(crate) mod remote;
@@ -72,6 +74,7 @@ pub(crate) mod snapshot;
 #[allow(clippy::unwrap_used)]
 mod tests;
 mod transfer;
+mod unfinished_restore;
 mod usage;
 mod write;
 
@@ -101,6 +104,7 @@ pub(crate) use page::{PAGE_BYTES_MAX, Received, receive_page};
 pub(crate) use read::Scanner;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, Session, Ticket};
+pub(crate) use unfinished_restore::Unfinished;
 pub(crate) use usage::Usage;
 pub(crate) use write::PAIR_BYTES_MAX;
 

@@ -4,7 +4,7 @@
 use super::append_queues::AppendQueues;
 use super::backend::Keyspace;
 use super::pipeline::Pipeline;
-use super::pipeline::queue::Queues;
+use super::pipeline_queues::Queues;
 use super::request::{DataError, Identity, Operation, Outcome, WriteRequest};
 use super::router::Router;
 use futures_util::FutureExt;

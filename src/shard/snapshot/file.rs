@@ -5,6 +5,7 @@
 //! their length.
 
 use crate::files::output::PartialFile;
+use crate::shard::layout::Range;
 use aws_lc_rs::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use bytes::Bytes;
 use std::fs::File;
@@ -36,6 +37,13 @@ pub(crate) struct Header {
     /// The number of keys that follow.
     #[prost(uint64, tag = "6")]
     pub(crate) keys: u64,
+}
+
+impl Header {
+    /// Returns the range of keys that the file covers.
+    pub(super) fn range(&self) -> Range {
+        (self.start.clone(), self.end.clone())
+    }
 }
 
 /// Writes a file under a temporary name, which is removed unless the file is finished.

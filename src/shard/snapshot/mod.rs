@@ -14,19 +14,18 @@ mod directory;
 mod file;
 mod pinned;
 mod service;
-mod unfinished;
 
 pub(crate) use directory::{Contents, DirectoryWriter};
 pub(crate) use file::Header;
 pub(crate) use pinned::{Assignments, Piece, Pinned};
 pub(crate) use service::ServiceRestore;
-pub(crate) use unfinished::Unfinished;
 
 use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches};
 use super::operator::Operator;
 use super::read::Scanner;
 use super::request::{Batch, Identity, Operation, WriteRequest};
 use super::router::Router;
+use super::unfinished_restore::Unfinished;
 use super::usage::PartitionReader;
 use super::{Error, Result};
 use crate::mvcc::keyspace::successor;
@@ -86,7 +85,7 @@ impl<K: Keyspace> Save<K> {
             revision: reader.revision,
             keys: reader.keys,
         };
-        Unfinished::check_none_in(&operator.0, &header).await?;
+        Unfinished::check_none_in(&operator.0, header.range()).await?;
 
         let path = path.to_owned();
         let file_header = header.clone();
@@ -164,7 +163,8 @@ impl<K: Keyspace> Restore<K> {
     pub(crate) async fn run(self, progress: impl Fn(u64)) -> Result<()> {
         let file = self.name.trim_matches('"');
         let router = self.router.clone();
-        let record = Unfinished::begin(&router, &self.header, file).await?;
+        let record =
+            Unfinished::begin(&router, self.header.partition, self.header.range(), file).await?;
         self.write_keys(&record, progress).await?;
         record.remove(&router).await
     }

@@ -9,6 +9,7 @@ use super::file::Header;
 use super::{Restore, Unfinished, blocking};
 use crate::shard::backend::Keyspace;
 use crate::shard::config::Configuration;
+use crate::shard::layout::Range;
 use crate::shard::operator::Operator;
 use crate::shard::router::Router;
 use crate::shard::{Error, Result};
@@ -113,8 +114,8 @@ impl<K: Keyspace> ServiceRestore<K> {
         // One record covers all files, so that a restore that is interrupted between two of them is
         // also listed as unfinished. The default header has no bounds, and names no partition.
         let router = &self.operator.0;
-        let all_keys = Header::default();
-        let record = Unfinished::begin(router, &all_keys, &self.contents.directory).await?;
+        let all_keys = Range::default();
+        let record = Unfinished::begin(router, 0, all_keys, &self.contents.directory).await?;
 
         let mut restored_keys = 0;
         for saved in &self.contents.partitions {
@@ -133,6 +134,6 @@ impl<K: Keyspace> ServiceRestore<K> {
 impl<K: Keyspace> Router<K> {
     /// Fails if a restore has left any range with a mixture of old and restored keys.
     pub(crate) async fn check_no_restore(&self) -> Result<()> {
-        Unfinished::check_none_in(self, &Header::default()).await
+        Unfinished::check_none_in(self, Range::default()).await
     }
 }

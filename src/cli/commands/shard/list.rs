@@ -2,7 +2,7 @@
 
 use crate::output::encoding::{NAME_CHARS_MAX, printable, printable_key};
 use crate::output::{OutputArgs, bytes, or_dash, table};
-use crate::shard::snapshot::Unfinished;
+use crate::shard::Unfinished;
 use crate::shard::{Change, Configuration, Partition, Usage};
 use anyhow::Result;
 use serde::Serialize;

@@ -1,12 +1,11 @@
 //! The master's records of restores that have started and not finished. A restore is not atomic, so
 //! its range may hold a mixture of old and restored keys while its record exists.
 
-use super::file::Header;
-use crate::shard::backend::{Keyspace, PAGE_KEYS, delete, nest, put, when, with_values};
-use crate::shard::config::{decode, encode};
-use crate::shard::layout::number_text;
-use crate::shard::router::Router;
-use crate::shard::{Error, Result};
+use super::backend::{Keyspace, PAGE_KEYS, delete, nest, put, when, with_values};
+use super::config::{decode, encode};
+use super::layout::{Range, number_text};
+use super::router::Router;
+use super::{Error, Result};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -66,12 +65,11 @@ impl Unfinished {
     /// Fails if a restore has left the range of a snapshot with a mixture of old and restored keys.
     pub(super) async fn check_none_in<K: Keyspace>(
         router: &Router<K>,
-        range: &Header,
+        (start, end): Range,
     ) -> Result<()> {
         let is_before = |key: &Bytes, end: &Bytes| end.is_empty() || key < end;
-        let overlaps = |restore: &Self| {
-            is_before(&restore.start, &range.end) && is_before(&range.start, &restore.end)
-        };
+        let overlaps =
+            |restore: &Self| is_before(&restore.start, &end) && is_before(&start, &restore.end);
         let restores = router.unfinished_restores().await?;
         let Some(restore) = restores.into_iter().find(overlaps) else {
             return Ok(());
@@ -85,15 +83,16 @@ impl Unfinished {
     /// Records the start of a restore. It takes the place of earlier restores within its range.
     pub(super) async fn begin<K: Keyspace>(
         router: &Router<K>,
-        header: &Header,
+        partition: u64,
+        (start, end): Range,
         file: &str,
     ) -> Result<Self> {
         let record = Self {
             id: number_text(rand::random()),
             file: file.to_owned(),
-            partition: header.partition,
-            start: header.start.clone(),
-            end: header.end.clone(),
+            partition,
+            start,
+            end,
         };
 
         let text = serde_json::to_vec(&record).map_err(|_| UNREADABLE)?;

@@ -5,11 +5,11 @@
 //! them in that order. When it falls behind, the first stops taking writes, the queue fills up, and
 //! further writes are rejected as overloaded.
 
-use super::{Pipeline, Rejection, Stage};
-use crate::shard::backend::Keyspace;
-use crate::shard::ordered::{Job, QUEUED_MAX, TOGETHER_MAX, commit_in_order};
-use crate::shard::request::{DataError, Outcome, WriteRequest};
-use crate::shard::router::Router;
+use super::backend::Keyspace;
+use super::ordered::{Job, QUEUED_MAX, TOGETHER_MAX, commit_in_order};
+use super::pipeline::{Pipeline, Rejection, Stage};
+use super::request::{DataError, Outcome, WriteRequest};
+use super::router::Router;
 use futures_util::future::ready;
 use futures_util::{FutureExt, StreamExt};
 use parking_lot::Mutex;

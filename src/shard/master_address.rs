@@ -4,14 +4,13 @@
 //! it would change them. A master therefore stores the URLs at which it is used. A copy brings them
 //! along, and finds the original there. If no master responds at them, this one has moved.
 
-use super::MASTER_NAME;
-use crate::shard::backend::{Keyspace, put, when};
-use crate::shard::config::Configuration;
-use crate::shard::identity::{PROBE_TIMEOUT, are_same_keyspace, is_fenced};
-use crate::shard::layout::{name_key, parse_name};
-use crate::shard::master::Master;
-use crate::shard::router::Router;
-use crate::shard::{Error, Result};
+use super::backend::{Keyspace, put, when};
+use super::config::Configuration;
+use super::identity::{PROBE_TIMEOUT, are_same_keyspace, is_fenced};
+use super::layout::{name_key, parse_name};
+use super::master::{MASTER_NAME, Master};
+use super::router::Router;
+use super::{Error, Result};
 use bytes::Bytes;
 use std::net::IpAddr;
 use tokio::time::timeout;
@@ -86,7 +85,7 @@ impl<K: Keyspace> Router<K> {
     }
 
     /// Fails if the master is a copy. Otherwise stores the URLs at which this process uses it.
-    pub(in crate::shard) async fn confirm_master(&self) -> Result<()> {
+    pub(super) async fn confirm_master(&self) -> Result<()> {
         self.fail_if_master_is_copy().await?;
 
         let master = self.master();
