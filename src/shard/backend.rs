@@ -1,6 +1,5 @@
 //! The interface to a group's keyspace, and helpers that build its transactions.
 
-use super::page::Received;
 use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
@@ -51,6 +50,17 @@ impl Fault {
             Self::Unsettled(reason) => super::Error::Unavailable { group, reason },
         }
     }
+}
+
+/// The result of reading a page that may be too large.
+pub enum Received {
+    /// The whole response.
+    Complete(RangeResponse),
+    /// The page was abandoned.
+    TooLarge {
+        /// The limit for the next attempt.
+        keys_that_fit: usize,
+    },
 }
 
 /// An etcd keyspace, independent of the transport. Clones refer to the same keyspace.

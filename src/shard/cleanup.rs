@@ -12,7 +12,7 @@ use super::config::{Configuration, Task};
 use super::group::Group;
 use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse_number};
 use super::lock::{ChangeLock, Record, StoredRecord};
-use super::operator::Operator;
+use super::operator::{Operator, POLL_INTERVAL};
 use super::session::expired_range;
 use super::{Error, Result, saved};
 use crate::pb::mvccpb::KeyValue;
@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 /// When each group was last cleaned, by group name.
 #[derive(Default)]
-pub(super) struct Cleaned(HashMap<String, LastCleanup>);
+struct Cleaned(HashMap<String, LastCleanup>);
 
 struct LastCleanup {
     /// The number of the configuration under which the group was cleaned.
@@ -48,9 +48,18 @@ impl<K: Keyspace> Operator<K> {
         result
     }
 
+    /// Cleans the groups whenever that is due.
+    pub(super) async fn clean_forever(&self) {
+        let mut cleaned = Cleaned::default();
+        loop {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            self.clean_if_due(&mut cleaned).await;
+        }
+    }
+
     /// Cleans each group that has not been cleaned recently under the cached configuration. A shard
     /// node cleans only its own.
-    pub(super) async fn clean_if_due(&self, cleaned: &mut Cleaned) {
+    async fn clean_if_due(&self, cleaned: &mut Cleaned) {
         let stored = self.0.cached();
         // Keys are deleted only under a configuration that the master has recorded.
         if !stored.is_from_master() {

@@ -1,12 +1,12 @@
 //! Requests to one group's keyspace, with retries.
 
 use super::backend::{
-    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WatchStream, create_watch,
+    Fault, Keyspace, PAGE_KEYS, RETRY_TIMEOUT, Received, WatchStream, create_watch,
     create_watch_with_progress, delete, get, get_results, keys_only, mod_revision_equals, put,
     when,
 };
 use super::layout::{Range, name_key, probe_key};
-use super::page::{Received, may_be_too_large};
+use super::page::may_be_too_large;
 use super::{Result, local};
 use crate::client::any_stale_read;
 use crate::error::retry::Backoff;

@@ -139,20 +139,6 @@ pub(super) async fn mark_as_copy<K: Keyspace>(keyspace: &Group<K>, urls: &[Strin
     keyspace.txn(when(Vec::new(), operations)).await.map(drop)
 }
 
-/// Returns the error for a node at `own_urls` that cannot find its group at the `listed` ones.
-pub(super) fn not_listed(group: &str, listed: &[String], own_urls: &[String]) -> Error {
-    let reason = format!(
-        "it does not respond at {}, and this server may be only a copy of it. If the group has \
-         moved here for good, run `kvtool shard join {group} {} <connection flags>`",
-        listed.join(","),
-        own_urls.join(",")
-    );
-    Error::Unavailable {
-        group: format!("group {group}"),
-        reason: reason.into(),
-    }
-}
-
 fn too_full_to_compare(group: &str) -> Error {
     let problem = format!(
         "it is out of space, so a copy at the new URLs cannot be ruled out: free some space \
@@ -160,18 +146,6 @@ fn too_full_to_compare(group: &str) -> Error {
          <connection flags>`"
     );
     Error::rejected(format!("group {group}"), Code::ResourceExhausted, problem)
-}
-
-/// Fails if a keyspace has been marked as a copy. It passes if the keyspace does not respond.
-pub(super) async fn fail_if_copy<K: Keyspace>(keyspace: &Group<K>) -> Result<()> {
-    let reading = keyspace.read(without_quorum(copy_key()));
-    match timeout(REFRESH_TIMEOUT, reading).await {
-        Ok(Ok(response)) if !response.kvs.is_empty() => Err(Error::Unavailable {
-            group: format!("group {}", keyspace.name),
-            reason: IS_COPY.to_string().into(),
-        }),
-        _ => Ok(()),
-    }
 }
 
 impl<K: Keyspace> Router<K> {

@@ -1,7 +1,7 @@
 //! Calls the keyspace that a shard node serves, without going through the network.
 
-use super::backend::{Fault, WatchStream};
-use super::page::{Received, receive_page};
+use super::backend::{Fault, Received, WatchStream};
+use super::page::receive_page;
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::{RangeRequest, WatchRequest};

@@ -7,9 +7,7 @@
 use super::backend::{Keyspace, delete, mod_revision_equals, put, when};
 use super::config::Configuration;
 use super::group::Group;
-use super::identity::{
-    ABSENCE, Identity, Listed, PROBE_TIMEOUT, are_same_keyspace, mark_as_copy, not_listed,
-};
+use super::identity::{ABSENCE, Identity, Listed, PROBE_TIMEOUT, are_same_keyspace, mark_as_copy};
 use super::layout::{
     change_key, copy_key, data_range, name_key, name_text, number_text, parse_name,
     saved_configuration_key,
@@ -17,6 +15,7 @@ use super::layout::{
 use super::lock::{IS_COPY, Record, WRONG_KEYSPACE};
 use super::master::record_registered;
 use super::operator::{Operator, POLL_INTERVAL};
+use super::router::not_listed;
 use super::{Error, Result, saved};
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use bytes::Bytes;

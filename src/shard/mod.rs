@@ -10,24 +10,63 @@
 //!   was routed by an outdated configuration fails instead of reaching the old owner.
 //! - A *marker* says that a write has been applied, so that a retry does not apply it again.
 
-// Each module imports only from its own group and the groups below it.
+// Each module imports only modules that are listed below it.
 //
-// - Operations on the assignment: `operator` runs changes and resumes interrupted ones, and
-//   `transfer` copies a moving partition under a `lock`. `outcome` decides how a change ends.
-//   `membership` adds and removes groups, `partitions` adds and removes partitions, `balance` evens
-//   out sizes, `cleanup` deletes what moves leave behind, and `rebuild` refills a lost master.
-// - Operations on data: `read`, `write` (with `full_group`), `replace`, `changes`, `snapshot` and
-//   `usage`. `service` puts the `pipeline` or the `append_queues` in front of the writes, and
-//   `ordered` commits what they have queued.
-// - Routing: `router` finds the owner of a key, `retry` paces the attempts of one `request`, and
-//   `session` numbers writes so that retries are recognized. `health` explains why a group does
-//   not serve its keys, and `identity` tells a group from its copies.
-// - Storage: `config` is the partition assignment, `master` stores it, and `saved` is a group's
-//   copy. `layout` names the keys in a group's keyspace. Every transaction checks the partition's
-//   fence, so clients need no timely notice of a move.
-// - Access to keyspaces: `backend` is the interface, `group` adds retries, `local` calls the
-//   keyspace in this process, `page` limits the size of responses, and `history` reads past and
-//   future changes.
+// The service on the network:
+// - `server`: runs a gateway or a node.
+// - `client`: the client of gateways and nodes.
+// - `api`: the data plane and the control plane, over gRPC and REST.
+// - `clusters`: takes a command or a backup to the master and the groups.
+//
+// Operations on the assignment:
+// - `snapshot`: saves and restores partitions.
+// - `upkeep`: the background work of a gateway or node.
+// - `usage`: measures partitions.
+// - `balance`: evens out their sizes.
+// - `partitions`: adds and removes partitions.
+// - `membership`: adds and removes groups.
+// - `rebuild`: refills a lost master.
+// - `cleanup`: deletes what moves leave behind.
+// - `operator`: runs changes, and resumes interrupted ones.
+// - `transfer`: copies a moving partition.
+// - `outcome`: decides how a change ends.
+//
+// Operations on data:
+// - `service`: puts one of the two kinds of queues in front of the writes.
+// - `pipeline_queues`: passes the writes of each partition through the pipeline.
+// - `append_queues`: orders the appends to each key, if there is no pipeline.
+// - `ordered`: commits what has been queued.
+// - `replace`: writes that are made of several requests.
+// - `write`: commits writes.
+// - `full_group`: lets deletions through in a group that is out of space.
+// - `pipeline`: the stages that writes pass through.
+// - `read`: gets and scans.
+// - `changes`: the change log of a partition.
+//
+// Routing:
+// - `health`: explains why a group does not serve its keys.
+// - `unfinished_restore`: the master's records of restores.
+// - `master_address`: tells the master from its copies.
+// - `identity`: tells a group from its copies.
+// - `router`: finds the owner of a key.
+// - `retry`: paces the attempts of one request.
+// - `request`: the requests and results of the data plane.
+// - `session`: numbers writes, so that retries are recognized.
+//
+// Stored records:
+// - `lock`: the right to change the partitions of a group.
+// - `saved`: a group's copy of the configuration.
+// - `master`: stores the configurations.
+// - `config`: the partition assignment.
+//
+// Access to keyspaces:
+// - `history`: reads past and future changes.
+// - `group`: adds retries.
+// - `remote`: calls a keyspace over gRPC.
+// - `local`: calls the keyspace in this process.
+// - `page`: limits the size of responses.
+// - `layout`: names the keys in a group's keyspace.
+// - `backend`: the interface to a keyspace.
 //
 // ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
 
@@ -75,6 +114,7 @@ pub(crate) mod snapshot;
 mod tests;
 mod transfer;
 mod unfinished_restore;
+mod upkeep;
 mod usage;
 mod write;
 
@@ -96,11 +136,11 @@ pub use router::Router;
 #[cfg_attr(doc, doc(hidden))]
 pub use session::{ClientId, RequestId};
 
-pub(crate) use backend::{batches, create_watch, create_watch_with_progress};
+pub(crate) use backend::{Received, batches, create_watch, create_watch_with_progress};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;
-pub(crate) use page::{PAGE_BYTES_MAX, Received, receive_page};
+pub(crate) use page::{PAGE_BYTES_MAX, receive_page};
 pub(crate) use read::Scanner;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, Session, Ticket};

@@ -12,7 +12,6 @@
 //! then starts a [`Task::Keep`], which gives that group new fences, and 9 records the result.
 
 use super::backend::{Keyspace, delete, keys_only, raise};
-use super::cleanup::Cleaned;
 use super::config::{Change, Configuration, FIRST_PARTITION, Task};
 use super::layout::{change_key, clock_key, fence_key, fence_range};
 use super::lock::ChangeLock;
@@ -241,32 +240,8 @@ impl<K: Keyspace> Operator<K> {
         Ok(task)
     }
 
-    /// Runs forever. Resumes changes whose process has died, and cleans up after finished ones.
-    pub async fn attend(&self) {
-        tokio::join!(
-            self.record_master(),
-            self.resume_forever(),
-            self.clean_forever()
-        );
-    }
-
-    /// Stores the URLs at which this server uses the master, as soon as that has a service.
-    async fn record_master(&self) {
-        while self.0.load().await.is_err() || self.0.confirm_master().await.is_err() {
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    }
-
-    async fn clean_forever(&self) {
-        let mut cleaned = Cleaned::default();
-        loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
-            self.clean_if_due(&mut cleaned).await;
-        }
-    }
-
     /// Polls the current change, and takes it over when it has stopped making progress.
-    async fn resume_forever(&self) {
+    pub(super) async fn resume_forever(&self) {
         let mut last_progress = None;
         let mut waiting_since = Instant::now();
         loop {

@@ -4,7 +4,7 @@
 //! sizes in its last page. That is a guess, because large values may follow small ones. So a page of
 //! many keys is received in chunks, and is requested again with fewer keys if it grows too large.
 
-use super::backend::PAGE_KEYS;
+use super::backend::{PAGE_KEYS, Received};
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
 use crate::pb::mvccpb::KeyValue;
 use futures_util::{Stream, TryStreamExt};
@@ -18,17 +18,6 @@ pub(crate) const PAGE_BYTES_MAX: usize = 2 * PAGE_BYTES;
 /// The size of the first page with values. It is small because value sizes are still unknown. A page
 /// of this many keys is never abandoned.
 pub(super) const FIRST_PAGE_KEYS: usize = 16;
-
-/// The result of reading a page that may be too large.
-pub enum Received {
-    /// The whole response.
-    Complete(RangeResponse),
-    /// The page was abandoned.
-    TooLarge {
-        /// The limit for the next attempt.
-        keys_that_fit: usize,
-    },
-}
 
 fn size(kv: &KeyValue) -> usize {
     kv.key.len() + kv.value.len()

@@ -15,11 +15,12 @@ mod reload;
 use super::backend::{Keyspace, value_equals};
 use super::config::{Configuration, Partition};
 use super::group::Group;
-use super::identity::{fail_if_copy, not_listed};
-use super::layout::fence_key;
+use super::layout::{copy_key, fence_key};
+use super::lock::IS_COPY;
 use super::master::{MASTER_NAME, Master, Stored};
 use super::request::DataError;
 use super::retry::Retry;
+use super::saved::without_quorum;
 use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
 use super::{Error, Result};
 use crate::mvcc::Instance;
@@ -140,6 +141,32 @@ pub(super) fn bad_node(known: &Configuration, partition: u64, owner: &str) -> Da
         partition,
         owner: Some(describe_group(known, owner)),
     }))
+}
+
+/// Returns the error for a node at `own_urls` that cannot find its group at the `listed` ones.
+pub(super) fn not_listed(group: &str, listed: &[String], own_urls: &[String]) -> Error {
+    let reason = format!(
+        "it does not respond at {}, and this server may be only a copy of it. If the group has \
+         moved here for good, run `kvtool shard join {group} {} <connection flags>`",
+        listed.join(","),
+        own_urls.join(",")
+    );
+    Error::Unavailable {
+        group: format!("group {group}"),
+        reason: reason.into(),
+    }
+}
+
+/// Fails if a keyspace has been marked as a copy. It passes if the keyspace does not respond.
+async fn fail_if_copy<K: Keyspace>(keyspace: &Group<K>) -> Result<()> {
+    let reading = keyspace.read(without_quorum(copy_key()));
+    match timeout(REFRESH_TIMEOUT, reading).await {
+        Ok(Ok(response)) if !response.kvs.is_empty() => Err(Error::Unavailable {
+            group: format!("group {}", keyspace.name),
+            reason: IS_COPY.to_string().into(),
+        }),
+        _ => Ok(()),
+    }
 }
 
 impl<K: Keyspace> Router<K> {
