@@ -29,11 +29,11 @@ pub(super) const PAGE_KEYS: i64 = 1000;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The responses to a watch.
-pub type WatchStream = BoxStream<'static, Result<WatchResponse, Fault>>;
+pub(crate) type WatchStream = BoxStream<'static, Result<WatchResponse, Fault>>;
 
 /// The reason a keyspace request failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Fault {
+pub(crate) enum Fault {
     /// No server is available, or the response was lost. The request may have taken effect, or may
     /// still do so. Holds the reason.
     Unsettled(Arc<str>),
@@ -53,7 +53,7 @@ impl Fault {
 }
 
 /// The result of reading a page that may be too large.
-pub enum Received {
+pub(crate) enum Received {
     /// The whole response.
     Complete(RangeResponse),
     /// The page was abandoned.
@@ -64,7 +64,7 @@ pub enum Received {
 }
 
 /// An etcd keyspace, independent of the transport. Clones refer to the same keyspace.
-pub trait Keyspace: Clone + Send + Sync + 'static {
+pub(crate) trait Keyspace: Clone + Send + Sync + 'static {
     /// Returns a handle to the keyspace at `endpoints`, with the same connection settings. Does not
     /// connect yet.
     ///

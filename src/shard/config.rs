@@ -20,7 +20,7 @@ const NO_CHANGE: Error = Error::Refused("no change is in progress");
 
 /// One numbered version of the partition assignment, stored in the master keyspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Configuration {
+pub(crate) struct Configuration {
     /// A random ID that distinguishes this sharded service, or plane, from others.
     pub plane: String,
     /// The version number, which increases by one with each configuration, and by more when the
@@ -37,7 +37,7 @@ pub struct Configuration {
 
 /// A key range that extends to the start of the next partition.
 #[derive(Debug, Clone, Eq, Serialize, Deserialize)]
-pub struct Partition {
+pub(crate) struct Partition {
     /// The partition ID.
     pub id: u64,
     /// The first key.
@@ -68,7 +68,7 @@ impl PartialEq for Partition {
 
 /// A multi-step change. Any process can resume it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Change {
+pub(crate) struct Change {
     /// The number of the configuration that started the change.
     pub number: u64,
     /// The work to do.
@@ -78,7 +78,7 @@ pub struct Change {
 /// The kind and parameters of a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Task {
+pub(crate) enum Task {
     /// Founds the service: assigns all keys to the first group.
     Found {
         /// The group name.

@@ -29,7 +29,7 @@ const RESPONSE_POLL: Duration = Duration::from_millis(100);
 
 /// A keyspace and the name that identifies it in errors.
 #[derive(Clone)]
-pub struct Group<K> {
+pub(crate) struct Group<K> {
     /// The group name.
     pub name: String,
     /// The handle to its keyspace.

@@ -47,7 +47,7 @@ struct Versioned<T> {
 
 /// A configuration and the revision at which it was stored.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Stored {
+pub(crate) struct Stored {
     /// The configuration.
     pub configuration: Configuration,
     /// The mod revision, or 0 if no configuration is stored yet. In a router's cache, 0 also marks
@@ -57,7 +57,7 @@ pub struct Stored {
 
 /// The keyspace that holds the configurations.
 #[derive(Clone)]
-pub struct Master<K>(pub Group<K>);
+pub(crate) struct Master<K>(pub Group<K>);
 
 /// Returns the key of the configuration with this number.
 fn numbered_key(number: u64) -> Bytes {

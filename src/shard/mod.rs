@@ -118,32 +118,21 @@ mod upkeep;
 mod usage;
 mod write;
 
-#[cfg_attr(doc, doc(hidden))]
-pub use backend::{Fault, Keyspace, WatchStream};
-#[cfg_attr(doc, doc(hidden))]
-pub use config::{Change, Configuration, Partition, Task};
-#[cfg_attr(doc, doc(hidden))]
-pub use operator::Operator;
-#[cfg_attr(doc, doc(hidden))]
-pub use read::Page;
 pub use request::{Batch, Operation};
-#[cfg_attr(doc, doc(hidden))]
-pub use request::{
-    Condition, DataError, Identity, Outcome, Version, Versions, Write, WriteRequest,
-};
-#[cfg_attr(doc, doc(hidden))]
-pub use router::Router;
-#[cfg_attr(doc, doc(hidden))]
-pub use session::{ClientId, RequestId};
 
-pub(crate) use backend::{Received, batches, create_watch, create_watch_with_progress};
+pub(crate) use backend::{Fault, Keyspace, batches};
+pub(crate) use config::{Change, Configuration, Partition, Task};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;
-pub(crate) use page::{PAGE_BYTES_MAX, receive_page};
-pub(crate) use read::Scanner;
+pub(crate) use operator::Operator;
+pub(crate) use read::{Page, Scanner};
+pub(crate) use request::{
+    Condition, DataError, Identity, Outcome, Version, Versions, Write, WriteRequest,
+};
+pub(crate) use router::Router;
 pub(crate) use service::DataPlane;
-pub(crate) use session::{CLIENT_TTL, Session, Ticket};
+pub(crate) use session::{CLIENT_TTL, ClientId, RequestId, Session, Ticket};
 pub(crate) use unfinished_restore::Unfinished;
 pub(crate) use usage::Usage;
 pub(crate) use write::PAIR_BYTES_MAX;
@@ -152,13 +141,11 @@ use std::sync::Arc;
 use tonic::Code;
 
 /// `Result` with the sharded plane's [`Error`].
-#[cfg_attr(doc, doc(hidden))]
-pub type Result<T, E = Error> = std::result::Result<T, E>;
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error from the sharded plane.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[cfg_attr(doc, doc(hidden))]
-pub enum Error {
+pub(crate) enum Error {
     /// No group has joined yet.
     #[error("there are no groups yet: add one with `kvtool shard join`")]
     NoGroups,

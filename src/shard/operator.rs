@@ -73,7 +73,7 @@ struct Regrouping {
 /// Changes the partition assignment. Several operators may run at once; their changes are
 /// serialized.
 #[derive(Clone)]
-pub struct Operator<K>(pub(super) Router<K>);
+pub(crate) struct Operator<K>(pub(super) Router<K>);
 
 impl<K: Keyspace> Operator<K> {
     /// Creates an operator for the router's plane.

@@ -81,7 +81,8 @@ async fn propose<K: Keyspace>(
             return Outcome::from_copy(known, &owner.name, copy.configuration);
         }
 
-        // Release 0.7.0 cancels a change without storing an outcome. Only the record shows that.
+        // A forced join claims a keyspace with a new record before it stores a configuration there.
+        // In between, only the record shows that this change is outdated.
         if Record::read(&record.value)?.number > known.number {
             return Err(Error::Ahead(owner.name.clone()));
         }

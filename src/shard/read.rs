@@ -15,8 +15,7 @@ use futures_util::FutureExt;
 
 /// Consecutive keys and their values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Page {
+pub(crate) struct Page {
     /// The keys in ascending order.
     pub pairs: Vec<(Bytes, Bytes)>,
     /// The key at which the scan continues, or `None` at the end of the range.

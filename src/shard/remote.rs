@@ -4,6 +4,10 @@
 //! failure is either `Unsettled`, if the request may have taken effect or may succeed later, or
 //! `Refused`, if it was rejected and had no effect.
 
+use super::backend::{
+    Fault, Keyspace, Received, WatchStream, create_watch, create_watch_with_progress,
+};
+use super::page::{PAGE_BYTES_MAX, receive_page};
 use crate::api::version::EtcdVersion;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
@@ -13,10 +17,6 @@ use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
     WatchCreateRequest, WatchRequest,
-};
-use crate::shard::{
-    Fault, Keyspace, PAGE_BYTES_MAX, Received, WatchStream, create_watch,
-    create_watch_with_progress, receive_page,
 };
 use anyhow::Result;
 use futures_util::future::ready;
@@ -64,7 +64,7 @@ async fn request_page(client: Client, request: RangeRequest) -> Result<Received,
 
 /// A lazily opened connection to any available server of a keyspace.
 #[derive(Clone)]
-pub struct Remote(Arc<Inner>);
+pub(crate) struct Remote(Arc<Inner>);
 
 struct Inner {
     dialer: Dialer,

@@ -16,7 +16,7 @@ const UPSERT_BYTES_MAX: usize = 1 << 20;
 
 /// A write operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Write {
+pub(crate) enum Write {
     /// Atomically puts keys of one partition.
     Put(BTreeMap<Bytes, Bytes>),
     /// Appends to a key's value.
@@ -122,8 +122,7 @@ pub(super) fn digest<'a>(parts: impl IntoIterator<Item = &'a [u8]>) -> u128 {
 
 /// How repeated attempts at one write are recognized.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Identity {
+pub(crate) enum Identity {
     /// The router recognizes its own retries. Each call is a new write.
     Automatic,
     /// No marker is stored, so the write is not retried once its outcome is unknown.
@@ -137,7 +136,7 @@ pub enum Identity {
 
 /// The version of a value. It is a hash of the value, so it is the same in every group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Version(u128);
+pub(crate) struct Version(u128);
 
 impl Version {
     /// Returns the version of `value`.
@@ -162,7 +161,7 @@ impl FromStr for Version {
 
 /// A set of versions. A missing key is in no set.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Versions {
+pub(crate) enum Versions {
     /// Every version.
     Any,
     /// The listed versions.
@@ -181,7 +180,7 @@ impl Versions {
 
 /// A precondition on the key of a write, as in HTTP.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Condition {
+pub(crate) struct Condition {
     /// The key must have one of these versions.
     pub if_match: Option<Versions>,
     /// The key must have none of these versions.
@@ -199,8 +198,7 @@ impl Condition {
 
 /// A write with its options.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
-pub struct WriteRequest {
+pub(crate) struct WriteRequest {
     /// The keys and values.
     pub batch: Batch,
     /// How retries are recognized.
@@ -226,8 +224,7 @@ impl WriteRequest {
 
 /// The result of a successful write.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// Whether an earlier attempt had already applied the write.
     pub is_duplicate: bool,
     /// Microseconds since the Unix epoch, or 0 without a timestamp stage.
@@ -240,8 +237,7 @@ pub struct Outcome {
 
 /// An error from the data plane. Except after [`Error::Unknown`], the call wrote nothing.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
-#[non_exhaustive]
-pub enum DataError {
+pub(crate) enum DataError {
     /// This shard node's group does not own the key.
     #[error("BadNode: {}", describe(.0))]
     BadNode(Box<BadNode>),

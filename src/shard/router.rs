@@ -42,7 +42,7 @@ pub(super) const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 const CUT_OFF_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads and writes keys in any group. Clones share their state and session.
-pub struct Router<K>(Arc<Inner<K>>);
+pub(crate) struct Router<K>(Arc<Inner<K>>);
 
 impl<K> Clone for Router<K> {
     fn clone(&self) -> Self {

@@ -51,7 +51,7 @@ pub(super) fn wall_clock() -> Duration {
 
 /// The ID under which a client numbers its writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct ClientId(pub(super) u128);
+pub(crate) struct ClientId(pub(super) u128);
 
 impl ClientId {
     /// Creates an ID that is valid for 24 hours.
@@ -132,7 +132,7 @@ pub(super) fn expired_range() -> Range {
 
 /// Identifies one write of a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct RequestId {
+pub(crate) struct RequestId {
     /// The client.
     pub client: ClientId,
     /// The number of the write, from 1.

@@ -16,9 +16,7 @@ const PRUNED: Bytes = Bytes::from_static(b"kvtool/shard/pruned");
 
 /// The least number of recent configurations that are kept.
 const KEPT_MIN: usize = 100;
-/// More are kept if they fit into this size. A service with few partitions thus keeps thousands,
-/// which matters while it has gateways or nodes of release 0.7.0. Their change logs need every
-/// configuration since a partition was assigned.
+/// More are kept if they fit into this size. A service with few partitions thus keeps thousands.
 const KEPT_BYTES: usize = 4 << 20;
 
 /// Returns whether an `old` configuration must stay. `next` is the one that follows it.

@@ -112,7 +112,7 @@ impl<K: Keyspace> ServiceRestore<K> {
     /// Makes the service hold exactly the saved keys. `progress` receives their number so far.
     pub(crate) async fn run(&self, progress: impl Fn(u64)) -> Result<()> {
         // One record covers all files, so that a restore that is interrupted between two of them is
-        // also listed as unfinished. The default header has no bounds, and names no partition.
+        // also listed as unfinished. The default range has no bounds, and 0 names no partition.
         let router = &self.operator.0;
         let all_keys = Range::default();
         let record = Unfinished::begin(router, 0, all_keys, &self.contents.directory).await?;

@@ -8,11 +8,12 @@ use crate::pb::etcdserverpb::{
     TxnResponse, WatchCreateRequest,
 };
 use crate::shard::backend::{
-    create_watch, create_watch_with_progress, put, range, range_responses, when, with_values,
+    Received, WatchStream, create_watch, create_watch_with_progress, put, range, range_responses,
+    when, with_values,
 };
 use crate::shard::layout::whole_range;
 use crate::shard::local::{self, fault};
-use crate::shard::{Fault, Keyspace, Operator, Received, Router, WatchStream};
+use crate::shard::{Fault, Keyspace, Operator, Router};
 use crate::store::Store;
 use crate::store::memory::Memory;
 use bytes::Bytes;
