@@ -13,6 +13,7 @@
 use crate::error::{Error, Result};
 use crate::mvcc::{CHUNK_BYTES, RESPONSE_BYTES_MAX};
 use crate::net::transport::framing::{PREFIX_BYTES, ok_trailers};
+use crate::net::transport::unary_body::IncrementalBody;
 use crate::pb::etcdserverpb::response_op::Response;
 use crate::pb::etcdserverpb::{DeleteRangeResponse, PutResponse, RangeResponse, TxnResponse};
 use crate::pb::mvccpb::KeyValue;
@@ -113,11 +114,6 @@ impl PairsBody {
         self.memory = Some(memory);
     }
 
-    /// Returns the number of bytes that remain to be sent.
-    pub(crate) fn left_bytes(&self) -> usize {
-        self.left_bytes
-    }
-
     /// Returns the approximate memory use.
     pub(crate) fn memory_bytes(&self) -> usize {
         let pairs: usize = self
@@ -182,6 +178,12 @@ impl PairsBody {
 
         self.left_bytes -= chunk.len();
         chunk.freeze()
+    }
+}
+
+impl IncrementalBody for PairsBody {
+    fn left_bytes(&self) -> usize {
+        self.left_bytes
     }
 }
 

@@ -9,6 +9,7 @@ use super::pairs_body::PairsBody;
 use super::range_stream_body;
 use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
 use crate::net::transport::framing::{PREFIX_BYTES, ok_trailers, trailers};
+use crate::net::transport::unary_body::IncrementalBody;
 use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
 use http_body::Frame;
@@ -64,9 +65,10 @@ impl RangeBody {
     pub fn new(range: EncodedRange) -> Self {
         Self::Begin(range)
     }
+}
 
-    /// Returns the number of bytes that remain to be sent.
-    pub fn left_bytes(&self) -> usize {
+impl IncrementalBody for RangeBody {
+    fn left_bytes(&self) -> usize {
         match self {
             Self::Begin(range) => PREFIX_BYTES + range.left_bytes(),
             Self::Rest(range) => range.left_bytes(),

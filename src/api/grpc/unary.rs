@@ -203,8 +203,8 @@ fn decode_into<M: Message>(mut target: M, message: Bytes) -> Result<M, Status> {
 fn body_of(reply: Reply<impl Message>) -> Result<UnaryBody, Status> {
     match reply {
         Reply::Whole(message) => encode(&message),
-        Reply::Listing(range) => Ok(UnaryBody::Listed(Box::new(RangeBody::new(*range)))),
-        Reply::Pairs(body) => Ok(UnaryBody::Pairs(body)),
+        Reply::Listing(range) => Ok(UnaryBody::Incremental(Box::new(RangeBody::new(*range)))),
+        Reply::Pairs(body) => Ok(UnaryBody::Incremental(body)),
     }
 }
 

@@ -6,6 +6,7 @@ use crate::bench::samples::{Resource, samples};
 use crate::memory::ReadSlots;
 use crate::mvcc::keyspace::BLOB_CHUNK_BYTES;
 use crate::mvcc::{Instance, Options, RangeOutput};
+use crate::net::transport::unary_body::IncrementalBody;
 use crate::pb::etcdserverpb::*;
 use crate::store::{Store, memory::Memory};
 use bytes::{Buf, Bytes, BytesMut};

@@ -1,13 +1,19 @@
 //! The response body of a unary gRPC call.
 
 use super::framing::ok_trailers;
-use crate::api::grpc::pairs_body::PairsBody;
-use crate::api::grpc::range_body::RangeBody;
 use bytes::Bytes;
 use http_body::{Body, Frame, SizeHint};
 use std::convert::Infallible;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+
+/// A response that is encoded as it is sent. It ends with its own trailers.
+pub(crate) trait IncrementalBody:
+    Body<Data = Bytes, Error = Infallible> + Send + Unpin
+{
+    /// Returns the number of bytes that remain to be sent.
+    fn left_bytes(&self) -> usize;
+}
 
 /// The body of a fast path response.
 #[derive(Default)]
@@ -16,10 +22,8 @@ pub(crate) enum UnaryBody {
     Message(Bytes),
     /// Only the OK trailers remain.
     Status,
-    /// A list that is encoded as it is sent.
-    Listed(Box<RangeBody>),
-    /// Another message that is encoded as it is sent.
-    Pairs(Box<PairsBody>),
+    /// A large message, such as a list.
+    Incremental(Box<dyn IncrementalBody>),
     /// Nothing remains to be sent, or the status is in the headers.
     #[default]
     Over,
@@ -30,8 +34,7 @@ impl UnaryBody {
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::Message(message) => message.len(),
-            Self::Listed(listed) => listed.left_bytes(),
-            Self::Pairs(pairs) => pairs.left_bytes(),
+            Self::Incremental(body) => body.left_bytes(),
             Self::Status | Self::Over => 0,
         }
     }
@@ -48,8 +51,7 @@ impl Body for UnaryBody {
         let (frame, next_state) = match &mut *self {
             Self::Message(message) => (Frame::data(std::mem::take(message)), Self::Status),
             Self::Status => (Frame::trailers(ok_trailers()), Self::Over),
-            Self::Listed(listed) => return Pin::new(listed).poll_frame(context),
-            Self::Pairs(pairs) => return Pin::new(pairs).poll_frame(context),
+            Self::Incremental(body) => return Pin::new(body).poll_frame(context),
             Self::Over => return Poll::Ready(None),
         };
         *self = next_state;
@@ -62,8 +64,7 @@ impl Body for UnaryBody {
 
     fn is_end_stream(&self) -> bool {
         match self {
-            Self::Listed(listed) => listed.is_end_stream(),
-            Self::Pairs(pairs) => pairs.is_end_stream(),
+            Self::Incremental(body) => body.is_end_stream(),
             Self::Over => true,
             Self::Message(_) | Self::Status => false,
         }
