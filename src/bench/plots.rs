@@ -2,6 +2,7 @@
 
 use super::report::Report;
 use super::stats::Summary;
+use crate::error::UsageError;
 use crate::output::html::chart::{Axis, Series, lines};
 use crate::output::html::{Page, bar_table};
 use crate::output::{round, time};
@@ -41,7 +42,10 @@ impl Plots {
     /// Fails if `path` cannot be written.
     pub fn new(path: Option<&Path>) -> Result<Self> {
         let page = path.map(|path| Page::new(path, "kvtool bench"));
-        Ok(Self(page.transpose()?))
+        let page = page
+            .transpose()
+            .map_err(|error| UsageError::new(error.to_string()))?;
+        Ok(Self(page))
     }
 
     /// Adds the runs of one workload.

@@ -3,6 +3,7 @@
 
 mod tree;
 
+use crate::error::UsageError;
 use crate::output::encoding::printable;
 use crate::output::html::treemap::{self, Item};
 use crate::output::html::{Markup, Page, bar_table};
@@ -54,7 +55,8 @@ impl KeyspacePage {
     /// Starts a page, and fails if `path` cannot be written. Path segments end with `separator`.
     pub fn new(path: &Path, separator: u8, has_writes: bool) -> Result<Self> {
         Ok(Self {
-            page: Page::new(path, "Keyspace")?,
+            page: Page::new(path, "Keyspace")
+                .map_err(|error| UsageError::new(error.to_string()))?,
             tree: Tree::new(separator),
             sizes: BTreeMap::new(),
             largest: Ranking::default(),
