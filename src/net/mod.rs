@@ -4,6 +4,7 @@
 //!
 //! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
 //! - `origin`: what the server knows about the client of a connection.
+//! - `logins`: the auth tokens of a connection, and their users.
 //! - `clients`: the table of what each client has asked of the server.
 //! - `tls`: TLS configuration and certificate verification.
 //! - `dns`: reverse lookups and SRV records.
@@ -13,6 +14,7 @@
 pub(crate) mod clients;
 pub(crate) mod dns;
 pub mod limits;
+pub(crate) mod logins;
 pub mod origin;
 pub mod shutdown;
 pub mod tls;

@@ -1,28 +1,21 @@
 //! What the server knows about the client of a connection.
 
 use super::clients::{ClientTable, Usage};
+use super::logins::{Logins, token_header, token_text};
 use super::tls::CertificateNames;
 use crate::error::{Error, Result};
 use crate::memory::ReadSlots;
 use crate::mvcc::Instance;
 use parking_lot::Mutex;
 use percent_encoding::percent_decode;
-use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock};
-use tonic::codegen::http::header::AUTHORIZATION;
-use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue};
+use tonic::codegen::http::{HeaderMap, HeaderValue};
 
-/// The headers in which etcd clients send the auth token, for gRPC and HTTP respectively.
-static TOKEN: [HeaderName; 2] = [HeaderName::from_static("token"), AUTHORIZATION];
 /// The header in which an operator names an instance. Its value is percent-encoded.
 pub(crate) const TENANT: &str = "kvtool-tenant";
-/// Prefix of the token in HTTP.
-const BEARER: &str = "Bearer ";
-/// The number of tokens whose users a connection remembers. Only a proxy has more than a few.
-const LOGINS_MAX: usize = 16;
 
-/// The properties of a connection that are known before its first request.
+/// The properties of a connection, and the state that its calls share. Clones share that state.
 #[derive(Debug, Default, Clone)]
 pub struct Origin {
     /// The local address, or `None` for a Unix socket.
@@ -36,15 +29,14 @@ pub struct Origin {
     /// The names in the client certificate, if one was required.
     pub shown: Option<Arc<CertificateNames>>,
     /// The instance that the connection is bound to.
-    pub seat: TenantBinding,
+    pub(crate) binding: TenantBinding,
+    /// The connection's places in the queue for the memory of reads.
+    pub(crate) read_slots: ReadSlots,
+    /// The users that have sent calls on the connection.
+    pub(crate) logins: Logins,
 }
 
 impl Origin {
-    /// Returns the connection's places in the queue for the memory of reads.
-    pub(crate) fn read_slots(&self) -> ReadSlots {
-        self.seat.0.read_slots.clone()
-    }
-
     /// Returns the common name in the client's certificate, whether or not it identifies a user.
     pub(crate) fn common_name(&self) -> Option<&str> {
         self.shown.as_deref()?.common_name()
@@ -60,7 +52,7 @@ impl Origin {
             let name = Vec::from_iter(percent_decode(name.as_bytes()));
             String::from_utf8_lossy(&name).into_owned()
         });
-        let selected = self.seat.0.selected.get_or_init(|| requested.clone());
+        let selected = self.binding.0.selected.get_or_init(|| requested.clone());
         if requested.is_some() && requested != *selected {
             return Err(Error::InstanceNotSelectable);
         }
@@ -69,32 +61,8 @@ impl Origin {
 
     /// Returns the instance that the connection's first request has named.
     pub(crate) fn selected(&self) -> Option<&str> {
-        self.seat.0.selected.get()?.as_deref()
+        self.binding.0.selected.get()?.as_deref()
     }
-
-    /// Remembers that `token` has been found to belong to `user`.
-    pub(crate) fn remember_login(&self, token: &Arc<str>, user: &Arc<str>) {
-        let mut logins = self.seat.0.logins.lock();
-        if !logins.iter().any(|login| login.token == *token) {
-            logins.truncate(LOGINS_MAX - 1);
-            logins.push_front(Login {
-                token: token.clone(),
-                user: user.clone(),
-                usage: OnceLock::new(),
-            });
-        }
-    }
-}
-
-/// Returns the header of a request that holds its auth token.
-pub(crate) fn token_header(headers: &HeaderMap) -> Option<&HeaderValue> {
-    TOKEN.iter().find_map(|name| headers.get(name))
-}
-
-/// Returns the token in its header. A token that is not text is treated as empty.
-pub(crate) fn token_text(header: &HeaderValue) -> &str {
-    let text = header.to_str().unwrap_or_default();
-    text.strip_prefix(BEARER).unwrap_or(text)
 }
 
 /// Who has sent a call, for the table of clients and the log. This never grants any access.
@@ -115,7 +83,9 @@ impl Sender {
 
     /// Returns the user of the call's token, or else the name in the client's certificate.
     pub(crate) fn user(&self) -> Option<Arc<str>> {
-        let user = self.with_login(|login| login.user.clone());
+        let user = self
+            .token()
+            .and_then(|token| self.origin.logins.user(token));
         user.or_else(|| self.origin.common_name().map(Arc::from))
     }
 
@@ -123,20 +93,14 @@ impl Sender {
     pub(crate) fn count(&self, table: &ClientTable, add: impl Fn(&Usage)) {
         let origin = &*self.origin;
         let usage_of = |user: &str| table.usage_of(origin.peer.map(|peer| peer.ip()), user);
-        let counted =
-            self.with_login(|login| add(login.usage.get_or_init(|| usage_of(&login.user))));
-        if counted.is_none() {
-            let usage = &origin.seat.0.usage;
-            add(usage.get_or_init(|| usage_of(origin.common_name().unwrap_or_default())));
-        }
+        let certificate_name = origin.common_name().unwrap_or_default();
+        origin
+            .logins
+            .count(self.token(), certificate_name, usage_of, add);
     }
 
-    /// Calls `read` with the login of the call's token. Returns `None` if the call has no token, or
-    /// if the connection does not remember it.
-    fn with_login<T>(&self, read: impl FnOnce(&Login) -> T) -> Option<T> {
-        let token = token_text(self.token.as_ref()?);
-        let logins = self.origin.seat.0.logins.lock();
-        logins.iter().find(|login| *login.token == *token).map(read)
+    fn token(&self) -> Option<&str> {
+        self.token.as_ref().map(token_text)
     }
 }
 
@@ -146,35 +110,19 @@ impl std::fmt::Debug for Sender {
     }
 }
 
-/// What the calls of a connection share.
-///
-/// Most of this has nothing to do with tenants. It lives in [`TenantBinding`] because [`Origin`] is
-/// public and programs build it with a struct literal, which a new field would break.
-#[derive(Default)]
-struct ConnectionState {
-    instance: Mutex<Option<HeldInstance>>,
-    /// Unset until the first request. After that, it holds the name that the request gave, or
-    /// `None` if it gave none.
-    selected: OnceLock<Option<String>>,
-    read_slots: ReadSlots,
-    /// The latest valid tokens, newest first.
-    logins: Mutex<VecDeque<Login>>,
-    /// The totals of the calls that have no token, or one that is not in `logins`.
-    usage: OnceLock<Arc<Usage>>,
-}
-
-/// A token that has been found valid on this connection, with its user and that user's totals.
-struct Login {
-    token: Arc<str>,
-    user: Arc<str>,
-    usage: OnceLock<Arc<Usage>>,
-}
-
 /// Binds a connection to an instance and keeps that instance open.
 ///
 /// If the instance is deleted, the connection binds again on its next request.
 #[derive(Clone, Default)]
-pub struct TenantBinding(Arc<ConnectionState>);
+pub(crate) struct TenantBinding(Arc<Binding>);
+
+#[derive(Default)]
+struct Binding {
+    instance: Mutex<Option<HeldInstance>>,
+    /// Unset until the first request. After that, it holds the name that the request gave, or
+    /// `None` if it gave none.
+    selected: OnceLock<Option<String>>,
+}
 
 /// An instance and the reference that keeps it open.
 pub(crate) type HeldInstance = (Instance, Arc<()>);

@@ -46,7 +46,9 @@ impl Auth {
 
         // A client that only watches has no other call that shows its user to the connection.
         if let Some(origin) = extensions.get::<Arc<Origin>>() {
-            origin.remember_login(&response.token.as_str().into(), &user);
+            origin
+                .logins
+                .remember(&response.token.as_str().into(), &user);
         }
         Ok(response)
     }

@@ -8,7 +8,8 @@ use crate::mvcc::Instance;
 use crate::mvcc::auth::Credentials;
 use crate::mvcc::instance::audit::Remote;
 use crate::mvcc::watch::WatchPiece;
-use crate::net::origin::{Origin, token_header, token_text};
+use crate::net::logins::{token_header, token_text};
+use crate::net::origin::Origin;
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse, WatchRequest};
 use crate::store::Leadership;
 use futures_util::Stream;
@@ -182,7 +183,7 @@ fn with_origin(instance: Instance, credentials: &Credentials, origin: Option<&Or
 /// Lets the connection name the user of `instance` for later calls with the same token.
 fn remember_login(origin: &Origin, credentials: &Credentials, instance: &Instance) {
     if let Some((token, user)) = credentials.token.as_ref().zip(instance.user_name()) {
-        origin.remember_login(token, user);
+        origin.logins.remember(token, user);
     }
 }
 

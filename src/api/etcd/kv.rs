@@ -150,7 +150,7 @@ impl KvHandler for Kv {
                 // This runs again if the auth rules change meanwhile, so it clones the request.
                 let read = move |instance: Instance| {
                     let request = request.clone();
-                    let slots = origin.read_slots();
+                    let slots = origin.read_slots.clone();
                     async move {
                         if !request.serializable && instance.is_learner() {
                             return Err(Error::NotSupportedForLearner);
@@ -233,7 +233,7 @@ impl KvHandler for Kv {
                 }
 
                 if Instance::is_read_only(&request) {
-                    let slots = context.origin.read_slots();
+                    let slots = context.origin.read_slots.clone();
                     let read = move |instance| read_txn(instance, request.clone(), slots.clone());
                     return self.authenticator.read_for(context, read).await;
                 }
@@ -271,7 +271,7 @@ impl kv_server::Kv for Kv {
             return Err(error.into());
         }
 
-        let slots = context.origin.read_slots();
+        let slots = context.origin.read_slots.clone();
         let chunks = self.authenticator.read_for(context, move |instance| {
             let request = request.clone();
             let slots = Some(slots.clone());

@@ -683,7 +683,7 @@ impl Shared {
 
 impl Tenancy for CertificateTenancy {
     fn instance(&self, origin: &Origin) -> Result<Option<Instance>> {
-        Ok(origin.seat.instance())
+        Ok(origin.binding.instance())
     }
 
     fn tenant<'a>(&self, origin: &'a Origin) -> Option<&'a str> {
@@ -747,9 +747,9 @@ impl Tenancy for CertificateTenancy {
             // find no instance to close, and the connection would keep its access.
             self.0.grants.lock().extend(grant);
             if is_operator {
-                return Ok(origin.seat.bind(instance.for_operators(), held));
+                return Ok(origin.binding.bind(instance.for_operators(), held));
             }
-            Ok(origin.seat.bind(instance, held))
+            Ok(origin.binding.bind(instance, held))
         }
         .boxed()
     }
