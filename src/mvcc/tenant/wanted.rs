@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures_util::future::ready;
 use futures_util::{Stream, StreamExt};
 
-/// A random `u64` and the name in the last request.
+/// A random `u64` and the name in the last request. Only a leader of release 0.8.0 reads the name.
 const META: &str = "wanted";
 /// The range of the requests, whose keys end in the tenant's name.
 const REQUESTS: [&str; 2] = ["wanted/", "wanted0"];
@@ -59,13 +59,11 @@ async fn write(store: &Store, ops: Vec<Op>) -> Result<()> {
     Ok(store.apply(batch).await?)
 }
 
-/// Yields whenever further requests have been made.
+/// Yields at once, and then whenever further requests have been made.
 pub(crate) fn follow(store: Store, host_layout: &Layout) -> impl Stream<Item = ()> + use<> {
-    // The record as last seen. The first value of the stream is not a change, so it is skipped.
     let mut last = None;
     follow_record(store, host_layout.meta(META)).filter_map(move |record| {
         let previous = last.replace(record.clone());
-        let is_new = previous.is_some_and(|previous| previous != record);
-        ready(is_new.then_some(()))
+        ready((previous != Some(record)).then_some(()))
     })
 }
