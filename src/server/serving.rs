@@ -511,7 +511,7 @@ impl Serving<'_> {
         let store = self.store.clone();
         let receiver = receiver.unwrap_or_default();
         let access = self.access.clone();
-        CertificateTenancy::with_access(access, rule, store, options, open_max, operators, receiver)
+        CertificateTenancy::new(access, rule, store, options, open_max, operators, receiver)
     }
 
     /// Opens the keyspace. A Raft member retries until the cluster has a quorum.

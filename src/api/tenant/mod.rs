@@ -1,12 +1,20 @@
 //! Selects the instance of each connection.
+//!
+//! - `by_certificate`: identifies the tenant of a connection by its client certificate.
+//! - `access`: the rules for that.
+//! - `grants`: the users and roles through which Kamaji gives access.
+//! - `pool`: opens and closes the instances.
+//! - `connection_limit`: limits each tenant to its share of the connections.
 
 mod access;
 mod by_certificate;
 mod connection_limit;
+mod grants;
+mod pool;
 
 pub use access::Rule;
 pub(crate) use access::{Access, KAMAJI, Rotations};
-pub use by_certificate::CertificateTenancy;
+pub(crate) use by_certificate::CertificateTenancy;
 pub(crate) use connection_limit::ConnectionLimiter;
 
 use crate::error::{Error, Result};

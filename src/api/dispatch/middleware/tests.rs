@@ -1,5 +1,6 @@
 use super::*;
 use crate::api::grpc::conventions::REQUIRE_LEADER;
+use crate::api::tenant::Access;
 use crate::api::tenant::{CertificateTenancy, Rule};
 use crate::mvcc::Options;
 use crate::net::tls::CertificateNames;
@@ -97,7 +98,15 @@ async fn served(path: &str) -> (CertificateTenancy, Middleware, Request<Body>) {
     let operators = Instance::open(store.clone(), "default", options.clone());
     let operators = operators.await.unwrap();
     let receiver = ForwardReceiver::default();
-    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 1, operators, receiver);
+    let tenants = CertificateTenancy::new(
+        Access::default(),
+        Rule::CommonName,
+        store,
+        options,
+        1,
+        operators,
+        receiver,
+    );
     let services: ServiceFactory = Box::new(|_| Routes::default().into());
     let calls = Arc::new(Calls::new(Duration::MAX));
     let front = Middleware::new(Arc::new(tenants.clone()), calls, services);

@@ -1,14 +1,20 @@
 use super::*;
+use crate::api::tenant::pool::IDLE;
 use crate::mvcc::Overrides;
 use crate::mvcc::instance::open;
 use crate::mvcc::keyspace::{PeerRecord, WriterRecord};
+use crate::mvcc::tenant::suspension::Suspension;
+use crate::mvcc::tenant::{catalog, wanted};
 use crate::net::tls::CertificateNames;
 use crate::pb::etcdserverpb::PutRequest;
+use crate::store::Consistency;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use std::pin::pin;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
 
 fn origin(name: &str) -> Origin {
     Origin {
@@ -45,14 +51,22 @@ async fn limits_without_override_use_default() {
         ..Options::default()
     };
     let receiver = ForwardReceiver::default();
-    let tenants = CertificateTenancy::new(Rule::CommonName, store, options, 2, operators, receiver);
+    let tenants = CertificateTenancy::new(
+        Access::default(),
+        Rule::CommonName,
+        store,
+        options,
+        2,
+        operators,
+        receiver,
+    );
     assert_eq!(tenants.allowance(), bounded);
     for (name, expected) in [("unsaid", bounded), ("said", sized)] {
         let tenant = tenants.enter(&origin(name)).await.unwrap();
         assert_eq!(tenant.allowance(), expected, "{name}");
     }
-    assert_eq!(tenants.0.operators.allowance(), TenantLimits::default());
-    tenants.close().await;
+    assert_eq!(tenants.pool.operators.allowance(), TenantLimits::default());
+    tenants.pool.close_all().await;
 }
 
 /// Returns a tenancy that keeps at most `open_max` instances open.
@@ -66,6 +80,7 @@ async fn tenants_of(store: Store, open_max: usize) -> CertificateTenancy {
         .await
         .unwrap();
     CertificateTenancy::new(
+        Access::default(),
         Rule::CommonName,
         store,
         options,
@@ -92,8 +107,8 @@ impl Distant {
         let store = Store::Memory(Memory::shared());
         let other = tenants_of(store.clone(), 1).await;
         write(&other.enter(&origin("one")).await.unwrap()).await;
-        other.close().await;
-        other.0.operators.close().await;
+        other.pool.close_all().await;
+        other.pool.operators.close().await;
         let faulty = Faulty::new(store.clone(), 0, Rates::default());
         let tenants = tenants_of(Store::Faulty(faulty.clone()), 1).await;
         faulty.delay_reads(ROUND_TRIP);
@@ -117,8 +132,8 @@ impl Distant {
     }
 
     async fn close(self) {
-        self.tenants.close().await;
-        self.tenants.0.operators.close().await;
+        self.tenants.pool.close_all().await;
+        self.tenants.pool.operators.close().await;
     }
 }
 
@@ -135,7 +150,7 @@ async fn tenant_opens_in_few_round_trips() {
     let server = Distant::new().await;
     for is_operator in [false, true] {
         let begun = Instant::now();
-        let (tenant, _) = server.tenants.open("one", is_operator).await.unwrap();
+        let (tenant, _) = server.tenants.pool.open("one", is_operator).await.unwrap();
         assert_eq!(begun.elapsed(), ROUND_TRIP * ROUND_TRIPS_OF_AN_OPEN);
         assert_eq!(tenant.state().revision, 2);
         server.tenants.release("one").await;
@@ -237,7 +252,7 @@ async fn open_writes_its_records_whatever_happens_to_its_commits() {
         let record = async |key: Bytes| view.get(&key).await.unwrap().unwrap();
         let writer = WriterRecord::decode(record(tenant.layout().writer(batch.writer)).await);
         assert_eq!(writer.unwrap().sequence, batch.sequence, "{script:?}");
-        let host = server.tenants.0.resources.host.clone().unwrap();
+        let host = server.tenants.pool.resources.host.clone().unwrap();
         let peer = PeerRecord::decode(record(tenant.layout().peer(host.member_id)).await);
         assert_eq!(peer.unwrap().token, tenant.open_id(), "{script:?}");
         server.close().await;
@@ -251,10 +266,10 @@ async fn cancelled_open_still_completes() {
     // The first instance is evicted for the second.
     let asked = origin("two");
     assert!(tenants.enter(&asked).now_or_never().is_none());
-    drop(tenants.0.lock_of("two").lock().await);
+    drop(tenants.pool.lock_of("two").lock().await);
     let open = tenants.open_instances().await;
     assert_eq!(Vec::from_iter(open.iter().map(Instance::name)), ["two"]);
-    tenants.close().await;
+    tenants.pool.close_all().await;
 }
 
 /// Without a quorum, an open takes a long time and then fails.
@@ -277,7 +292,7 @@ async fn slow_open_does_not_block_other_instances() {
     assert_eq!(open.len(), 2);
     let again = tenants.enter(&origin("one")).now_or_never().unwrap();
     assert_eq!(again.unwrap().open_id(), first.open_id());
-    tenants.close().await;
+    tenants.pool.close_all().await;
     assert_eq!(opening.await.err(), Some(Error::Stopped));
     assert!(first.is_closed());
 }
@@ -315,7 +330,7 @@ async fn open_limit_evicts_only_idle_instances() {
             Some(Error::NoInstance)
         );
     }
-    tenants.close().await;
+    tenants.pool.close_all().await;
     assert!(first.is_closed());
 }
 
@@ -323,11 +338,11 @@ async fn open_limit_evicts_only_idle_instances() {
 async fn failed_open_is_logged() {
     let tenants = tenants(1).await;
     tenants.enter(&origin("one")).await.unwrap();
-    assert!(tenants.0.warned.lock().is_none());
+    assert!(tenants.pool.warned.lock().is_none());
     let too_long = "n".repeat(256);
     assert!(tenants.enter(&origin(&too_long)).await.is_err());
-    assert!(tenants.0.warned.lock().is_some());
-    tenants.close().await;
+    assert!(tenants.pool.warned.lock().is_some());
+    tenants.pool.close_all().await;
 }
 
 /// Another server deletes the instance, and this one finds out on its next write.
@@ -348,7 +363,7 @@ async fn deleted_instance_is_closed_and_reopened() {
     assert!(first.is_closed());
     let again = tenants.enter(&one).await.unwrap();
     assert_ne!(again.open_id(), first.open_id());
-    tenants.close().await;
+    tenants.pool.close_all().await;
 }
 
 #[tokio::test]
@@ -365,7 +380,7 @@ async fn watch_ends_as_compacted_when_instance_is_deleted() {
         let reason = ended.await.unwrap().and_then(Result::err);
         assert_eq!(reason, Some(Error::Compacted));
     }
-    tenants.close().await;
+    tenants.pool.close_all().await;
 }
 
 #[test]
@@ -402,7 +417,7 @@ async fn instance_stays_open_until_its_leases_have_expired() {
     instance.lease_grant(grant).await.unwrap();
     for unused in [0, 1] {
         tokio::time::sleep(IDLE * 3 / 2).await;
-        assert_eq!(tenants.0.remove_unused().len(), unused);
+        assert_eq!(tenants.pool.remove_unused().len(), unused);
     }
 }
 
@@ -434,7 +449,7 @@ async fn idle_tenants_cause_no_periodic_work_and_their_leases_expire_in_time() {
         }
         // An idle tenant commits only a few batches, which record its lease clock.
         assert!((10..40).contains(&open[0].state().batch_number()));
-        tenants.close().await;
+        tenants.pool.close_all().await;
     }
     assert!(views[1] <= views[0] + 10, "{views:?}");
 }
@@ -444,14 +459,14 @@ async fn leader_opens_all_wanted_tenants_and_keeps_those_whose_writes_it_receive
     use crate::mvcc::write::forward::{Call, Request};
     use crate::mvcc::{QueueSlots, Taken};
     let tenants = tenants(100).await;
-    let (store, own) = (&tenants.0.store, &tenants.0.operators);
+    let (store, own) = (&tenants.pool.store, &tenants.pool.operators);
     for name in (0..20).map(|number| format!("t{number}")) {
         catalog::create(store, &name, Overrides::default())
             .await
             .unwrap();
         wanted::ask(store, own.layout(), &name).await.unwrap();
     }
-    let _ = tokio::time::timeout(Duration::from_secs(1), tenants.open_wanted()).await;
+    let _ = tokio::time::timeout(Duration::from_secs(1), tenants.pool.open_wanted()).await;
     let open = tenants.open_instances().await;
     assert_eq!(open.len(), 20);
     sleep(IDLE).await;
@@ -464,8 +479,8 @@ async fn leader_opens_all_wanted_tenants_and_keeps_those_whose_writes_it_receive
         panic!("the leader should queue the write");
     };
     queued.await.unwrap().unwrap();
-    assert_eq!(tenants.0.remove_unused().len(), 19);
-    assert!(tenants.0.remove_oldest_idle().is_none());
+    assert_eq!(tenants.pool.remove_unused().len(), 19);
+    assert!(tenants.pool.remove_oldest_idle().is_none());
     assert_eq!(own.stats().taken.get(), 1);
     assert_eq!(own.stats().commit_times.get().count, commits + 1);
 }
