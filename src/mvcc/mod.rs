@@ -69,7 +69,7 @@ pub mod write;
 
 pub use cache::Coverage;
 pub use instance::{Advertised, Instance, InstanceStatus, Observation, Options, SnapshotFile};
-pub use maintenance::compaction::AutoCompaction;
+pub use maintenance::auto_compaction::AutoCompaction;
 pub use offload::offload;
 pub use publish::relay::Report;
 pub use publish::tailer::Tailer;

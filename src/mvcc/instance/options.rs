@@ -2,7 +2,7 @@
 
 use super::corruption_check::CorruptionCheck;
 use crate::mvcc::auth;
-use crate::mvcc::maintenance::compaction::AutoCompaction;
+use crate::mvcc::maintenance::auto_compaction::AutoCompaction;
 use crate::mvcc::tenant::limits::TenantLimits;
 use crate::mvcc::write::forward::Peers;
 use std::path::PathBuf;

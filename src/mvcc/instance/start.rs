@@ -26,6 +26,7 @@ use crate::mvcc::cluster::writer_record;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::standby::StandbyRecord;
 use crate::mvcc::keyspace::{FORMAT, Layout, PeerRecord, clock, lookup, retention};
+use crate::mvcc::maintenance::auto_compaction::compact_automatically;
 use crate::mvcc::maintenance::clock_sync::sync_clock_forever;
 use crate::mvcc::maintenance::compaction::{self, Deletion};
 use crate::mvcc::maintenance::gc;
@@ -372,7 +373,7 @@ impl Inner {
             self.stats.clone(),
             channels.deletion,
         ));
-        let auto_compaction = compaction::compact_automatically(
+        let auto_compaction = compact_automatically(
             job.clone(),
             self.sequencer.clone(),
             self.publisher.clone(),
