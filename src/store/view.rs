@@ -129,6 +129,11 @@ impl View {
         }
     }
 
+    /// Returns whether the store reads the records of a range in order to clear it.
+    pub(crate) fn reads_cleared_ranges(&self) -> bool {
+        matches!(self, View::Local(_))
+    }
+
     /// Returns the view of another Raft member that this one stands for, if any.
     pub(crate) fn remote(&self) -> Option<&dyn RemoteView> {
         match self {

@@ -448,10 +448,11 @@ async fn plan_deletions(
         let obsolete_put = if is_obsolete { change.put } else { None };
         let deleted_puts = previous_put.into_iter().chain(obsolete_put);
         for blob in deleted_puts.filter_map(|put| put.value.blob()) {
-            match view {
-                // A local store would read the chunks to clear a range, and they may be corrupt.
-                View::Local(_) => ops.extend(blob::clear_chunks(layout, blob)),
-                _ => blobs.push(blob),
+            // The chunks may be corrupt, so the store must not have to read them.
+            if view.reads_cleared_ranges() {
+                ops.extend(blob::clear_chunks(layout, blob));
+            } else {
+                blobs.push(blob);
             }
             large_bytes += blob.len_bytes;
         }
