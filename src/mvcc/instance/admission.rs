@@ -310,7 +310,7 @@ impl Instance {
     /// itself.
     fn leaves_quota_to_peers(&self) -> bool {
         let store = &self.inner.store;
-        !self.is_tenant()
+        !self.inner.policy.alarm_ends_by_itself
             && (store.is_own_copy_behind() || store.member().is_some_and(Raft::uses_remote))
     }
 
@@ -426,7 +426,7 @@ impl Instance {
     /// disk space determines it.
     pub(super) fn effective_quota(&self, allocated_bytes: u64) -> Option<u64> {
         match self.quota_bytes() {
-            None if !self.inner.options.is_tenant => Some(allocated_bytes + self.spare_bytes()?),
+            None if self.inner.policy.shows_store => Some(allocated_bytes + self.spare_bytes()?),
             quota => quota,
         }
     }

@@ -197,7 +197,7 @@ impl Instance {
 
     /// Rejects a caller that may not change server-wide state.
     pub(crate) async fn check_operator(&self) -> Result<()> {
-        if self.inner.options.is_tenant && self.caller != Caller::Server {
+        if !self.inner.policy.manages_server && self.caller != Caller::Server {
             return Err(Error::TenantDenied);
         }
         self.check_admin().await
@@ -330,9 +330,7 @@ impl Instance {
             }
         }
 
-        // As in etcd, users can be added to a full keyspace. Tenants are the exception, or they
-        // could grow without limit.
-        if self.inner.options.is_tenant && added_bytes > 0 {
+        if self.inner.policy.limits_auth_growth && added_bytes > 0 {
             let _reservation = self
                 .inner
                 .sequencer
@@ -367,9 +365,9 @@ impl Instance {
                 let password = std::mem::take(&mut change.password);
                 if !password.is_empty() {
                     change.hashed_password = self.hash_password(&change.name, password).await?;
-                } else if self.inner.options.is_tenant && !change.hashed_password.is_empty() {
-                    // etcd accepts a hash in place of a password. Tenants may not send one, because
-                    // a high bcrypt cost can take hours to verify.
+                } else if !self.inner.policy.accepts_password_hashes
+                    && !change.hashed_password.is_empty()
+                {
                     return Err(Error::PermissionDenied);
                 }
             }

@@ -695,7 +695,7 @@ impl Instance {
         if request.physical {
             compaction::wait(self.inner.deletion.clone(), request.revision).await?;
             // The caller may ask for the size next. A tenant's size is measured in another way.
-            if !self.inner.options.is_tenant {
+            if self.inner.policy.shows_store {
                 let measurement = self.inner.store.measure(Urgency::Routine);
                 let _ = tokio::time::timeout(MEASURE_TIMEOUT, measurement).await;
             }

@@ -531,7 +531,7 @@ impl Instance {
         let batches = batch.max(self.state().batch_number());
 
         // All tenants share the Raft log, so its indexes are not shown to them.
-        if !self.inner.options.is_tenant
+        if self.inner.policy.shows_store
             && let Some(log) = self.inner.store.progress()
         {
             return log;
@@ -557,10 +557,10 @@ impl Instance {
         let (view, state) = self.view_of(Replica::Available).await?;
         let leadership = *self.inner.leadership.borrow();
         // Most stores report the size of all instances together, but a tenant sees only its own.
-        let usage = if self.inner.options.is_tenant {
-            self.own_usage().await?
-        } else {
+        let usage = if self.inner.policy.shows_store {
             self.inner.store.usage(self.inner.layout.prefix()).await?
+        } else {
+            self.own_usage().await?
         };
 
         Ok(InstanceStatus {

@@ -56,6 +56,7 @@ use crate::memory::Account;
 use crate::mvcc::auth::{Caller, Credentials, Passwords, Tokens};
 use crate::mvcc::keyspace::{Layout, State};
 use crate::mvcc::stats::Stats;
+use crate::mvcc::tenant::policy::Policy;
 use crate::mvcc::watch::{self, Hub, WatchContext, WatchOutput, WatchPiece};
 use crate::mvcc::write::duplicates::RequestId;
 use crate::pb::etcdserverpb::*;
@@ -109,6 +110,7 @@ struct Inner {
     store: Store,
     layout: Layout,
     options: Options,
+    policy: Policy,
     resources: Resources,
     cluster_id: u64,
     member_id: u64,

@@ -4,14 +4,12 @@ use super::corruption_check::CorruptionCheck;
 use crate::mvcc::auth;
 use crate::mvcc::maintenance::auto_compaction::AutoCompaction;
 use crate::mvcc::tenant::limits::TenantLimits;
+use crate::mvcc::tenant::policy::SERVER_SNAPSHOTS_MAX;
 use crate::mvcc::write::forward::Peers;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
-
-/// Maximum number of concurrent snapshots per server.
-pub(super) const SNAPSHOTS_MAX: usize = 8;
 
 /// Configuration of an instance.
 #[derive(Debug, Clone)]
@@ -49,8 +47,7 @@ pub struct Options {
     pub auth: auth::Options,
     /// The periodic corruption check, or `None` to disable it.
     pub audit: Option<CorruptionCheck>,
-    /// Whether the instance is one of many untrusted tenants. Its callers may not perform
-    /// server-wide operations.
+    /// Whether the instance is one of many untrusted tenants, which selects its `Policy`.
     pub is_tenant: bool,
 }
 
@@ -78,7 +75,7 @@ impl Default for Options {
             quota_bytes: None,
             allowance: TenantLimits::default(),
             scratch: std::env::temp_dir(),
-            snapshots: Arc::new(Semaphore::new(SNAPSHOTS_MAX)),
+            snapshots: Arc::new(Semaphore::new(SERVER_SNAPSHOTS_MAX)),
             advertised: Advertised::default(),
             peers: None,
             auth: auth::Options::default(),

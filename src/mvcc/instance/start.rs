@@ -13,7 +13,6 @@
 //! The *host* of a tenant is the server's own instance, whose leader election the tenant shares.
 
 use super::open::{self, Found, Identity};
-use super::options::SNAPSHOTS_MAX;
 use super::standby::Standby;
 use super::{
     ELECTION_GRACE, Inner, Instance, Options, corruption_check, cut_off, members, observe,
@@ -39,6 +38,7 @@ use crate::mvcc::read::read_index::ReadIndex;
 use crate::mvcc::stats::Stats;
 use crate::mvcc::tenant::catalog;
 use crate::mvcc::tenant::limits::{self, Overrides, TenantLimits};
+use crate::mvcc::tenant::policy::Policy;
 use crate::mvcc::tenant::quota::Quota;
 use crate::mvcc::tenant::rate_limit::{KeptValues, Rates};
 use crate::mvcc::tenant::usage::Size;
@@ -54,15 +54,6 @@ use futures_util::future::{FutureExt, OptionFuture, TryFutureExt};
 use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::try_join;
-
-/// Maximum number of concurrent snapshots per instance, so that one instance cannot use all of the
-/// server's permits.
-const OWN_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 2;
-/// The limit for a tenant, which gets a quarter of everything that tenants share.
-const TENANT_SNAPSHOTS_MAX: usize = SNAPSHOTS_MAX / 4;
-/// Memory limit for one tenant's watch streams and watchers: about 250,000 watchers with short
-/// keys. A tenant also gets at most a quarter of the server's memory for clients.
-pub(super) const TENANT_WATCH_BYTES: usize = 256 << 20;
 
 /// What an instance reads from its store before it starts.
 pub(super) struct Loaded {
@@ -151,6 +142,7 @@ impl Instance {
             inner.publisher.clone(),
             inner.sequencer.clone(),
             inner.resources.host.clone(),
+            inner.policy,
         ));
         Ok(instance)
     }
@@ -222,7 +214,7 @@ impl Instance {
         if inner.quota.is_some() && inner.store.member().is_some() {
             inner.spawn(instance.clone().watch_space());
         }
-        if inner.options.is_tenant {
+        if inner.policy.alarm_ends_by_itself {
             inner.spawn(instance.clone().disarm_when_freed());
         }
         if inner.standby.is_some() {
@@ -291,6 +283,11 @@ impl Inner {
             failed: watch::Sender::new(None),
         };
 
+        let policy = if options.is_tenant {
+            Policy::of_tenant(&job.store, &resources.memory)
+        } else {
+            Policy::OWN
+        };
         // The key prefix identifies the tenant: it is never reused, even after deletion.
         let tenant = options
             .is_tenant
@@ -305,8 +302,8 @@ impl Inner {
             limits: channels.limits.subscribe(),
             rates: Rates::default(),
             watch_rates: Rates::default(),
-            watch_budget: Arc::new(Semaphore::new(watch_bytes_max(&options, &resources))),
-            snapshots: Arc::new(Semaphore::new(snapshots_max(&options))),
+            watch_budget: Arc::new(Semaphore::new(policy.watch_bytes_max)),
+            snapshots: Arc::new(Semaphore::new(policy.snapshots_max)),
             name: name.to_owned(),
             is_leaderless: false,
             is_stuck: watch::Sender::new(false),
@@ -314,6 +311,7 @@ impl Inner {
             tokens: Tokens::new(&options.auth.tokens, name, tenant),
             passwords: Passwords::new(options.auth.bcrypt_cost),
             options,
+            policy,
             resources,
             cluster_id: identity.cluster_id,
             member_id: identity.member_id,
@@ -353,6 +351,7 @@ impl Inner {
             kept: KeptValues::new(self.limits.clone()),
             failed: channels.failed.clone(),
             count_loader: self.count_loader.clone(),
+            batch_bytes_max: self.policy.batch_bytes_max,
             response_bytes_max: self.resources.memory.pool_bytes() / 3,
             compresses: self.resources.compresses,
             host: self.resources.host.clone(),
@@ -378,7 +377,7 @@ impl Inner {
             self.sequencer.clone(),
             self.publisher.clone(),
             options.auto_compaction,
-            options.is_tenant,
+            self.policy.sampling,
         );
         // A standby applies only the compactions of its source.
         let promoted = OptionFuture::from(self.standby.as_ref().map(Standby::promoted));
@@ -387,7 +386,7 @@ impl Inner {
         let activity = self.publisher.activity(job);
         self.spawn(gc::collect_forever(
             job.clone(),
-            options.is_tenant,
+            self.policy.sweeps_store,
             activity,
         ));
         self.spawn(observe::count_leaders(
@@ -497,23 +496,6 @@ fn open_queue(
         .compressing(resources.compresses)
         .waiting_for(publisher.last_step.clone());
     (handle, receiver)
-}
-
-/// Returns the memory limit for the watch streams and watchers of an instance.
-fn watch_bytes_max(options: &Options, resources: &Resources) -> usize {
-    if options.is_tenant {
-        TENANT_WATCH_BYTES.min(resources.memory.pool_bytes() / 4)
-    } else {
-        Semaphore::MAX_PERMITS
-    }
-}
-
-fn snapshots_max(options: &Options) -> usize {
-    if options.is_tenant {
-        TENANT_SNAPSHOTS_MAX
-    } else {
-        OWN_SNAPSHOTS_MAX
-    }
 }
 
 /// Creates the record of a new writer, and loads the instance. Returns the writer's ID too.

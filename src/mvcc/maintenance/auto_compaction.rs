@@ -5,6 +5,7 @@ use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::keyspace::lookup;
 use crate::mvcc::keyspace::retention::Progress;
 use crate::mvcc::publish::Publisher;
+use crate::mvcc::tenant::policy::Sampling;
 use crate::mvcc::write::queue::Handle;
 use crate::mvcc::write::request::{Call, Request};
 use crate::store::{Batch, Consistency, Op, View};
@@ -47,12 +48,12 @@ struct Sample {
 }
 
 /// Runs automatic compaction according to `mode` while this server is the leader.
-pub async fn compact_automatically(
+pub(crate) async fn compact_automatically(
     mut job: Job,
     sequencer: Handle,
     publisher: Arc<Publisher>,
     mode: AutoCompaction,
-    is_tenant: bool,
+    sampling: Sampling,
 ) {
     let interval = match mode {
         AutoCompaction::Off => return,
@@ -63,7 +64,7 @@ pub async fn compact_automatically(
     };
 
     while job.wait_to_lead().await {
-        match compact_old(&job, &sequencer, &publisher, mode, is_tenant).await {
+        match compact_old(&job, &sequencer, &publisher, mode, sampling).await {
             // A client or another server may have compacted further.
             Ok(()) | Err(Error::Compacted) => {}
             Err(Error::Stopped | Error::InstanceDeleted) => return,
@@ -79,16 +80,20 @@ async fn compact_old(
     sequencer: &Handle,
     publisher: &Publisher,
     mode: AutoCompaction,
-    is_tenant: bool,
+    sampling: Sampling,
 ) -> Result<()> {
     let state = publisher.state();
     let revision = match mode {
         AutoCompaction::Off => return Ok(()),
         AutoCompaction::Revisions(keep) => state.revision - keep,
-        // The tenant has no history to compact, so its samples need not be read.
-        AutoCompaction::Periodic(_) if is_tenant && state.revision <= state.compacted => 0,
+        // There is no history to compact, so the samples need not be read.
+        AutoCompaction::Periodic(_)
+            if sampling == Sampling::AcrossOpens && state.revision <= state.compacted =>
+        {
+            0
+        }
         AutoCompaction::Periodic(age) => {
-            sample_and_find_old_revision(job, publisher, age, is_tenant).await?
+            sample_and_find_old_revision(job, publisher, age, sampling).await?
         }
     };
 
@@ -102,15 +107,11 @@ async fn compact_old(
 
 /// Returns the latest revision known to be at least `age` old, or 0 if there is none. Also samples
 /// the current revision if it has changed.
-///
-/// Samples are persisted because a tenant's keyspace may never stay open on one server for the
-/// whole retention period. Other instances ignore samples taken before they were opened, because
-/// the clock may have been different then.
 async fn sample_and_find_old_revision(
     job: &Job,
     publisher: &Publisher,
     age: Duration,
-    is_tenant: bool,
+    sampling: Sampling,
 ) -> Result<i64> {
     let Job { store, layout, .. } = job;
     let key = layout.meta(META_SAMPLES);
@@ -118,10 +119,9 @@ async fn sample_and_find_old_revision(
     let record = view.get(&key).await?.unwrap_or_default();
     let now_ms = publisher.clock.now_ms();
     let age_ms = age.as_millis() as i64;
-    let since_ms = if is_tenant {
-        i64::MIN
-    } else {
-        publisher.clock.started_ms()
+    let since_ms = match sampling {
+        Sampling::SinceOpen => publisher.clock.started_ms(),
+        Sampling::AcrossOpens => i64::MIN,
     };
 
     // Drop samples of compacted revisions, and those of a future time or revision, which come from

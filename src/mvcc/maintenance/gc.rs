@@ -9,9 +9,9 @@ use std::time::Duration;
 /// The interval between collections.
 const INTERVAL: Duration = Duration::from_secs(3600);
 
-/// Collects garbage periodically while this server is the leader. Tenant instances skip the
-/// store-wide sweep.
-pub async fn collect_forever(job: Job, is_tenant: bool, mut activity: Activity) {
+/// Collects garbage periodically while this server is the leader. With `sweeps_store`, that
+/// includes the keys of deleted instances.
+pub async fn collect_forever(job: Job, sweeps_store: bool, mut activity: Activity) {
     let mut ticks = tokio::time::interval(INTERVAL);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut marks = blob::Marks::new();
@@ -35,7 +35,7 @@ pub async fn collect_forever(job: Job, is_tenant: bool, mut activity: Activity) 
             "server records",
             registry::collect_stale(&job, now_ms).await,
         );
-        if !is_tenant {
+        if sweeps_store {
             // The sweep runs last because it can be slow. Concurrent sweeps are safe because
             // instance numbers are never reused.
             let swept = job.store.sweep().await.map(|()| 0);

@@ -1,8 +1,9 @@
-//! Per-tenant state: the catalog of instances, their limits and their usage.
+//! Per-tenant state: the catalog of instances, their policy, their limits and their usage.
 
 pub mod catalog;
 pub(crate) mod limits;
 pub(crate) mod owner;
+pub(crate) mod policy;
 pub(crate) mod quota;
 pub(crate) mod rate_limit;
 pub(crate) mod replace;

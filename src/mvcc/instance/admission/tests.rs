@@ -1,6 +1,6 @@
 use super::*;
 use crate::mvcc::auth::{self, Change, Credentials};
-use crate::mvcc::instance::start::TENANT_WATCH_BYTES;
+use crate::mvcc::tenant::policy::TENANT_WATCH_BYTES;
 use crate::mvcc::tests::servers::{FOLLOWS, FOREVER, LEADS, Server};
 use crate::mvcc::{Options, TenantLimits};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;

@@ -18,6 +18,7 @@ use crate::mvcc::keyspace::lease_clock::LeaseClock;
 use crate::mvcc::keyspace::renewals::{self, Primary};
 use crate::mvcc::lease::{FULL_SCAN_INTERVAL, LOST_LEADER_GRACE, MAX_EXPIRING_LEASES};
 use crate::mvcc::publish::Publisher;
+use crate::mvcc::tenant::policy::Policy;
 use crate::mvcc::write::request::{Call, Request, Response};
 use crate::store::{BatchId, Consistency, Direction, PageLimit, StoreError};
 use std::time::Duration;
@@ -57,6 +58,7 @@ pub(super) struct Expiry<'a> {
     publisher: &'a Publisher,
     clock: &'a LeaseClock,
     writer: Writer<'a>,
+    policy: Policy,
     duties: Duties,
     /// When the instance was opened, or the leader last changed.
     began: Instant,
@@ -71,13 +73,14 @@ pub(super) struct Expiry<'a> {
 }
 
 impl<'a> Expiry<'a> {
-    pub(super) fn new(writer: Writer<'a>) -> Self {
+    pub(super) fn new(writer: Writer<'a>, policy: Policy) -> Self {
         let Writer { job, publisher, .. } = writer;
         Self {
             job,
             publisher,
             clock: &publisher.lease_clock,
             writer,
+            policy,
             duties: Duties::new(),
             began: Instant::now(),
             idle_scan: None,
@@ -106,8 +109,7 @@ impl<'a> Expiry<'a> {
                 Err(Error::Stopped) => return,
                 Err(error) => {
                     let is_outage = matches!(error, Error::Store(StoreError::Unavailable(_)));
-                    // The server's own instance reports an outage for all tenants.
-                    if !is_outage || !self.is_tenant() {
+                    if !is_outage || self.policy.logs_outages {
                         tracing::warn!(%error, "could not scan for expired leases");
                     }
                     if is_outage {
@@ -120,11 +122,6 @@ impl<'a> Expiry<'a> {
             };
             tokio::time::sleep(pause).await;
         }
-    }
-
-    /// Returns whether the instance is a tenant's, and not the server's own.
-    fn is_tenant(&self) -> bool {
-        self.writer.host.is_some()
     }
 
     /// Runs the lease clock until this server leads. Returns `false` if the store was dropped.
@@ -183,13 +180,7 @@ impl<'a> Expiry<'a> {
         };
 
         let left_ms = u64::try_from(next_ms - self.clock.now_ms()).unwrap_or(0);
-        // A new leader begins with short intervals. Tenants do not, because many of them open
-        // together, and would all write at once.
-        let age = if self.is_tenant() {
-            None
-        } else {
-            Some(self.began.elapsed())
-        };
+        let age = self.policy.checkpoints_early.then(|| self.began.elapsed());
         let interval = if self.clock.is_stamp_wanted() {
             Duration::ZERO
         } else {

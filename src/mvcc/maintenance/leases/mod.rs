@@ -12,6 +12,7 @@ use crate::mvcc::cluster::host::Host;
 use crate::mvcc::keyspace::background::Job;
 use crate::mvcc::lease::LEADER_CHANGE_GRACE;
 use crate::mvcc::publish::Publisher;
+use crate::mvcc::tenant::policy::Policy;
 use crate::mvcc::write::queue::Handle;
 use crate::store::Leadership;
 use expiry::Expiry;
@@ -31,6 +32,7 @@ pub(crate) async fn expire_forever(
     publisher: Arc<Publisher>,
     sequencer: Handle,
     host: Option<Arc<Host>>,
+    policy: Policy,
 ) {
     let mut leadership = job.leadership.clone();
     let mut leader = None;
@@ -43,7 +45,8 @@ pub(crate) async fn expire_forever(
             };
             leadership.wait_for(is_new_leader).await.is_ok()
         };
-        let expiry = Expiry::new(Writer::new(&job, &publisher, &sequencer, host.as_deref()));
+        let writer = Writer::new(&job, &publisher, &sequencer, host.as_deref());
+        let expiry = Expiry::new(writer, policy);
         tokio::select! {
             // A new leader must see the leader change before it expires anything.
             biased;

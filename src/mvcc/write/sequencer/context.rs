@@ -38,6 +38,8 @@ pub struct Context {
     pub failed: watch::Sender<Option<Error>>,
     /// Counts the keys of ranges.
     pub count_loader: Arc<CountLoader>,
+    /// The size to which the instance's policy limits a batch.
+    pub batch_bytes_max: usize,
     /// The memory that the responses of a batch may take. Its deletions have the same limit.
     pub response_bytes_max: usize,
     /// Whether this server compresses values.

@@ -68,9 +68,6 @@ use unpublished::Unpublished;
 const MAX_BATCH_REQUESTS: usize = 1024;
 /// Size of ops and responses above which a batch takes no more requests.
 const MAX_BATCH_BYTES: usize = 8 << 20;
-/// The batch size of a tenant in a store with one log. It is small because the writes of all other
-/// tenants wait for its batch.
-const TENANT_BATCH_BYTES: usize = 256 << 10;
 /// Number of times a batch is retried without a pause. Conflicts have their own backoff.
 const MAX_IMMEDIATE_ATTEMPTS: u32 = 16;
 /// Number of consecutive conflicts after which the batch is halved. A batch that is slow to
@@ -323,13 +320,7 @@ impl Sequencer {
     /// Returns the limits for the next batch.
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
-        let is_tenant = self.context.job.runs_everywhere;
-        let shares_log = is_tenant && !store.is_partitioned();
-        let bytes = if shares_log {
-            TENANT_BATCH_BYTES
-        } else {
-            MAX_BATCH_BYTES
-        };
+        let bytes = MAX_BATCH_BYTES.min(self.context.batch_bytes_max);
         BatchLimits {
             requests: self.max_requests,
             bytes: bytes.min(store.target_batch_bytes()),
