@@ -1,7 +1,7 @@
 """Checks that each module imports only from the layers below it.
 
 docs/ARCHITECTURE.md gives the order of the top-level modules. The comments at the top
-of `mvcc/mod.rs` and `api/mod.rs` give the order inside those two.
+of their `mod.rs` files give the order inside the `ORDERED_MODULES`.
 """
 
 import re
@@ -11,9 +11,11 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 ARCHITECTURE = "docs/ARCHITECTURE.md"
-ORDERED_MODULES = ["mvcc", "api"]
+ORDERED_MODULES = ["api", "copy", "mvcc", "net", "peer", "shard"]
 # Tests may use any layer.
-EXEMPT = {"bin", "lib", "tests", "testing"}
+EXEMPT = {"bin", "lib", "openssl_tests", "tests", "testing"}
+# This file only re-exports the client of `shard` under its documented path.
+EXEMPT_FILE = Path("src/client/sharded.rs")
 TEST_MODULE = re.compile(
     r"^#\[cfg\(test\)\]\n(#\[.*\n)*(pub\S* )?mod \w+ \{(?s:.*?)^\}", re.MULTILINE
 )
@@ -34,7 +36,7 @@ def top_layers() -> Layers:
 
 def inner_layers(source: str) -> Layers:
     """Reads the list of modules in the comment at the top of a `mod.rs`."""
-    names = re.findall(r"^//! - \[?`(\w+)`", source, re.MULTILINE)
+    names = re.findall(r"^//!? - \[?`(\w+)`", source, re.MULTILINE)
     return {name: row for row, name in enumerate(names)}
 
 
@@ -64,11 +66,14 @@ def violations(
     folder: Path, parent: str, layers: Layers, origins: dict[str, str], listed_in: str
 ) -> Iterator[str]:
     """Yields the imports among the modules in `folder` that do not point down."""
+    for module in layers.keys() - {path.stem for path in folder.iterdir()}:
+        yield f"{listed_in}: remove `{module}`, which does not exist"
+
     for path in sorted(folder.rglob("*.rs")):
         name = path.relative_to(ROOT)
         relative = path.relative_to(folder).with_suffix("")
         parts = [part for part in relative.parts if part != "mod"]
-        if not parts or EXEMPT.intersection(parts):
+        if not parts or EXEMPT.intersection(parts) or name == EXEMPT_FILE:
             continue
 
         own = parts[0]

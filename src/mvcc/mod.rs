@@ -37,8 +37,6 @@
 //! - [`stats`]: the counters and histograms of an instance.
 //! - `offload`: moves slow work off a connection's task.
 //! - `oversize`: logs requests that exceed the size limit.
-//!
-//! `compat` only re-exports items under their released names.
 
 pub mod auth;
 mod cache;
