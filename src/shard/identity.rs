@@ -12,10 +12,10 @@ use super::group::Group;
 use super::layout::{
     change_key, copy_key, fence_range, name_key, parse_name, probe_key, saved_configuration_key,
 };
-use super::lock::{IS_COPY, Record};
+use super::lock::Record;
 use super::master::Stored;
-use super::router::{REFRESH_TIMEOUT, Router};
-use super::saved::{self, without_quorum};
+use super::router::Router;
+use super::saved;
 use super::{Error, Result};
 use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use bytes::Bytes;

@@ -121,15 +121,13 @@ mod write;
 pub use request::{Batch, Operation};
 
 pub(crate) use backend::{Fault, Keyspace, batches};
-pub(crate) use config::{Change, Configuration, Partition, Task};
+pub(crate) use config::{Change, Configuration, Partition};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;
 pub(crate) use operator::Operator;
-pub(crate) use read::{Page, Scanner};
-pub(crate) use request::{
-    Condition, DataError, Identity, Outcome, Version, Versions, Write, WriteRequest,
-};
+pub(crate) use read::Scanner;
+pub(crate) use request::{Condition, DataError, Identity, Version, Versions, Write, WriteRequest};
 pub(crate) use router::Router;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, ClientId, RequestId, Session, Ticket};

@@ -5,7 +5,6 @@
 //! rehearsal cannot reach the servers of the original.
 
 use super::directory::{Contents, partition_path, verify};
-use super::file::Header;
 use super::{Restore, Unfinished, blocking};
 use crate::shard::backend::Keyspace;
 use crate::shard::config::Configuration;

@@ -3,10 +3,10 @@
 use super::{Network, put, with_groups};
 use crate::shard::backend::with_values;
 use crate::shard::layout::data_range;
+use crate::shard::page::PAGE_BYTES_MAX;
 use crate::shard::pipeline::Pipeline;
 use crate::shard::{
-    ClientId, Configuration, DataError, DataPlane, Error, Identity, PAGE_BYTES_MAX, RequestId,
-    Write, WriteRequest,
+    ClientId, Configuration, DataError, DataPlane, Error, Identity, RequestId, Write, WriteRequest,
 };
 use bytes::Bytes;
 use futures_util::future::{join, join_all};

@@ -1,7 +1,6 @@
 use super::*;
 use crate::api::grpc::conventions::REQUIRE_LEADER;
-use crate::api::tenant::Access;
-use crate::api::tenant::{CertificateTenancy, Rule};
+use crate::api::tenant::{Access, CertificateTenancy, Rule};
 use crate::mvcc::Options;
 use crate::net::tls::CertificateNames;
 use crate::peer::forward::ForwardReceiver;
