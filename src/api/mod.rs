@@ -3,10 +3,11 @@
 //!
 //! Each module depends only on those listed after it:
 //!
-//! - `server`: runs all services on their listeners until shutdown.
+//! - `server`: runs all services on their ports until shutdown.
 //! - `beside`: serves another API on the same ports.
 //! - `gateway`: etcd's JSON gateway.
 //! - `dispatch`: the middleware and router that take a gRPC call to its service.
+//! - `refusal`: the responses of a server that has no keyspace to serve.
 //! - `probes`: health, version and metrics endpoints over plain HTTP.
 //! - `metrics`: the Prometheus metrics page.
 //! - `etcd`: the etcd v3 services.
@@ -23,6 +24,7 @@ pub mod gateway;
 pub mod grpc;
 pub mod metrics;
 pub mod probes;
+pub(crate) mod refusal;
 pub mod server;
 pub mod tenant;
 #[cfg(test)]

@@ -1,18 +1,16 @@
 //! Health, version and metrics over plain HTTP, with etcd's paths, statuses and bodies.
 
-use super::grpc::conventions::is_from_own_client;
-use super::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use super::metrics::{self, CONTENT_TYPE, Metrics, descriptors_max};
 use super::tenant::Tenancy;
 use super::version::EtcdVersion;
-use crate::advice::Explanation;
 use crate::error::{Error, Result};
 use crate::mvcc::Instance;
 use crate::mvcc::reader::stored_alarms;
+use crate::net::pages::{TEXT, not_found, text};
 use crate::pb::etcdserverpb::{AlarmType, RangeRequest};
 use crate::runtime::timers;
-use crate::store::raft::HAS_FORKED;
-use crate::store::{Consistency, Leadership, Store, StoreError};
+use crate::store::raft::Raft;
+use crate::store::{Consistency, Store, StoreError};
 use axum::Router;
 use axum::extract::{FromRef, Query, Request, State};
 use axum::http::{Method, StatusCode, header};
@@ -21,15 +19,11 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, any, get};
 use bytes::Bytes;
 use std::sync::Arc;
-use tokio::sync::watch;
-use tokio::time::{sleep, timeout};
-use tonic::{Code, Status};
+use tokio::time::timeout;
+use tonic::Status;
 
 /// The pairs of a query string, in order and with repeats.
 type Pairs = Query<Vec<(String, String)>>;
-
-const TEXT: (header::HeaderName, &str) = (header::CONTENT_TYPE, "text/plain; charset=utf-8");
-const NO_SNIFF: (header::HeaderName, &str) = (header::X_CONTENT_TYPE_OPTIONS, "nosniff");
 
 /// State shared by the endpoint handlers.
 #[derive(Clone)]
@@ -79,19 +73,12 @@ pub fn monitoring_router(
     endpoints(instance, metrics, Some(tenancy), true)
 }
 
-/// Returns the monitoring endpoints used before the keyspace is open, such as while a member waits
-/// for a quorum.
+/// The probes of a server whose keyspace is not open yet. The default is a server without a store.
 ///
-/// Liveness probes succeed, because restarting a waiting member would keep the cluster from
-/// forming.
-pub fn startup_router(leadership: Option<watch::Receiver<Leadership>>) -> Router {
-    Starting::without_store(leadership).router()
-}
-
-/// A server whose keyspace is not open yet.
-#[derive(Clone)]
+/// Liveness probes succeed, because restarting a member that waits for a quorum would keep the
+/// cluster from forming.
+#[derive(Clone, Default)]
 pub(crate) struct Starting {
-    leadership: Option<watch::Receiver<Leadership>>,
     /// Present if the server is a Raft member that has opened its store.
     member: Option<StartingMember>,
 }
@@ -107,7 +94,6 @@ struct StartingMember {
 impl Starting {
     pub(crate) fn of(store: &Store, instance: &str) -> Self {
         Self {
-            leadership: store.member().map(|raft| raft.leadership()),
             member: store.member().map(|_| StartingMember {
                 store: store.clone(),
                 instance_name: instance.into(),
@@ -115,23 +101,23 @@ impl Starting {
         }
     }
 
-    pub(super) fn without_store(leadership: Option<watch::Receiver<Leadership>>) -> Self {
-        let member = None;
-        Self { leadership, member }
+    fn raft(&self) -> Option<&Raft> {
+        self.member.as_ref()?.store.member()
     }
 
     fn has_leader(&self) -> bool {
-        (self.leadership.as_ref()).is_some_and(|leadership| leadership.borrow().is_known())
+        self.raft()
+            .is_some_and(|raft| raft.leadership().borrow().is_known())
     }
 
-    pub(super) fn router(self) -> Router {
+    pub(crate) fn router(self) -> Router {
         let starting = self.clone();
         let metrics = move || {
             let page = match &starting.member {
                 Some(StartingMember { store, .. }) => {
                     metrics::starting(starting.has_leader(), store.corruption().is_some())
                 }
-                None => metrics::waiting(starting.has_leader()),
+                None => metrics::waiting(false),
             };
             async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
         };
@@ -146,64 +132,6 @@ impl Starting {
             .fallback(not_found)
             .with_state(Subject::Starting(self))
     }
-}
-
-/// Returns the endpoints of a member whose history has forked. Every probe and every request fails.
-pub(crate) fn forked_router() -> Router {
-    let health = || async {
-        let body = health_body(false, "ALARM CORRUPT") + "\n";
-        text(StatusCode::SERVICE_UNAVAILABLE, body)
-    };
-    refusing_router(|| format!("{}: {HAS_FORKED}", Error::Corrupt).into())
-        .route("/health", only_get(get(health)))
-        .route("/metrics", any(leaderless_metrics))
-}
-
-/// Returns the endpoints of a server that waits for its store. Only the liveness probe succeeds,
-/// because a restart would not help.
-pub(crate) fn waiting_router(
-    reason: impl Fn() -> String + Clone + Send + Sync + 'static,
-) -> Router {
-    refusing_router(move || reason().into())
-        .route(
-            "/livez",
-            only_get(get(async || text(StatusCode::OK, "ok\n".to_owned()))),
-        )
-        .route("/metrics", any(leaderless_metrics))
-}
-
-async fn leaderless_metrics() -> impl IntoResponse {
-    (
-        [(header::CONTENT_TYPE, CONTENT_TYPE)],
-        metrics::waiting(false),
-    )
-}
-
-/// Returns a router that refuses every request with the current `reason`.
-pub(crate) fn refusing_router(
-    reason: impl Fn() -> Explanation + Clone + Send + Sync + 'static,
-) -> Router {
-    let timer = Arc::new(OutageTimer::default());
-    Router::new().fallback(move |request: Request| async move {
-        if !is_grpc(&request) {
-            return text(StatusCode::SERVICE_UNAVAILABLE, format!("{}\n", reason()));
-        }
-
-        // Without a keyspace, even the calls that the rule would let through must fail.
-        let call = timer.record(CallFacts::of(request.uri().path(), request.headers()));
-        let decision = outage::decide(Outage::NotOpen, call, timers::request_timeout_min());
-        sleep(decision.delay).await;
-
-        // Other clients have no use for the advice, and may have a low limit on metadata.
-        let text = if is_from_own_client(request.headers()) {
-            reason()
-        } else {
-            reason().to_string().into()
-        };
-        let code = Code::Unavailable;
-        let error = decision.error(Error::Relayed { code, text });
-        Status::from(error).into_http()
-    })
 }
 
 fn endpoints(
@@ -264,7 +192,9 @@ async fn metrics_page(State(state): State<ProbeState>) -> Response {
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], page).into_response()
 }
 
-fn only_get<S: Clone + Send + Sync + 'static>(route: MethodRouter<S>) -> MethodRouter<S> {
+pub(super) fn only_get<S: Clone + Send + Sync + 'static>(
+    route: MethodRouter<S>,
+) -> MethodRouter<S> {
     // Without an explicit HEAD handler, axum would route HEAD to the GET handler.
     route.head(method_not_allowed).fallback(method_not_allowed)
 }
@@ -275,31 +205,11 @@ async fn method_not_allowed() -> Response {
     (allow, body).into_response()
 }
 
-/// Responds to an unknown path in the protocol of the request, since one port serves both gRPC and
-/// HTTP.
-pub(crate) async fn not_found(request: Request) -> Response {
-    if is_grpc(&request) {
-        let path = request.uri().path().trim_start_matches('/');
-        let service = path.split_once('/').map_or(path, |(service, _)| service);
-        return Status::unimplemented(format!("unknown service {service}")).into_http();
-    }
-    text(StatusCode::NOT_FOUND, "404 page not found\n")
-}
-
-fn is_grpc(request: &Request) -> bool {
-    let content_type = request.headers().get(header::CONTENT_TYPE);
-    content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
-}
-
 /// Converts an error to a plain HTTP response.
 pub(super) fn refusal(error: Error) -> Response {
     let status = StatusCode::from_u16(error.http_status());
     let status = status.unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     text(status, format!("{}\n", Status::from(error).message()))
-}
-
-fn text(status: StatusCode, body: impl Into<String>) -> Response {
-    (status, [TEXT, NO_SNIFF], body.into()).into_response()
 }
 
 /// Serves the parts of etcd's `/debug/vars` that are not specific to Go.
@@ -357,12 +267,15 @@ fn health_response(outcome: Result<(), String>) -> Response {
         Ok(()) => ([TEXT], health_body(true, "")).into_response(),
         Err(reason) => {
             tracing::warn!(reason, "/health is false");
-            text(
-                StatusCode::SERVICE_UNAVAILABLE,
-                health_body(false, &reason) + "\n",
-            )
+            unhealthy(&reason)
         }
     }
+}
+
+/// Returns the response of `/health` on a server that is not usable.
+pub(super) fn unhealthy(reason: &str) -> Response {
+    let body = health_body(false, reason) + "\n";
+    text(StatusCode::SERVICE_UNAVAILABLE, body)
 }
 
 fn health_body(health: bool, reason: &str) -> String {
@@ -431,7 +344,7 @@ impl Subject {
             Self::Serving(instance) => {
                 instance.store().member().is_some() && !instance.leadership().borrow().is_known()
             }
-            Self::Starting(starting) => starting.leadership.is_some() && !starting.has_leader(),
+            Self::Starting(starting) => starting.member.is_some() && !starting.has_leader(),
         }
     }
 
@@ -522,17 +435,11 @@ impl Subject {
     fn is_learner(&self) -> bool {
         match self {
             Self::Serving(instance) => instance.is_learner(),
-            Self::Starting(starting) => {
-                let raft = starting
-                    .member
-                    .as_ref()
-                    .and_then(|member| member.store.member());
-                raft.is_some_and(|raft| {
-                    let members = raft.members();
-                    let member = members.borrow().members.get(&raft.id()).cloned();
-                    member.is_some_and(|member| member.is_learner)
-                })
-            }
+            Self::Starting(starting) => starting.raft().is_some_and(|raft| {
+                let members = raft.members();
+                let member = members.borrow().members.get(&raft.id()).cloned();
+                member.is_some_and(|member| member.is_learner)
+            }),
         }
     }
 }
@@ -622,10 +529,12 @@ async fn report(subject: &Subject, checks: &[Check], query: &[(String, String)])
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
+    use crate::api::grpc::outage::{self, CallFacts};
     use crate::mvcc::{Options, TenantLimits};
     use crate::store::{Store, memory::Memory};
     use axum::body::Body;
     use std::time::Duration;
+    use tokio::time::sleep;
     use tonic::codegen::Service;
 
     /// More requests than the rate limit admits during the test.

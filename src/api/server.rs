@@ -1,4 +1,4 @@
-//! Serves instances on their listeners until shutdown.
+//! Serves instances on their ports until shutdown.
 
 use super::beside::{Beside, SideApi};
 use super::control::{Control, ControlPlanes};
@@ -7,22 +7,21 @@ use super::dispatch::router::Services;
 use super::gateway::{Gateway, Web};
 use super::grpc::health::Health;
 use super::metrics::Metrics;
-use super::probes::Starting;
 use super::tenant::{CertificateTenancy, ConnectionLimiter, Tenancy};
 use super::version::EtcdVersion;
 use super::{control, etcd, probes};
 use crate::memory::Memory;
 use crate::mvcc::Instance;
-pub use crate::net::limits::Limits;
-pub use crate::net::shutdown::{SHUTDOWN_GRACE, Stopping};
+use crate::net::limits::Limits;
+use crate::net::pages::not_found;
+use crate::net::shutdown::{SHUTDOWN_GRACE, Stopping};
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::connection_limit::ConnectionLimit;
-use crate::net::transport::listener::{Listener, connections};
 use crate::net::transport::{ConnectionService, Transport};
 use crate::pb::health::health_server::HealthServer;
 use crate::peer::forward;
-use crate::store::Leadership;
 use futures_util::StreamExt;
-use futures_util::future::{Either, pending, ready};
+use futures_util::future::{Either, ready};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,176 +29,192 @@ use tokio::sync::watch;
 use tonic::codec::CompressionEncoding;
 use tonic::service::Routes;
 
-/// Delay before startup probes are served. Most servers are ready sooner, so no probe is cut off
-/// when the real endpoints take over.
-const STARTUP_PROBE_DELAY: Duration = Duration::from_secs(2);
 /// Connection limit for each kind of auxiliary port (HTTP, monitoring, control). It exceeds the
 /// usual per-process descriptor limit, so a single client cannot lock out health probes.
 const AUXILIARY_CONNECTIONS_MAX: usize = 2048;
 
-/// The listeners of a server and its plain HTTP settings.
-#[derive(Default)]
-pub struct Ports {
-    /// Client ports.
-    pub clients: Vec<Listener>,
+/// The ports of a server, apart from those for peers, and its plain HTTP settings.
+#[derive(Clone, Default)]
+pub(crate) struct Ports {
+    pub clients: Acceptor,
     /// Ports for plain HTTP clients. If there are any, the client ports serve only gRPC.
-    pub http: Vec<Listener>,
-    /// Monitoring ports, which serve only health and metrics.
-    pub watched: Vec<Listener>,
-    /// Control ports for managing instances. They perform no authorization.
-    pub control: Vec<Listener>,
+    pub http: Acceptor,
+    /// Ports that serve only health and metrics.
+    pub monitoring: Acceptor,
+    /// Ports for managing instances. They perform no authorization.
+    pub control: Acceptor,
     /// Plain HTTP settings for the client and HTTP ports.
     pub web: Web,
 }
 
 impl Ports {
-    /// Returns further listeners on the same sockets.
-    pub(crate) fn again(&self) -> Option<Self> {
-        let again =
-            |listeners: &[Listener]| listeners.iter().map(Listener::again).collect::<Option<_>>();
-        Some(Self {
-            clients: again(&self.clients)?,
-            http: again(&self.http)?,
-            watched: again(&self.watched)?,
-            control: again(&self.control)?,
-            web: self.web.clone(),
-        })
+    /// Returns only the client and HTTP ports.
+    pub(crate) fn for_clients(&self) -> Self {
+        Self {
+            monitoring: Acceptor::default(),
+            control: Acceptor::default(),
+            ..self.clone()
+        }
     }
 
-    /// Returns how many kinds of ports the server has besides its client ports.
-    fn auxiliary_kinds(&self) -> usize {
-        let kinds = [&self.watched, &self.control, &self.http];
-        kinds
-            .iter()
-            .filter(|listeners| !listeners.is_empty())
-            .count()
+    /// Divides the server's connection limit among the kinds of ports that it has.
+    pub(crate) fn divide(&self, connections_max: usize) -> ConnectionShares {
+        let auxiliary = [&self.http, &self.monitoring, &self.control];
+        let kinds = auxiliary.iter().filter(|ports| !ports.is_empty()).count();
+        ConnectionShares::new(connections_max, kinds)
+    }
+
+    /// Releases all ports.
+    pub(crate) async fn close(&self) {
+        for ports in [&self.clients, &self.http, &self.monitoring, &self.control] {
+            ports.close().await;
+        }
     }
 }
 
-/// Serves the instances of `tenancy` on `ports` until `shutdown` completes. `metrics` holds the
-/// counters and the etcd version to report.
-///
-/// On shutdown the ports are closed, watch and keep-alive streams end with `server stopped`, and
-/// in-flight requests get [`SHUTDOWN_GRACE`] to finish. The instances stay open.
-pub async fn run(
-    ports: Ports,
-    tenancy: impl Tenancy,
-    metrics: Metrics,
-    limits: Limits,
-    shutdown: impl Future<Output = ()>,
-) {
-    let surroundings = Surroundings {
-        side_api: None,
-        kamaji: None,
-        grace: SHUTDOWN_GRACE,
-        memory: Memory::unlimited(),
-    };
-    run_with(ports, tenancy, metrics, limits, surroundings, shutdown).await;
+/// How many connections each kind of port may have. All ports share one budget, because the store
+/// needs the remaining file descriptors.
+#[derive(Clone, Copy)]
+pub(crate) struct ConnectionShares {
+    pub clients: usize,
+    /// The share of each other kind: HTTP, monitoring and control.
+    pub auxiliary: usize,
 }
 
-/// What a server has beyond the arguments of [`run`].
-pub(crate) struct Surroundings {
-    /// Another API that the client and HTTP ports serve.
-    pub(crate) side_api: Option<Arc<dyn SideApi>>,
-    /// The tenants, if Kamaji manages them.
-    pub(crate) kamaji: Option<CertificateTenancy>,
-    /// How long in-flight requests get to finish at shutdown.
-    pub(crate) grace: Duration,
+impl ConnectionShares {
+    /// Gives each auxiliary kind a 32nd, raised to 16 or lowered to `AUXILIARY_CONNECTIONS_MAX` if
+    /// necessary, but never more than a quarter. For example, 3,200 connections with two auxiliary
+    /// kinds give 100 to each, and 3,000 to clients.
+    fn new(connections_max: usize, auxiliary_kinds: usize) -> Self {
+        let auxiliary = (connections_max / 32).clamp(16, AUXILIARY_CONNECTIONS_MAX);
+        let auxiliary = auxiliary.min(connections_max / 4).max(1);
+        let clients = connections_max.saturating_sub(auxiliary_kinds * auxiliary);
+        Self {
+            clients: clients.max(1),
+            auxiliary,
+        }
+    }
+}
+
+/// What a server offers on its ports.
+pub(crate) struct Api {
+    /// Selects the instance of each connection.
+    pub tenancy: Arc<dyn Tenancy>,
+    /// The counters, and the etcd version to report.
+    pub metrics: Metrics,
+    pub limits: Limits,
     /// The memory that the connections count against.
-    pub(crate) memory: Arc<Memory>,
+    pub memory: Arc<Memory>,
+    /// Another API that the client and HTTP ports serve.
+    pub side_api: Option<Arc<dyn SideApi>>,
+    /// The tenants, if Kamaji manages them.
+    pub kamaji: Option<CertificateTenancy>,
+    /// How long in-flight requests get to finish at shutdown.
+    pub grace: Duration,
 }
 
-/// Like [`run`], in `surroundings`.
-///
-/// - All ports share one budget of connections. The HTTP ports may also use what the client ports
-///   leave free.
-/// - While the memory is exhausted, the client and HTTP ports take no connections, but the
-///   monitoring and control ports still do.
-/// - On a server with tenants, the monitoring and control ports act for the operators.
-/// - The client ports also serve plain HTTP, unless there are ports for that.
-pub(crate) async fn run_with(
-    ports: Ports,
-    tenancy: impl Tenancy,
-    metrics: Metrics,
-    limits: Limits,
-    surroundings: Surroundings,
-    shutdown: impl Future<Output = ()>,
-) {
-    let Surroundings {
-        side_api,
-        kamaji,
-        grace,
-        memory,
-    } = surroundings;
-    let (stop, stopping) = Stopping::new();
-    let tenancy: Arc<dyn Tenancy> = Arc::new(tenancy);
-    let version = metrics.version();
-    let (clients_max, auxiliary_max) = divide(limits.max_connections, ports.auxiliary_kinds());
-    let metrics = metrics.with_source(side_api.as_ref().map(|api| api.metrics()));
-    let metrics = Arc::new(metrics.with_connections_max(clients_max));
+impl Api {
+    /// Returns etcd's API for the instances of `tenancy`, without a memory limit.
+    pub(crate) fn new(tenancy: impl Tenancy, metrics: Metrics, limits: Limits) -> Self {
+        Self {
+            tenancy: Arc::new(tenancy),
+            metrics,
+            limits,
+            memory: Memory::unlimited(),
+            side_api: None,
+            kamaji: None,
+            grace: SHUTDOWN_GRACE,
+        }
+    }
 
-    let operators = tenancy.of_operators();
-    let tenant_control = operators.as_ref().map(|own| Control::new(own, &tenancy));
-    let shared = Shared {
-        tenancy: tenancy.clone(),
-        has_tenants: operators.is_some(),
-        has_http_ports: !ports.http.is_empty(),
-        version,
-        metrics,
-        limits,
-        memory,
-        stopping,
-    };
-    let operators_tenancy: Arc<dyn Tenancy> = match operators {
-        Some(instance) => Arc::new(instance),
-        None => tenancy.clone(),
-    };
+    /// Serves `ports` until `shutdown` completes. The ports then stop accepting, watch and
+    /// keep-alive streams end with `server stopped`, and in-flight requests get their time to
+    /// finish. The instances stay open.
+    ///
+    /// - The HTTP ports may also use the connections that the client ports leave free.
+    /// - While the memory is exhausted, the client and HTTP ports take no connections, but the
+    ///   monitoring and control ports still do.
+    /// - On a server with tenants, the monitoring and control ports act for the operators.
+    /// - The client ports also serve plain HTTP, unless there are ports for that.
+    pub(crate) async fn serve(self, ports: Ports, shutdown: impl Future<Output = ()>) {
+        let Self {
+            tenancy,
+            metrics,
+            limits,
+            memory,
+            side_api,
+            kamaji,
+            grace,
+        } = self;
+        let (stop, stopping) = Stopping::new();
+        let version = metrics.version();
+        let shares = ports.divide(limits.max_connections);
+        let metrics = metrics.with_source(side_api.as_ref().map(|api| api.metrics()));
+        let metrics = Arc::new(metrics.with_connections_max(shares.clients));
 
-    let limit = |max| ConnectionLimit::new(max, &shared.metrics.refused_connections);
-    let clients_limit = limit(clients_max).within(&shared.memory);
-    let http_limit = limit(auxiliary_max).borrowing_from(&clients_limit);
-    let http_limit = http_limit.within(&shared.memory);
+        let operators = tenancy.of_operators();
+        let tenant_control = operators.as_ref().map(|own| Control::new(own, &tenancy));
+        let shared = Shared {
+            tenancy: tenancy.clone(),
+            has_tenants: operators.is_some(),
+            has_http_ports: !ports.http.is_empty(),
+            version,
+            metrics,
+            limits,
+            memory,
+            stopping,
+        };
+        let operators_tenancy: Arc<dyn Tenancy> = match operators {
+            Some(instance) => Arc::new(instance),
+            None => tenancy.clone(),
+        };
 
-    let monitoring = shared.middleware(&operators_tenancy, shared.monitoring_services());
-    let monitoring = shared.serve(
-        monitoring,
-        ports.watched,
-        &operators_tenancy,
-        limit(auxiliary_max),
-    );
-    let control = shared.middleware(&operators_tenancy, shared.control_services());
-    let control = shared.serve(
-        control,
-        ports.control,
-        &operators_tenancy,
-        limit(auxiliary_max),
-    );
+        let limit = |max| ConnectionLimit::new(max, &shared.metrics.refused_connections);
+        let clients_limit = limit(shares.clients).within(&shared.memory);
+        let http_limit = limit(shares.auxiliary).borrowing_from(&clients_limit);
+        let http_limit = http_limit.within(&shared.memory);
 
-    let http = shared.middleware(&tenancy, shared.http_services());
-    let receiver = forward::ForwardReceiver::default();
-    let clients = shared.client_services(tenant_control, kamaji, receiver.clone());
-    let clients = shared.middleware(&tenancy, clients);
-    let with_gateway = |rest| {
-        let max_request_bytes = limits.max_request_bytes;
-        Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
-    };
+        let monitoring = shared.middleware(&operators_tenancy, shared.monitoring_services());
+        let monitoring = shared.serve(
+            monitoring,
+            ports.monitoring,
+            &operators_tenancy,
+            limit(shares.auxiliary),
+        );
+        let control = shared.middleware(&operators_tenancy, shared.control_services());
+        let control = shared.serve(
+            control,
+            ports.control,
+            &operators_tenancy,
+            limit(shares.auxiliary),
+        );
 
-    let http = Beside::new(with_gateway(http), side_api.clone());
-    let http = shared.serve(http, ports.http, &tenancy, http_limit);
-    // Without ports for plain HTTP, the client ports serve the JSON gateway too.
-    let clients = if shared.has_http_ports {
-        let clients = Beside::new(clients, side_api);
-        Either::Left(shared.serve(clients, ports.clients, &tenancy, clients_limit))
-    } else {
-        let clients = Beside::new(with_gateway(clients.clone()), side_api);
-        Either::Right(shared.serve(clients, ports.clients, &tenancy, clients_limit))
-    };
+        let http = shared.middleware(&tenancy, shared.http_services());
+        let receiver = forward::ForwardReceiver::default();
+        let clients = shared.client_services(tenant_control, kamaji, receiver.clone());
+        let clients = shared.middleware(&tenancy, clients);
+        let with_gateway = |rest| {
+            let max_request_bytes = limits.max_request_bytes;
+            Gateway::new(ports.web.clone(), rest, clients.clone(), max_request_bytes)
+        };
 
-    let serving = pin!(async {
-        tokio::join!(clients, http, monitoring, control);
-        receiver.drained().await;
-    });
-    serve_until(serving, shutdown, &stop, grace).await;
+        let http = Beside::new(with_gateway(http), side_api.clone());
+        let http = shared.serve(http, ports.http, &tenancy, http_limit);
+        // Without ports for plain HTTP, the client ports serve the JSON gateway too.
+        let clients = if shared.has_http_ports {
+            let clients = Beside::new(clients, side_api);
+            Either::Left(shared.serve(clients, ports.clients, &tenancy, clients_limit))
+        } else {
+            let clients = Beside::new(with_gateway(clients.clone()), side_api);
+            Either::Right(shared.serve(clients, ports.clients, &tenancy, clients_limit))
+        };
+
+        let serving = pin!(async {
+            tokio::join!(clients, http, monitoring, control);
+            receiver.drained().await;
+        });
+        serve_until(serving, shutdown, &stop, grace).await;
+    }
 }
 
 /// Drives `serving` until `shutdown` completes. It then signals `stop`, and gives the requests in
@@ -257,7 +272,7 @@ impl Shared {
         let tenancy = self.tenancy.clone();
         Box::new(move |instance: &Instance| -> Services {
             let routes = control::routes(instance, &tenancy).into_axum_router();
-            Routes::from(routes.reset_fallback().fallback(probes::not_found)).into()
+            Routes::from(routes.reset_fallback().fallback(not_found)).into()
         })
     }
 
@@ -320,23 +335,23 @@ impl Shared {
                 .reset_fallback();
 
             if shared.has_http_ports {
-                return Services::new(keys, grpc.fallback(probes::not_found));
+                return Services::new(keys, grpc.fallback(not_found));
             }
             Services::new(keys, grpc.merge(shared.http_router(instance)))
         })
     }
 
-    /// Serves `listeners` until shutdown, limiting each tenant to its share of the connections.
+    /// Serves `ports` until shutdown, limiting each tenant to its share of the connections.
     fn serve<S: ConnectionService>(
         &self,
         service: S,
-        listeners: Vec<Listener>,
+        ports: Acceptor,
         tenancy: &Arc<dyn Tenancy>,
         limit: ConnectionLimit,
     ) -> impl Future<Output = ()> + use<S> {
         let mut shares = ConnectionLimiter::new(tenancy.clone(), limit.max(), self.memory.clone());
         let refused = limit.refused().clone();
-        let connections = connections(listeners, limit).filter_map(move |connection| {
+        let connections = ports.connections(limit).filter_map(move |connection| {
             let admitted = shares.admit(connection);
             if admitted.is_none() {
                 refused.add(1);
@@ -348,63 +363,6 @@ impl Shared {
         let stopped = async move { stopping.wait().await };
         Transport::within(&self.limits, &self.memory).serve(service, connections, stopped)
     }
-}
-
-/// Serves the monitoring ports during a slow startup, until the future is dropped. A probe that is
-/// in flight at that moment must be retried.
-pub async fn serve_startup_probes(
-    watched: &[Listener],
-    limits: &Limits,
-    leadership: Option<watch::Receiver<Leadership>>,
-) -> ! {
-    serve_probes_of(watched, limits, Starting::without_store(leadership)).await
-}
-
-/// Like [`serve_startup_probes`], but the probes also report what the member's store holds.
-pub(crate) async fn serve_probes_of(
-    watched: &[Listener],
-    limits: &Limits,
-    starting: Starting,
-) -> ! {
-    tokio::time::sleep(STARTUP_PROBE_DELAY).await;
-
-    let listeners = watched.iter().filter_map(Listener::again).collect();
-    let (_, connections_max) = divide(limits.max_connections, 1);
-    let connections = connections(listeners, connections_max);
-    let transport = Transport::new(limits);
-    let never = pending::<()>();
-    transport
-        .serve(Routes::from(starting.router()), connections, never)
-        .await;
-    pending().await
-}
-
-/// Serves the ports of a member that is out of service, until the future is dropped.
-pub(crate) async fn serve_refusals(
-    router: axum::Router,
-    listeners: Vec<Listener>,
-    limits: &Limits,
-) {
-    let connections = connections(listeners, limits.max_connections);
-    let routes = Routes::from(router);
-    let never = pending::<()>();
-    Transport::new(limits)
-        .serve(routes, connections, never)
-        .await;
-}
-
-/// Splits the connection limit into the limit for client ports and the limit for each kind of
-/// auxiliary port. All ports share one budget because the store needs the remaining file
-/// descriptors.
-///
-/// Each auxiliary kind gets a 32nd, raised to 16 or lowered to `AUXILIARY_CONNECTIONS_MAX` if
-/// necessary, but never more than a quarter. For example, 3,200 connections with two auxiliary
-/// kinds give 100 to each, and 3,000 to clients.
-fn divide(connections_max: usize, auxiliary_kinds: usize) -> (usize, usize) {
-    let auxiliary_max = (connections_max / 32).clamp(16, AUXILIARY_CONNECTIONS_MAX);
-    let auxiliary_max = auxiliary_max.min(connections_max / 4).max(1);
-    let clients_max = connections_max.saturating_sub(auxiliary_kinds * auxiliary_max);
-    (clients_max.max(1), auxiliary_max)
 }
 
 /// Returns etcd's services other than KV, and the health service.
@@ -436,6 +394,7 @@ mod tests {
     use crate::error::Result;
     use crate::mvcc::Options;
     use crate::net::origin::Origin;
+    use crate::net::transport::listener::Listener;
     use crate::store::{Store, memory::Memory};
     use std::future::pending;
     use std::io;
@@ -451,9 +410,10 @@ mod tests {
     fn connection_limits_stay_within_total() {
         for connections_max in [4, 600, 1 << 20] {
             for auxiliary in 0..=3 {
-                let (clients_max, auxiliary_max) = divide(connections_max, auxiliary);
-                assert!(clients_max + auxiliary * auxiliary_max <= connections_max);
-                assert!(clients_max >= connections_max / 4 * (4 - auxiliary) && auxiliary_max >= 1);
+                let shares = ConnectionShares::new(connections_max, auxiliary);
+                assert!(shares.clients + auxiliary * shares.auxiliary <= connections_max);
+                assert!(shares.clients >= connections_max / 4 * (4 - auxiliary));
+                assert!(shares.auxiliary >= 1);
             }
         }
     }
@@ -468,7 +428,7 @@ mod tests {
             keepalive_timeout: Duration::MAX,
         };
         let metrics = Metrics::new("3.7.1".parse().unwrap(), Duration::MAX, Arc::default());
-        crate::runtime::task::spawn(run(ports, tenancy, metrics, limits, pending()));
+        crate::runtime::task::spawn(Api::new(tenancy, metrics, limits).serve(ports, pending()));
     }
 
     /// Opens a connection and sends the HTTP/2 preface so that it stays open.
@@ -500,7 +460,7 @@ mod tests {
         let second = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let addresses = [&first, &second].map(|listener| listener.address().unwrap());
         let ports = Ports {
-            clients: vec![first, second],
+            clients: Acceptor::new(vec![first, second]),
             ..Ports::default()
         };
         // Two for each tenant.
@@ -522,8 +482,8 @@ mod tests {
         let http = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let addresses = [&clients, &http].map(|listener| listener.address().unwrap());
         let ports = Ports {
-            clients: vec![clients],
-            http: vec![http],
+            clients: Acceptor::new(vec![clients]),
+            http: Acceptor::new(vec![http]),
             ..Ports::default()
         };
         let opened = Instance::open(Store::Memory(Memory::new()), "test", Options::default());

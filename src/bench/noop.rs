@@ -11,7 +11,8 @@ use crate::api::grpc::key_service::KeyService;
 use crate::api::grpc::reply::Reply;
 use crate::api::grpc::unary::{KvHandler, RequestContext};
 use crate::net::transport::Transport;
-use crate::net::transport::listener::{Listener, connections};
+use crate::net::transport::acceptor::Acceptor;
+use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::kv_server::Kv;
 use crate::pb::etcdserverpb::lease_server::{Lease, LeaseServer};
 use crate::pb::etcdserverpb::response_op::Response as Op;
@@ -90,7 +91,7 @@ pub async fn serve(args: NoopArgs) -> Result<()> {
     let limits = Settings::validate(&defaults)?.limits(CONNECTIONS_MAX);
     let keys = KeyService::new(noop.clone(), REQUEST_BYTES_MAX);
     let routes = Routes::new(WatchServer::new(noop.clone())).add_service(LeaseServer::new(noop));
-    let connections = connections(vec![listener], CONNECTIONS_MAX);
+    let connections = Acceptor::new(vec![listener]).connections(CONNECTIONS_MAX);
     Transport::new(&limits)
         .serve(Services::new(keys, routes), connections, input_closed())
         .await;

@@ -3,10 +3,11 @@
 
 use super::endpoint::ClientArgs;
 use crate::api::metrics::Metrics;
-use crate::api::server::{self, Ports};
+use crate::api::server::{Api, Ports};
 use crate::mvcc::auth::{Change, Jwt, TokenOptions};
 use crate::mvcc::{Instance, Options, auth};
 use crate::net::limits::Limits;
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::{
     AuthEnableRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserGrantRoleRequest,
@@ -76,7 +77,7 @@ impl AuthServer {
         let flags = ["test", "--endpoints", &url, "--user", &user];
         let client = Flags::parse_from(flags).client;
         let ports = Ports {
-            clients: vec![listener],
+            clients: Acceptor::new(vec![listener]),
             ..Ports::default()
         };
         let version = "3.7.1".parse().unwrap();
@@ -89,7 +90,7 @@ impl AuthServer {
             keepalive_timeout: Duration::from_secs(20),
         };
         let served = instance.clone();
-        crate::runtime::task::spawn(server::run(ports, served, metrics, limits, pending()));
+        crate::runtime::task::spawn(Api::new(served, metrics, limits).serve(ports, pending()));
         Self { instance, client }
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Each module depends only on those listed after it:
 //!
+//! - `pages`: plain HTTP responses that all kinds of ports share.
 //! - `transport`: listeners, outgoing connections, HTTP/2 and HTTP/1.1.
 //! - `origin`: what the server knows about the client of a connection.
 //! - `logins`: the auth tokens of a connection, and their users.
@@ -16,6 +17,7 @@ pub(crate) mod dns;
 pub mod limits;
 pub(crate) mod logins;
 pub mod origin;
+pub(crate) mod pages;
 pub mod shutdown;
 pub mod tls;
 pub mod transport;

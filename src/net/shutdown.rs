@@ -24,7 +24,7 @@ impl Stopping {
 
     /// Completes when shutdown begins.
     pub async fn wait(&self) {
-        // An error means that `run` has returned, so the server has stopped.
+        // An error means that the sender is gone, so the server has stopped.
         let _ = self.0.clone().wait_for(|stopping| *stopping).await;
     }
 }

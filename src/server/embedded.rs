@@ -1,11 +1,9 @@
 //! A server inside another program, such as a test.
 
-use super::serve_until;
-use super::serving::Host;
 use super::settings::{Layers, RawSettings, validate_strictly};
+use super::start::{Host, serve_until};
 use crate::client::Client;
 use crate::error::UsageError;
-use crate::net::transport::listener::Listener;
 use crate::shard::client::default_args;
 use clap::{Args, Command, FromArgMatches};
 use futures_util::FutureExt;
@@ -77,9 +75,9 @@ impl EmbeddedServer {
         let (stop, stopped) = oneshot::channel();
         let (announce, announced) = mpsc::sync_channel(1);
         let serve = move || {
-            let ready = |listeners: &[Listener]| {
+            let ready = |urls: &[String]| {
                 // The receiver waits for this message, so sending cannot fail.
-                let _ = announce.send(listeners.first().map(Listener::url));
+                let _ = announce.send(urls.first().cloned());
             };
             let host = Host {
                 ready: &ready,

@@ -10,8 +10,10 @@
 //! decides whether it may serve again.
 
 use super::namesake::Namesake;
+use super::phase::{Phase, Phases};
 use super::settings::Settings;
 use super::storage::open_store;
+use crate::api::refusal::{Reason, Refusal};
 use crate::error::Error;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::open::is_stored;
@@ -92,8 +94,6 @@ pub(super) struct Witness {
     /// The highest term that the server's clients can have seen.
     term: AtomicU64,
     has_found_older: AtomicBool,
-    /// Why the server waits.
-    pub(super) problem: Arc<Mutex<Option<String>>>,
 }
 
 /// Returns whether a server on FoundationDB connects again after `error`, instead of exiting.
@@ -214,34 +214,42 @@ impl Witness {
     /// A server that remembers its instance waits after any error, because an exit would lose what
     /// it remembers. Any other server waits only after an error that can end by itself or through
     /// a restore.
-    pub(super) async fn wait_for_instance(&self, settings: &Settings) -> Result<Store> {
+    pub(super) async fn wait_for_instance(
+        &self,
+        settings: &Settings,
+        phases: &Phases,
+    ) -> Result<Store> {
+        let reason = Arc::new(Mutex::new(None::<String>));
         loop {
             let problem = match self.connect(settings).await {
-                Ok(Attempt::Serve(store)) => {
-                    self.problem.lock().take();
-                    return Ok(store);
-                }
+                Ok(Attempt::Serve(store)) => return Ok(store),
                 Ok(Attempt::Wait(problem)) => problem,
                 Err(error) if is_worth_waiting(&error) || self.remembers_instance() => {
                     error.root_cause().to_string()
                 }
                 Err(error) => return Err(error),
             };
-            self.report_problem(&problem);
+
+            let previous = reason.lock().replace(problem.clone());
+            if previous.as_ref() != Some(&problem) {
+                tracing::warn!("this server waits, because {problem}");
+            }
+            // An ordinary start finds the instance at once, and then serves the clients that have
+            // connected meanwhile. So the server refuses them only once it knows a problem.
+            if previous.is_none() {
+                let reason = reason.clone();
+                let reason: Reason =
+                    Arc::new(move || reason.lock().clone().unwrap_or_default().into());
+                phases
+                    .enter(Phase::Refusing(Refusal::NoStore(reason)))
+                    .await;
+            }
             sleep(2 * PAUSE).await;
         }
     }
 
     fn remembers_instance(&self) -> bool {
         self.seen.lock().is_some()
-    }
-
-    /// Records why the server waits, and logs the reason if it has changed.
-    fn report_problem(&self, problem: &str) {
-        let previous = self.problem.lock().replace(problem.to_owned());
-        if previous.as_deref() != Some(problem) {
-            tracing::warn!("this server waits, because {problem}");
-        }
     }
 
     /// Opens the store, and decides whether the server may serve it. The first rule that fits

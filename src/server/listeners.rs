@@ -1,23 +1,64 @@
-//! Binds listeners, and names their URLs.
+//! Binds the ports of a server, and names their URLs.
 
+use super::settings::shard::NodeSettings;
 use super::settings::{HostUrl, Settings};
-use crate::error::UsageError;
-use crate::error::retry::Backoff;
+use super::shard::Node;
+use crate::api::server::Ports;
+use crate::error::{Error, UsageError};
 use crate::mvcc::Advertised;
 use crate::net::tls::{self, Tls};
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::listener::Listener;
+use crate::store::local::make_directory;
 use anyhow::{Context, Result};
 use std::sync::Arc;
-use std::time::Duration;
-use tokio::time::Instant;
 
-/// How long a server that restarts itself waits for its previous listeners to close.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// All ports of a server. None of them accepts connections yet.
+pub(super) struct Bound {
+    pub ports: Ports,
+    pub peer_ports: Acceptor,
+    pub node: Option<Node>,
+    pub advertised: Advertised,
+}
 
-/// Returns the URLs of `listeners`, for a log line.
-pub(super) fn urls(listeners: &[Listener]) -> String {
-    let urls: Vec<_> = listeners.iter().map(Listener::url).collect();
-    urls.join(",")
+pub(super) async fn bind(settings: &Settings, node: Option<NodeSettings>) -> Result<Bound> {
+    let tls = settings.tls.as_ref();
+    let cluster = settings.cluster.as_ref();
+    let peer_tls = cluster.and_then(|cluster| cluster.tls.as_ref());
+    let mut certificates = tls.into_iter().chain(peer_tls);
+    if let Some(path) = settings.backend.directory()
+        && certificates.any(|options| options.self_signed.is_some())
+    {
+        // Self-signed certificates are written to the data directory before the store is opened.
+        make_directory(path).map_err(Error::from)?;
+    }
+
+    let peers = match cluster {
+        Some(cluster) => bind_all(&cluster.listen, peer_tls).await?,
+        None => Vec::new(),
+    };
+    let node = match node {
+        Some(node) => Some(Node::bind(node, settings).await?),
+        None => None,
+    };
+    let http = bind_all(&settings.listen_http, tls).await?;
+    let monitoring = bind_all(&settings.listen_metrics, tls).await?;
+    let control = bind_all(&settings.listen_control, None).await?;
+    // The client ports come last, so that all ports are open once a client port is.
+    let clients = bind_all(&settings.listen, tls).await?;
+
+    Ok(Bound {
+        advertised: advertised(settings, &clients),
+        ports: Ports {
+            clients: Acceptor::new(clients),
+            http: Acceptor::new(http),
+            monitoring: Acceptor::new(monitoring),
+            control: Acceptor::new(control),
+            web: settings.web.clone(),
+        },
+        peer_ports: Acceptor::new(peers),
+        node,
+    })
 }
 
 /// Returns `urls` as strings.
@@ -26,7 +67,7 @@ pub(super) fn texts(urls: &[HostUrl]) -> Vec<String> {
 }
 
 /// Returns the URLs that the server advertises. The client URLs default to those of `listeners`.
-pub(super) fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
+fn advertised(settings: &Settings, listeners: &[Listener]) -> Advertised {
     let mut client_urls = texts(&settings.advertised_client_urls);
     if client_urls.is_empty() {
         let mut addresses = listeners.iter().filter_map(Listener::address);
@@ -78,36 +119,4 @@ pub(super) async fn bind_all(
         listeners.push(if is_shared { bound.with_plain() } else { bound });
     }
     Ok(listeners)
-}
-
-/// Repeats `bind` until the server's previous listeners have closed. Each of them belongs to a task
-/// that ends shortly after the server has stopped serving.
-pub(super) async fn bind_again<T, F>(bind: impl Fn() -> F) -> Result<T>
-where
-    F: Future<Output = Result<T>>,
-{
-    let mut backoff = Backoff::for_request(Instant::now() + CLOSE_TIMEOUT);
-    loop {
-        match bind().await {
-            Err(_) if backoff.may_retry() => backoff.pause().await,
-            bound => return bound,
-        }
-    }
-}
-
-#[cfg(test)]
-#[allow(clippy::unwrap_used)]
-mod tests {
-    use super::*;
-    use crate::net::transport::listener::connections;
-
-    #[tokio::test]
-    async fn port_is_bound_again_before_its_task_has_ended() {
-        let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
-        let address = listener.address().unwrap();
-        drop(connections(vec![listener], 1));
-        let bind = || async { Ok(std::net::TcpListener::bind(address)?) };
-        assert!(bind().await.is_err(), "the task has not run yet");
-        bind_again(bind).await.unwrap();
-    }
 }

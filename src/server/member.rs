@@ -15,8 +15,8 @@ use super::peer_urls;
 use super::settings::{ClusterConfig, HostUrl, InitialMembers};
 use crate::error::{Error, UsageError};
 use crate::net::tls;
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
-use crate::net::transport::listener::Listener;
 use crate::peer::raft::{Network, PeerPort, Traffic, describe};
 use crate::store::local::BlockCache;
 use crate::store::raft::{
@@ -35,7 +35,7 @@ pub(super) async fn open(
     name: &str,
     config: &ClusterConfig,
     dialer: Dialer,
-    listeners: Vec<Listener>,
+    peer_ports: &Acceptor,
     blocks: BlockCache,
     may_repair: bool,
 ) -> Result<(Raft, PeerPort)> {
@@ -67,7 +67,7 @@ pub(super) async fn open(
         management: None,
     };
     start(
-        path, identity, config, dialer, listeners, blocks, may_repair,
+        path, identity, config, dialer, peer_ports, blocks, may_repair,
     )
     .await
 }
@@ -96,7 +96,7 @@ pub(super) async fn start(
     }: Identity,
     config: &ClusterConfig,
     dialer: Dialer,
-    listeners: Vec<Listener>,
+    peer_ports: &Acceptor,
     blocks: BlockCache,
     may_repair: bool,
 ) -> Result<(Raft, PeerPort)> {
@@ -157,7 +157,7 @@ pub(super) async fn start(
         }
     });
 
-    let port = PeerPort::open(listeners, &raft, &network, traffic);
+    let port = PeerPort::open(peer_ports, &raft, &network, traffic);
     Ok((raft, port))
 }
 

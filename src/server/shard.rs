@@ -1,7 +1,7 @@
 //! Binds the ports of a gateway or a shard node, and ties the sharded service to the process.
 
 use super::file_limit::{left_for_clients, raise_file_limit};
-use super::listeners::{self, bind_all};
+use super::listeners::bind_all;
 use super::settings::shard::NodeSettings;
 use super::settings::{HostUrl, Settings};
 use super::signals::Signals;
@@ -12,7 +12,7 @@ use crate::error::UsageError;
 use crate::mvcc::Instance;
 use crate::net::limits::Limits;
 use crate::net::shutdown::SHUTDOWN_GRACE;
-use crate::net::transport::listener::Listener;
+use crate::net::transport::acceptor::Acceptor;
 use crate::shard::Router;
 use crate::shard::remote::Remote;
 use crate::shard::server::{MASTER_TIMEOUT, Service, ServiceSettings};
@@ -44,8 +44,10 @@ fn warn_if_exposed(urls: &[HostUrl], settings: &ServiceSettings, auth_flag: &str
     }
 }
 
-async fn bind(urls: &[HostUrl], settings: &ServiceSettings) -> Result<Vec<Listener>> {
-    bind_all(urls, settings.tls.as_ref()).await
+async fn bind(urls: &[HostUrl], settings: &ServiceSettings) -> Result<Acceptor> {
+    bind_all(urls, settings.tls.as_ref())
+        .await
+        .map(Acceptor::new)
 }
 
 /// Serves as a gateway until SIGTERM or SIGINT. It does not wait for the master, but fails if the
@@ -75,7 +77,7 @@ pub(crate) async fn serve_gateway(
     let signals = Signals::listen()?;
     let urls = [url];
     let control = bind(settings.control_url.as_slice(), &settings).await?;
-    let listeners = bind(&urls, &settings).await?;
+    let ports = bind(&urls, &settings).await?;
     warn_if_exposed(&urls, &settings, "--auth-file");
 
     let files = raise_file_limit().and_then(|files| usize::try_from(files).ok());
@@ -86,9 +88,9 @@ pub(crate) async fn serve_gateway(
         ..limits
     };
 
-    let url = listeners::urls(&listeners);
+    let url = ports.urls().join(",");
     let service = Service::start(router.clone(), master, settings, None, control, &limits);
-    let serving = crate::runtime::task::spawn(service.serve_data(listeners, &limits));
+    let serving = crate::runtime::task::spawn(service.serve_data(ports, &limits));
     tracing::info!(%url, "ready to serve");
     notify_ready();
 
@@ -104,13 +106,13 @@ pub(crate) async fn serve_gateway(
     Ok(())
 }
 
-/// A shard node whose keyspace is not open yet.
+/// What a shard node keeps while its keyspace is opened and closed.
 pub(super) struct Node {
     group: String,
     master: Remote,
     master_args: ClientArgs,
     settings: ServiceSettings,
-    control: Vec<Listener>,
+    control: Acceptor,
 }
 
 impl Node {
@@ -128,6 +130,11 @@ impl Node {
         })
     }
 
+    /// Releases the control port.
+    pub(super) async fn close(&self) {
+        self.control.close().await;
+    }
+
     /// Fails if the etcd API would let clients bypass the auth file. Client certificates do not
     /// prevent that, because the clients of the sharded service have one too, whatever their role.
     pub(super) fn check_etcd_api(&self, instance: &Instance) -> Result<(), UsageError> {
@@ -143,19 +150,20 @@ impl Node {
 
     /// Starts serving from `instance`, and registers the group under this server's `own_urls`.
     pub(super) fn start(
-        self,
+        &self,
         instance: &Instance,
         own_urls: &[String],
         limits: &Limits,
     ) -> Service {
-        let router = Router::with_home(self.master, Some((self.group, instance.clone())));
+        let home = Some((self.group.clone(), instance.clone()));
+        let router = Router::with_home(self.master.clone(), home);
         let keyspace = Some(instance.clone());
         let mut service = Service::start(
             router.clone(),
-            self.master_args,
-            self.settings,
+            self.master_args.clone(),
+            self.settings.clone(),
             keyspace,
-            self.control,
+            self.control.clone(),
             limits,
         );
         service.register(router, instance.clone(), own_urls.to_vec());

@@ -1,12 +1,11 @@
 //! The server of `kvtool serve -- COMMAND`, which needs neither a port nor a directory of its own.
 
-use super::serving::Host;
+use super::abort_on_panic;
 use super::settings::table::{AUTO_TLS, CERT_FILE, DATA_DIR, LISTEN_CLIENT_URLS, STORE};
 use super::settings::{Layers, Source, validate_strictly};
+use super::start::{Host, serve_until};
 use super::temporary_directory::TemporaryDirectory;
-use super::{abort_on_panic, serve_until};
 use crate::files::input::temp_dir;
-use crate::net::transport::listener::Listener;
 use crate::store::fdb;
 use anyhow::{Context, Result};
 use futures_util::FutureExt;
@@ -36,8 +35,8 @@ pub(crate) async fn serve(
     let layers = with_temporary_defaults(layers, directory.as_ref())?;
     let (settings, node) = validate_strictly(&layers)?;
 
-    let announce = |listeners: &[Listener]| {
-        endpoint.send_replace(listeners.first().map(Listener::url));
+    let announce = |urls: &[String]| {
+        endpoint.send_replace(urls.first().cloned());
     };
     let host = Host {
         ready: &announce,

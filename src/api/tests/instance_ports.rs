@@ -3,13 +3,13 @@
 
 use super::put_request;
 use crate::api::metrics::Metrics;
-use crate::api::server;
-use crate::api::server::Ports;
+use crate::api::server::{Api, Ports};
 use crate::api::tenant::Tenancy;
 use crate::error::Error;
 use crate::mvcc::{Instance, Options};
 use crate::net::limits::Limits;
 use crate::net::origin::Origin;
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
@@ -79,16 +79,12 @@ async fn a_connection_sees_its_own_instance_and_no_other() {
     };
     let version = "3.7.1".parse().unwrap();
     let metrics = Metrics::new(version, Duration::MAX, Arc::default());
-    tokio::spawn(server::run(
-        Ports {
-            clients: listeners,
-            ..Ports::default()
-        },
-        ByPort(instances),
-        metrics,
-        limits,
-        std::future::pending(),
-    ));
+    let ports = Ports {
+        clients: Acceptor::new(listeners),
+        ..Ports::default()
+    };
+    let api = Api::new(ByPort(instances), metrics, limits);
+    tokio::spawn(api.serve(ports, std::future::pending()));
     let (one, two) = (connect(addresses[0]).await, connect(addresses[1]).await);
 
     let create = RequestUnion::CreateRequest(WatchCreateRequest {

@@ -2,11 +2,11 @@
 
 use super::put_request;
 use crate::api::metrics::Metrics;
-use crate::api::server;
-use crate::api::server::Ports;
+use crate::api::server::{Api, Ports};
 use crate::mvcc::{Advertised, AutoCompaction, Instance, Options};
 use crate::net::limits::Limits;
 use crate::net::tls::{self, Tls};
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -110,10 +110,12 @@ impl Server {
                 stopped.await.ok();
             };
             let ports = Ports {
-                clients: listeners,
+                clients: Acceptor::new(listeners),
                 ..Ports::default()
             };
-            server::run(ports, served, metrics, limits, shutdown).await;
+            Api::new(served, metrics, limits)
+                .serve(ports, shutdown)
+                .await;
         });
         Self {
             addresses,

@@ -1,17 +1,11 @@
-//! Listeners on TCP ports and Unix sockets, with TLS and a connection limit.
-//!
-//! Each listener has a task that accepts connections and takes a permit of the connection limit for
-//! each. The TLS handshake runs in a task of its own, so that a slow client delays no other. The
-//! finished `Connection` then goes into a queue that the listeners share (`connections`).
+//! Listeners on TCP ports and Unix sockets, and the connections that they open, with or without TLS.
 
 use super::authority::AuthorityRewriter;
-use super::connection_limit::ConnectionLimit;
 use super::hooked::{Hooked, Hooks};
 use super::progress::Meter;
 use super::resolve::resolve;
 use crate::net::origin::Origin;
 use crate::net::tls::{CertificateNames, Rejected, Side, Tls};
-use futures_util::Stream;
 use socket2::{SockRef, TcpKeepalive};
 use std::future::poll_fn;
 use std::io;
@@ -24,17 +18,13 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UnixListener, UnixStream};
-use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use tokio::task::AbortHandle;
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
 /// Timeout for each step of connection setup: the TLS handshake, protocol detection, and the
 /// headers of the first HTTP/1.1 request. gRPC clients send immediately, and other clients lose
 /// nothing when an unused connection is closed.
 pub(super) const OPENING_TIMEOUT: Duration = Duration::from_secs(10);
-/// Maximum number of concurrent TLS handshakes on a peer port. At the limit the oldest is aborted:
-/// members are few and fast, and silent connections must not lock them out.
-const PEER_HANDSHAKES_MAX: usize = if cfg!(test) { 4 } else { 256 };
 /// The first byte of a TLS connection. HTTP starts with a letter.
 const TLS_HANDSHAKE: u8 = 0x16;
 /// TCP keepalive interval, so that a dead peer does not hold a connection permit.
@@ -43,10 +33,6 @@ const KEEPALIVE: Duration = Duration::from_secs(30);
 /// cgroup, and a short response has to wait behind it.
 #[cfg(target_os = "linux")]
 const UNSENT_BYTES_MAX: u32 = 128 << 10;
-/// Delay after a failed accept, which is usually caused by running out of file descriptors.
-const ACCEPT_RETRY: Duration = Duration::from_millis(50);
-/// Maximum number of established connections waiting for the server.
-const READY_CONNECTIONS_MAX: usize = 64;
 /// The listen backlog.
 const BACKLOG: u32 = 1024;
 /// Read size while the start of a connection is being inspected.
@@ -103,8 +89,8 @@ impl From<Option<Arc<Tls>>> for TlsMode {
 
 enum Socket {
     Tcp(TcpListener, SocketAddr),
-    /// The listener, its path, and the inode of the socket file if this listener created it.
-    Unix(UnixListener, PathBuf, Option<u64>),
+    /// The listener, its path, and the inode of the socket file.
+    Unix(UnixListener, PathBuf, u64),
 }
 
 impl Listener {
@@ -144,29 +130,11 @@ impl Listener {
                 let listener = UnixListener::bind(path)?;
                 let inode = path.symlink_metadata()?.ino();
                 Ok(Self {
-                    socket: Socket::Unix(listener, path.clone(), Some(inode)),
+                    socket: Socket::Unix(listener, path.clone(), inode),
                     tls_mode: tls.into(),
                 })
             }
         }
-    }
-
-    /// Duplicates the listener for temporary use. Returns `None` if there is no free file descriptor.
-    pub fn again(&self) -> Option<Self> {
-        let socket = match &self.socket {
-            Socket::Tcp(listener, address) => {
-                let copy = SockRef::from(listener).try_clone().ok()?;
-                Socket::Tcp(TcpListener::from_std(copy.into()).ok()?, *address)
-            }
-            Socket::Unix(listener, path, _) => {
-                let copy = SockRef::from(listener).try_clone().ok()?;
-                let copy = UnixListener::from_std(copy.into()).ok()?;
-                Socket::Unix(copy, path.clone(), None)
-            }
-        };
-
-        let tls_mode = self.tls_mode.clone();
-        Some(Self { socket, tls_mode })
     }
 
     /// Returns the bound address, including the port chosen for port 0, or `None` for a Unix
@@ -190,7 +158,12 @@ impl Listener {
         address.url(!matches!(self.tls_mode, TlsMode::Plain))
     }
 
-    async fn accept(&self) -> io::Result<(Accepted, Origin)> {
+    /// Returns whether this is a peer port that accepts only TLS.
+    pub(super) fn is_for_peers(&self) -> bool {
+        matches!(&self.tls_mode, TlsMode::Tls(tls) if tls.side() == Side::Peer)
+    }
+
+    pub(super) async fn accept(&self) -> io::Result<(Accepted, Origin)> {
         match &self.socket {
             Socket::Tcp(listener, address) => {
                 let (stream, mut peer) = listener.accept().await?;
@@ -211,38 +184,14 @@ impl Listener {
         }
     }
 
-    /// Accepts connections until the receiver of `ready` is dropped, which closes the port.
-    async fn accept_forever(self, limit: Arc<ConnectionLimit>, ready: mpsc::Sender<Connection>) {
-        let is_for_peers = matches!(&self.tls_mode, TlsMode::Tls(tls) if tls.side() == Side::Peer);
-        let mut handshakes: Vec<AbortHandle> = Vec::new();
-        loop {
-            let accepted = tokio::select! {
-                accepted = self.accept() => accepted,
-                () = ready.closed() => return,
-            };
-            let (stream, origin) = match accepted {
-                Ok(accepted) => accepted,
-                Err(error) => {
-                    tracing::warn!(%error, "cannot accept a connection");
-                    tokio::time::sleep(ACCEPT_RETRY).await;
-                    continue;
-                }
-            };
-            let Some(permit) = limit.admit(|| self.url()).await else {
-                continue;
-            };
-
-            let tls_mode = self.tls_mode.clone();
-            let task =
-                crate::runtime::task::spawn(open(stream, origin, tls_mode, permit, ready.clone()));
-            if is_for_peers {
-                handshakes.retain(|handshake| !handshake.is_finished());
-                if handshakes.len() == PEER_HANDSHAKES_MAX {
-                    handshakes.remove(0).abort();
-                }
-                handshakes.push(task.abort_handle());
-            }
-        }
+    /// Performs the TLS handshake, if there is one. The future yields `None` if that fails.
+    pub(super) fn open(
+        &self,
+        stream: Accepted,
+        origin: Origin,
+        permit: OwnedSemaphorePermit,
+    ) -> impl Future<Output = Option<Connection>> + use<> {
+        open(stream, origin, self.tls_mode.clone(), permit)
     }
 }
 
@@ -250,7 +199,7 @@ impl Drop for Listener {
     fn drop(&mut self) {
         // Remove the socket file only if it is still the one that this listener created. Another
         // server may have put its own at the same path.
-        if let Socket::Unix(_, path, Some(inode)) = &self.socket
+        if let Socket::Unix(_, path, inode) = &self.socket
             && path
                 .symlink_metadata()
                 .is_ok_and(|file| file.ino() == *inode)
@@ -331,7 +280,7 @@ fn tune(stream: &TcpStream) {
 }
 
 /// A connection from which nothing has been read yet.
-enum Accepted {
+pub(super) enum Accepted {
     Tcp(TcpStream),
     Unix(UnixStream),
 }
@@ -382,14 +331,12 @@ fn log_rejected(origin: &Origin, side: Side, rejected: &Rejected) {
     );
 }
 
-/// Performs the TLS handshake, if there is one, and passes the connection to `ready`.
 async fn open(
     stream: Accepted,
     mut origin: Origin,
     tls_mode: TlsMode,
     permit: OwnedSemaphorePermit,
-    ready: mpsc::Sender<Connection>,
-) {
+) -> Option<Connection> {
     let tls = match tls_mode {
         TlsMode::Plain => None,
         TlsMode::Tls(tls) => Some(tls),
@@ -399,7 +346,7 @@ async fn open(
                 Ok(begins_with_tls) => begins_with_tls.then_some(tls),
                 Err(_) => {
                     tracing::debug!("closing connection: timed out waiting for the first byte");
-                    return;
+                    return None;
                 }
             }
         }
@@ -411,11 +358,8 @@ async fn open(
     };
     let stream = stream.into_io();
     let io = match tls {
-        None => Some(stream),
-        Some(tls) => accept_tls(tls, stream, &mut origin).await,
-    };
-    let Some(io) = io else {
-        return;
+        None => stream,
+        Some(tls) => accept_tls(tls, stream, &mut origin).await?,
     };
 
     let hooks = Opened {
@@ -425,8 +369,7 @@ async fn open(
         _permit: permit,
         _held: None,
     };
-    // Sending fails during shutdown, which drops and closes the connection.
-    let _ = ready.send(Hooked { stream: io, hooks }).await;
+    Some(Hooked { stream: io, hooks })
 }
 
 /// Performs the TLS handshake, and records in `origin` what the client's certificate says. If the
@@ -458,20 +401,6 @@ async fn accept_tls(
     };
     origin.shown = shown.map(Arc::new);
     Some(Box::new(stream))
-}
-
-/// Returns the connections of all `listeners`. Those beyond `limit` are closed.
-pub(crate) fn connections(
-    listeners: Vec<Listener>,
-    limit: impl Into<ConnectionLimit>,
-) -> impl Stream<Item = Connection> {
-    let limit = Arc::new(limit.into());
-    let (ready, mut receiver) = mpsc::channel(READY_CONNECTIONS_MAX);
-    for listener in listeners {
-        crate::runtime::task::spawn(listener.accept_forever(limit.clone(), ready.clone()));
-    }
-
-    futures_util::stream::poll_fn(move |context| receiver.poll_recv(context))
 }
 
 /// A bidirectional byte stream.
@@ -571,9 +500,9 @@ impl Hooks for Opened {
 mod tests {
     use super::*;
     use crate::net::tls::{self, Encryption, HTTP2, Trust};
+    use crate::net::transport::acceptor::{Acceptor, PEER_HANDSHAKES_MAX};
     use futures_util::StreamExt;
     use std::net::Ipv4Addr;
-    use std::pin::pin;
 
     #[tokio::test]
     async fn binds_same_addresses_as_etcd() {
@@ -628,7 +557,7 @@ mod tests {
         let listener = Listener::bind("127.0.0.1", 0, tls).await.unwrap();
         let address = listener.address().unwrap();
         let connections_max = PEER_HANDSHAKES_MAX + 1;
-        let mut connections = pin!(connections(vec![listener], connections_max));
+        let mut connections = Acceptor::new(vec![listener]).connections(connections_max);
         let mut silent = Vec::new();
         for _ in 0..connections_max {
             silent.push(TcpStream::connect(address).await.unwrap());

@@ -7,6 +7,7 @@
 //! bytes. hyper serves HTTP/1.1. The module `http2` serves HTTP/2, and lets short calls run
 //! *inline*, on the connection's task, so that they need no task of their own.
 
+pub mod acceptor;
 pub(crate) mod authority;
 pub(crate) mod budget;
 pub(crate) mod connection_limit;
@@ -137,8 +138,8 @@ impl Transport {
     ) {
         let (stop, stopping) = watch::channel(false);
         {
-            // Drop the listeners before waiting for in-flight calls, so that new connections are
-            // refused immediately.
+            // Drop the stream before waiting for in-flight calls, so that the ports stop accepting
+            // immediately.
             let mut connections = pin!(connections.take_until(stopped));
             while let Some(connection) = connections.next().await {
                 let service = service.clone();
@@ -289,7 +290,8 @@ where
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests {
-    use super::listener::{Listener, connections};
+    use super::acceptor::Acceptor;
+    use super::listener::Listener;
     use super::*;
     use tokio::io::AsyncWriteExt;
     use tokio::net::TcpStream;
@@ -306,7 +308,7 @@ mod tests {
         };
         let listener = Listener::bind("127.0.0.1", 0, None).await.unwrap();
         let address = listener.address().unwrap();
-        let mut connections = pin!(connections(vec![listener], limits.max_connections));
+        let mut connections = Acceptor::new(vec![listener]).connections(limits.max_connections);
         let (_stop, mut stopping) = watch::channel(false);
         for said in ["", "GET /livez"] {
             let mut client = TcpStream::connect(address).await.unwrap();

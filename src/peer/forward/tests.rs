@@ -4,12 +4,13 @@ use super::Links;
 use super::client::dial;
 use crate::api::gateway::{Access, Allowed, Web};
 use crate::api::metrics::Metrics;
-use crate::api::server::{self, Ports};
+use crate::api::server::{Api, Ports};
 use crate::error::Error;
 use crate::mvcc::keyspace::PeerRecord;
 use crate::mvcc::write::forward::{Link, Peers};
 use crate::mvcc::{Advertised, Instance, Options, Tailer, WatchOutput};
 use crate::net::limits::Limits;
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
 use crate::net::transport::listener::Listener;
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
@@ -85,14 +86,16 @@ impl Server {
                 ..Access::default()
             };
             let ports = Ports {
-                clients: vec![listener],
+                clients: Acceptor::new(vec![listener]),
                 web: Web {
                     gateway: false,
                     access,
                 },
                 ..Ports::default()
             };
-            server::run(ports, served.clone(), metrics, limits, shutdown).await;
+            Api::new(served.clone(), metrics, limits)
+                .serve(ports, shutdown)
+                .await;
             served.close().await;
         });
         Self {

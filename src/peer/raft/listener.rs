@@ -4,12 +4,12 @@ use super::dead_leader::{IncomingStreams, report_dead_leaders};
 use super::remote::client::use_peers_while_lagging;
 use super::{Network, Traffic};
 use super::{member_list, service};
-use crate::api::probes;
 use crate::mvcc::Instance;
 use crate::net::limits::Limits;
+use crate::net::pages::not_found;
 use crate::net::shutdown::{SHUTDOWN_GRACE, Stopping};
 use crate::net::transport::Transport;
-use crate::net::transport::listener::{Listener, connections};
+use crate::net::transport::acceptor::Acceptor;
 use crate::peer::forward;
 use crate::peer::forward::ForwardReceiver;
 use crate::store::raft::Raft;
@@ -48,7 +48,7 @@ pub struct PeerPort {
 impl PeerPort {
     /// Starts receiving Raft messages for `raft`, which replies through `network`.
     pub fn open(
-        listeners: Vec<Listener>,
+        ports: &Acceptor,
         raft: &Raft,
         network: &Arc<Network>,
         traffic: Arc<Traffic>,
@@ -63,8 +63,8 @@ impl PeerPort {
             service::routes(raft, &receiver, network, &traffic, &streams).into_axum_router();
         let routes = routes.merge(forward::routes(&receiver, &stopping));
         let routes = routes.merge(member_list::routes(raft));
-        let routes = Routes::from(routes.reset_fallback().fallback(probes::not_found));
-        let connections = connections(listeners, LIMITS.max_connections);
+        let routes = Routes::from(routes.reset_fallback().fallback(not_found));
+        let connections = ports.connections(LIMITS.max_connections);
         let serving = Transport::new(&LIMITS).serve(routes.prepare(), connections, pending());
 
         let use_peers = use_peers_while_lagging(raft.clone(), network.dialer.clone());
@@ -102,7 +102,7 @@ impl PeerPort {
         self.stop_forwarding.send_replace(true);
     }
 
-    /// Stops serving. The listeners close shortly afterwards.
+    /// Stops serving. The ports stay bound for the next member.
     pub(crate) async fn close(mut self) {
         self.serving.abort();
         // The task ends with the error of its cancellation.

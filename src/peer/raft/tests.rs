@@ -6,6 +6,7 @@ mod slow_disk;
 
 use super::stream::Caller;
 use super::{CLUSTER, FRAME_BYTES_MAX, Network, PeerPort, Route, Traffic, describe, removal};
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
 use crate::net::transport::listener::Listener;
 use crate::pb::kvtool::raft::v1::{Chunk, Frame, Item, Wanted, raft_client::RaftClient};
@@ -146,7 +147,7 @@ fn open_with(
     let members = raft.members();
     let heard = members.borrow().clone();
     crate::runtime::task::spawn(network.clone().follow(id, heard, members));
-    let port = PeerPort::open(vec![listener], &raft, &network, traffic);
+    let port = PeerPort::open(&Acceptor::new(vec![listener]), &raft, &network, traffic);
     (raft, port)
 }
 

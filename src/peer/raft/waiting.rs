@@ -4,7 +4,7 @@
 use super::listener::LIMITS;
 use super::report::{Described, note_caller};
 use crate::net::transport::Transport;
-use crate::net::transport::listener::{Listener, connections};
+use crate::net::transport::acceptor::Acceptor;
 use crate::pb::kvtool::raft::v1::raft_server::{self, RaftServer};
 use crate::pb::kvtool::raft::v1::{
     Chunk, DescribeRequest, Description, End, Frame, HashAnswer, HashRequest, Wanted,
@@ -19,12 +19,11 @@ use tonic::{Request, Response, Status, Streaming, async_trait};
 
 /// Announces `described` on the peer ports until the future is dropped.
 pub(crate) async fn serve_waiting(
-    listeners: &[Listener],
+    ports: &Acceptor,
     described: watch::Receiver<Described>,
     management: Arc<Management>,
 ) -> ! {
-    let listeners = listeners.iter().filter_map(Listener::again).collect();
-    let connections = connections(listeners, LIMITS.max_connections);
+    let connections = ports.connections(LIMITS.max_connections);
     let service = Waiting {
         described,
         management,

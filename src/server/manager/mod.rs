@@ -35,13 +35,11 @@ use super::settings::{ClusterConfig, Settings};
 use super::takeover::keep_etcd_out;
 use crate::advice::procedures::replace_member;
 use crate::advice::{Advice, Explanation};
-use crate::api::probes::refusing_router;
-use crate::api::server::serve_refusals;
+use crate::api::refusal::Refusal;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::net::limits::Limits;
+use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
-use crate::net::transport::listener::Listener;
 use crate::peer::raft::{Described, PeerPort};
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
@@ -96,16 +94,15 @@ pub(super) struct Manager {
 impl Manager {
     /// Returns `None` if an operator manages the membership. `memory` is the data directory of a
     /// member in memory.
-    pub(super) fn of(
-        settings: &Settings,
-        membership: Option<Membership>,
-        memory: Option<PathBuf>,
-    ) -> Option<Arc<Self>> {
+    pub(super) fn of(settings: &Settings, memory: Option<PathBuf>) -> Option<Arc<Self>> {
         let config = settings.cluster.as_ref()?;
         let is_in_memory = memory.is_some();
         let (path, membership) = match memory {
             Some(path) => (path, Membership::of_all(config)),
-            None => (settings.backend.directory()?.to_owned(), membership?),
+            None => (
+                settings.backend.directory()?.to_owned(),
+                settings.membership.clone()?,
+            ),
         };
 
         let name = settings.options.name.clone();
@@ -162,7 +159,7 @@ impl Manager {
     /// Starts the member in the data directory, or else waits until this server becomes one.
     pub(super) async fn open(
         self: &Arc<Self>,
-        listeners: Vec<Listener>,
+        peer_ports: &Acceptor,
         blocks: BlockCache,
         may_repair: bool,
     ) -> Result<(Raft, PeerPort)> {
@@ -187,10 +184,10 @@ impl Manager {
 
             let identity = match contents {
                 Contents::Member if !self.restarts_itself() => Some(member::Identity::default()),
-                Contents::Member => self.review_member(&listeners).await?,
+                Contents::Member => self.review_member(peer_ports).await?,
                 _ => {
                     let has_data = contents == Contents::Data;
-                    self.find_cluster(&listeners, has_data).await?
+                    self.find_cluster(peer_ports, has_data).await?
                 }
             };
             if let Some(identity) = identity {
@@ -211,7 +208,7 @@ impl Manager {
             identity,
             &config,
             self.dialer(),
-            listeners,
+            peer_ports,
             blocks,
             may_repair,
         )
@@ -401,21 +398,13 @@ impl Manager {
         self.wait_until_connected(raft).await;
     }
 
-    /// Refuses clients with the reason why the server is not ready, until the future is dropped.
-    pub(super) async fn refuse(&self, clients: &[Listener], limits: &Limits) -> ! {
-        sleep(REPORT_DELAY).await;
+    /// Returns the refusal that tells clients why the server is not ready.
+    pub(super) fn refusal(&self) -> Refusal {
         let status = self.status.clone();
-        let reason = move || {
-            status
-                .problem
-                .lock()
-                .clone()
-                .unwrap_or("the server is starting".into())
-        };
-
-        let clients = clients.iter().filter_map(Listener::again).collect();
-        serve_refusals(refusing_router(reason), clients, limits).await;
-        pending().await
+        Refusal::NoCluster(Arc::new(move || {
+            let problem = status.problem.lock().clone();
+            problem.unwrap_or_else(|| "the server is starting".into())
+        }))
     }
 
     /// Stops the member, so that the server can decide what becomes of it.

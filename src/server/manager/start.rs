@@ -7,7 +7,7 @@ use super::{Event, Manager, POLL_INTERVAL, Warnings};
 use crate::advice::Explanation;
 use crate::error::Error;
 use crate::mvcc::keyspace::clock::now_ms;
-use crate::net::transport::listener::Listener;
+use crate::net::transport::acceptor::Acceptor;
 use crate::peer::raft::{Described, Report, serve_waiting};
 use crate::runtime::timers;
 use crate::server::member::Identity;
@@ -45,7 +45,7 @@ impl Manager {
     /// `None` if the server must look at its data directory again.
     pub(super) async fn find_cluster(
         &self,
-        listeners: &[Listener],
+        peer_ports: &Acceptor,
         has_data: bool,
     ) -> Result<Option<Identity>> {
         self.config.check_listed(&self.server.name).await?;
@@ -58,17 +58,17 @@ impl Manager {
         let described = watch::Sender::new(self.describe_waiting(&own, has_data));
         tokio::select! {
             found = self.wait(&own, &described) => found,
-            never = self.announce(listeners, &described) => never,
+            never = self.announce(peer_ports, &described) => never,
         }
     }
 
     /// Describes the server on its peer ports, while it runs no member.
     pub(super) async fn announce(
         &self,
-        listeners: &[Listener],
+        peer_ports: &Acceptor,
         described: &watch::Sender<Described>,
     ) -> ! {
-        serve_waiting(listeners, described.subscribe(), self.status.clone()).await
+        serve_waiting(peer_ports, described.subscribe(), self.status.clone()).await
     }
 
     fn describe_waiting(&self, own: &Member, has_data: bool) -> Described {

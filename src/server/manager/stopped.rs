@@ -7,7 +7,7 @@ use super::decide::review::{Reason, Verdict, committed_elsewhere, review};
 use super::decide::survey::Survey;
 use super::request::Pending;
 use super::{Manager, POLL_INTERVAL, Subject, Warnings};
-use crate::net::transport::listener::Listener;
+use crate::net::transport::acceptor::Acceptor;
 use crate::peer::raft::Described;
 use crate::server::member::Identity;
 use crate::store::local::aside;
@@ -27,7 +27,7 @@ const ARCHIVE_WAIT: Duration = Duration::from_secs(5);
 impl Manager {
     /// Waits until the member in the data directory may start. Returns `None` if the server must look
     /// at its data directory again.
-    pub(super) async fn review_member(&self, listeners: &[Listener]) -> Result<Option<Identity>> {
+    pub(super) async fn review_member(&self, peer_ports: &Acceptor) -> Result<Option<Identity>> {
         let Ok(facts) = self.on_disk(Stopped::facts).await else {
             // The member's state does not open. That can happen after a backup was copied over the
             // directory. If the member is also marked as rolled back, the leader has already shown
@@ -46,7 +46,7 @@ impl Manager {
         tokio::select! {
             reviewed = self.await_verdict(facts.clone(), &described) => reviewed,
             never = self.watch_backup(Subject::Stopped(&facts)) => never,
-            never = self.announce(listeners, &described) => never,
+            never = self.announce(peer_ports, &described) => never,
         }
     }
 

@@ -1,4 +1,5 @@
 use super::*;
+use crate::net::transport::listener::Listener;
 use crate::store::raft::Policy;
 use std::time::Duration;
 
@@ -77,7 +78,7 @@ fn open_port(root: &Path, name: &str, group: &ClusterConfig, listener: Listener)
     let traffic = Arc::new(Traffic::default());
     let network = Arc::new(Network::new(Dialer::default(), traffic.clone()));
     let raft = Raft::open(&root.join(name), &options, network.clone(), false).unwrap();
-    PeerPort::open(vec![listener], &raft, &network, traffic)
+    PeerPort::open(&Acceptor::new(vec![listener]), &raft, &network, traffic)
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,15 +1,12 @@
-//! Serves the client ports of a member with `--cluster-size` that has started, but finds no leader. Its
-//! operator needs its status and a snapshot.
-//!
-//! Any other member stays silent until it can serve, as etcd does. gRPC's clients pass over a server
-//! that does not complete its handshake, but keep using one that refuses their calls.
+//! Decides when a member with `--cluster-size` that has started, but finds no leader, serves its own
+//! copy of the keyspace. Its operator needs its status and a snapshot.
 
 use super::Serving;
-use crate::api::server::{Ports, Surroundings, run_with};
+use crate::api::probes::Starting;
 use crate::error::Result;
-use crate::mvcc::{Instance, Options};
-use crate::net::limits::Limits;
+use crate::mvcc::Instance;
 use crate::server::manager::REPORT_DELAY;
+use crate::server::phase::Phase;
 use crate::server::tenancy_record;
 use crate::store::Leadership;
 use crate::store::raft::Raft;
@@ -18,35 +15,30 @@ use std::future::pending;
 use tokio::time::timeout;
 
 impl Serving<'_> {
-    /// Responds to clients until the future is dropped. During an ordinary start, they wait in the
-    /// listeners' queues instead.
-    pub(super) async fn respond_while_starting(
-        &self,
-        options: &Options,
-        ports: &Ports,
-        limits: Limits,
-    ) -> ! {
-        let Some((raft, manager)) = self.store.member().zip(self.manager) else {
+    /// Switches between [`Phase::Starting`] and [`Phase::Leaderless`], until the future is dropped.
+    pub(super) async fn serve_copy_while_leaderless(&self) -> ! {
+        let (Some(raft), Some(_)) = (self.store.member(), &self.server.manager) else {
             pending::<!>().await;
         };
 
+        let phases = &self.server.phases;
         loop {
-            let copy = tokio::select! {
-                biased;
-                copy = self.wait_for_copy(raft, options) => copy,
-                never = manager.refuse(&ports.clients, &limits) => never,
+            let copy = self.wait_for_copy(raft).await;
+            let leaderless = Phase::Leaderless {
+                probes: Starting::of(self.store, &self.settings.instance),
+                copy: Box::new(self.api(&copy, self.tenancy(&copy))),
             };
+            drop(copy);
+            phases.enter(leaderless).await;
             tracing::warn!("no leader is known: serving only the status, the probes and snapshots");
-            tokio::select! {
-                biased;
-                () = wait_for(raft, Leadership::is_known) => {}
-                () = self.serve_copy(copy, options, ports, limits) => {}
-            }
+
+            wait_for(raft, Leadership::is_known).await;
+            phases.enter(self.starting()).await;
         }
     }
 
     /// Returns the member's copy of the keyspace, once no leader has been known for a while.
-    async fn wait_for_copy(&self, raft: &Raft, options: &Options) -> Instance {
+    async fn wait_for_copy(&self, raft: &Raft) -> Instance {
         loop {
             wait_for(raft, |leadership| !leadership.is_known()).await;
             if timeout(REPORT_DELAY, wait_for(raft, Leadership::is_known))
@@ -56,7 +48,7 @@ impl Serving<'_> {
                 continue;
             }
 
-            match self.open_copy(options).await {
+            match self.open_copy().await {
                 Ok(Some(copy)) => return copy,
                 Ok(None) => {}
                 Err(error) => {
@@ -71,44 +63,20 @@ impl Serving<'_> {
     ///
     /// An ordinary start applies `--root-password-file` and checks `--instance-from`, which needs a
     /// quorum. A copy that does not match those settings yet could admit the wrong clients.
-    async fn open_copy(&self, options: &Options) -> Result<Option<Instance>> {
+    async fn open_copy(&self) -> Result<Option<Instance>> {
         let open = Instance::open_leaderless(
-            &self.store,
+            self.store,
             &self.settings.instance,
-            options.clone(),
+            self.options.clone(),
             self.resources.clone(),
         );
         let Some(copy) = open.await? else {
             return Ok(None);
         };
 
-        let is_protected = self.root_password.is_none() || copy.state().auth.enabled;
-        let agrees = tenancy_record::agrees_locally(&copy, &self.wish(options)).await?;
+        let is_protected = self.settings.root_password.is_none() || copy.state().auth.enabled;
+        let agrees = tenancy_record::agrees_locally(&copy, &self.wish()).await?;
         Ok((is_protected && agrees).then_some(copy))
-    }
-
-    async fn serve_copy(&self, copy: Instance, options: &Options, ports: &Ports, limits: Limits) {
-        let Some(mut ports) = ports.again() else {
-            return;
-        };
-        // The monitoring ports already report the start.
-        ports.watched.clear();
-        ports.control.clear();
-
-        let surroundings = Surroundings {
-            side_api: None,
-            kamaji: None,
-            grace: self.host.grace,
-            memory: self.resources.memory.clone(),
-        };
-        let metrics = self.metrics();
-        match self.settings.tenants {
-            None => run_with(ports, copy, metrics, limits, surroundings, pending()).await,
-            Some(tenants) => {
-                let tenants = self.tenancy(tenants, options.clone(), copy);
-                run_with(ports, tenants, metrics, limits, surroundings, pending()).await;
-            }
-        }
     }
 }
 

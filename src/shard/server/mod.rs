@@ -21,7 +21,7 @@ use crate::net::limits::Limits;
 use crate::net::shutdown::Stopping;
 use crate::net::tls;
 use crate::net::transport::Transport;
-use crate::net::transport::listener::{Listener, connections};
+use crate::net::transport::acceptor::Acceptor;
 use crate::runtime::timers;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -67,14 +67,14 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Starts the control plane on the listeners `control`, if there are any, and the background
+    /// Starts the control plane on the ports `control`, if there are any, and the background
     /// tasks. The caller serves the data plane. A node passes its `keyspace`, and a gateway has none.
     pub(crate) fn start(
         router: Router<Remote>,
         master: ClientArgs,
         settings: ServiceSettings,
         keyspace: Option<Instance>,
-        control: Vec<Listener>,
+        control: Acceptor,
         limits: &Limits,
     ) -> Self {
         let (stop, stopping) = Stopping::new();
@@ -90,7 +90,7 @@ impl Service {
             tasks: JoinSet::new(),
         };
 
-        if let Some(url) = control.first().map(Listener::url) {
+        if let Some(url) = control.urls().first() {
             tracing::info!(url, "serving the control plane of the sharded service");
             let api = ShardApi::control(operator.clone(), access, settings.snapshot_dir);
             let limits = Limits {
@@ -130,27 +130,27 @@ impl Service {
         Arc::new(self.api.clone())
     }
 
-    /// Serves the data plane of a gateway on `listeners`, until the service is stopped.
+    /// Serves the data plane of a gateway on `ports`, until the service is stopped.
     pub(crate) fn serve_data(
         &self,
-        listeners: Vec<Listener>,
+        ports: Acceptor,
         limits: &Limits,
     ) -> impl Future<Output = ()> + use<> {
-        self.serve(self.api.clone(), listeners, limits)
+        self.serve(self.api.clone(), ports, limits)
     }
 
     fn serve(
         &self,
         api: ShardApi,
-        listeners: Vec<Listener>,
+        ports: Acceptor,
         limits: &Limits,
     ) -> impl Future<Output = ()> + use<> {
         let stopping = self.stopping.clone();
-        let connections = connections(listeners, limits.max_connections);
+        let connections = ports.connections(limits.max_connections);
         Transport::new(limits).serve(api, connections, async move { stopping.wait().await })
     }
 
-    /// Closes the listeners and ends the streams.
+    /// Stops accepting connections, and ends the streams.
     pub(crate) fn stop(&self) {
         self.stop.send_replace(true);
     }

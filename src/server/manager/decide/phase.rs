@@ -16,7 +16,7 @@ pub(in crate::server) enum Phase {
     Spared,
     /// The member must stop, so that the server can decide what becomes of it.
     Stopping,
-    /// The member has stopped, and the server binds its ports again.
+    /// The member has stopped, and the server starts again.
     Restarting,
     Exiting,
 }
