@@ -89,7 +89,7 @@ impl Registry {
         let (size, initial_cluster) = self
             .register(&format!("{id:x}"), &entries.join(","))
             .await?;
-        tracing::info!(founders = initial_cluster, "discovered the cluster members");
+        tracing::info!(initial_cluster, "discovered the cluster members");
 
         let discovered = config
             .with_initial_members(name, &initial_cluster, &self.token)

@@ -48,7 +48,10 @@ impl Domain {
                 urls.join(", ")
             );
         };
-        tracing::info!(founders = urls.join(","), "discovered the cluster members");
+        tracing::info!(
+            initial_cluster = urls.join(","),
+            "discovered the cluster members"
+        );
 
         // Each member publishes its name when it starts. Until then, its URL stands for it.
         let mut names = urls;
