@@ -176,18 +176,12 @@ impl Prepared {
     pub async fn close(self) -> Result<()> {
         match self.kind {
             Kind::Server {
-                dialer,
                 client,
                 cleanup: Some(cleanup),
                 ..
             } => {
-                // Reconnect, because the token may have expired during the run.
-                let deleted = async {
-                    cleanup
-                        .clean_up(&dialer.connect_again(&client).await?)
-                        .await
-                };
-                deleted.await.context("cannot delete the benchmark's keys")
+                let deleted = cleanup.clean_up(&client).await;
+                deleted.context("cannot delete the benchmark's keys")
             }
             Kind::Server { .. } | Kind::Shard { .. } => Ok(()),
             Kind::Raw(cluster) => cluster.clear().await,
@@ -197,10 +191,8 @@ impl Prepared {
     /// Returns the key revisions that a run of `plan` starts from.
     async fn versions(&self, plan: &Plan) -> Result<Versions> {
         match (&plan.workload, &self.kind) {
-            (Workload::TxnPut { .. }, Kind::Server { dialer, client, .. }) => {
-                // Reconnect, because the token may have expired while other servers were measured.
-                let client = dialer.connect_again(client).await?;
-                Versions::load(&client, &plan.data.keys).await
+            (Workload::TxnPut { .. }, Kind::Server { client, .. }) => {
+                Versions::load(client, &plan.data.keys).await
             }
             (Workload::TxnPut { .. }, Kind::Raw(cluster)) => {
                 cluster.versions(&plan.data.keys).await

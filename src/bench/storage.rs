@@ -130,7 +130,7 @@ impl StorageArgs {
 }
 
 impl Meter<'_> {
-    /// Opens a new connection, whose token is not about to expire.
+    /// Connects to the server.
     pub async fn connect(&self) -> Result<Client> {
         Client::connect(&self.side.client).await
     }

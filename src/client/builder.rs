@@ -87,8 +87,7 @@ impl ClientBuilder {
         self
     }
 
-    /// Logs in as this user. The client does not renew its token, so connect again once a request
-    /// fails as `Unauthenticated`.
+    /// Logs in as this user. The client logs in again when its token has expired.
     pub fn user(mut self, name: impl Into<String>, password: impl Into<String>) -> Self {
         self.args.user = Some(name.into());
         self.args.password = Some(password.into());

@@ -1,4 +1,4 @@
-//! Client connection flags and the transport built from them.
+//! The connection flags, and the addresses built from them.
 
 use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
@@ -15,6 +15,7 @@ use clap::Args;
 use clap::builder::BoolishValueParser;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
+use socket2::{SockRef, TcpKeepalive};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsStr;
@@ -30,6 +31,9 @@ use tonic::transport::{Channel, Endpoint as Transport, Uri};
 
 /// The origin used for Unix sockets, which have no host name.
 const SOCKET_ORIGIN: &str = "http://localhost";
+/// The idle time before TCP's keepalive probes, as in Go. They keep a firewall from dropping the
+/// connection while a command does other work. etcd forbids HTTP/2 pings on an idle connection.
+const IDLE_BEFORE_PROBES: Duration = Duration::from_secs(15);
 /// The HTTP/2 stream window. Pages of large values would stall on the default of 64 KiB.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 /// The HTTP/2 connection window, shared by all streams.
@@ -417,6 +421,8 @@ impl Endpoint {
         let (server_name, mut stream): (_, Box<dyn Stream>) = match &self.place {
             ListenAddress::Tcp { host, port } => {
                 let stream = dialer::connect(host, *port).await?;
+                let probes = TcpKeepalive::new().with_time(IDLE_BEFORE_PROBES);
+                SockRef::from(&stream).set_tcp_keepalive(&probes)?;
                 meter = Meter::of(&stream);
                 (host.as_str(), Box::new(stream))
             }

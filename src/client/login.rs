@@ -3,13 +3,15 @@
 //! A login can cost a server seconds of CPU time, and etcd completes it even if the client has given
 //! up. A client with many connections must therefore neither log in for each, nor abandon a login.
 //!
-//! `SharedLogins` keeps the last *attempt* to get a token from each endpoint. A new connection
-//! waits for that attempt if it is still running. Otherwise it starts another one, which first
+//! `SharedLogins` keeps the last *attempt* to get a token from each endpoint. Whoever needs a token
+//! waits for that attempt if it is still running, or else starts another one. An attempt first
 //! checks whether the last token still works, and logs in only if it does not. After a costly login
-//! has failed, new connections get the same error for a while, without another login.
+//! has failed, all callers get the same error for a while, without another login.
 
-use super::{Token, any_stale_read, is_auth_off};
+use super::{Token, any_stale_read};
+use crate::error::Error;
 use crate::error::retry::{broken_connection, needs_reauthentication, timed_out};
+use crate::files::input::password;
 use crate::pb::etcdserverpb::AuthenticateRequest;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -17,6 +19,9 @@ use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
 use std::collections::HashMap;
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 use tonic::transport::Channel;
@@ -31,17 +36,70 @@ const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The number of endpoints whose tokens are kept.
 const ENDPOINTS_MAX: usize = 64;
 
-/// A login on one connection.
-pub(super) struct Login {
-    pub(super) channel: Channel,
+/// A user at one endpoint, with all that a login needs.
+pub(super) struct Account {
+    pub(super) url: String,
+    pub(super) name: String,
+    pub(super) password: String,
+    /// A file that is read at each login. It takes precedence over `password` if it is readable.
+    pub(super) password_file: Option<PathBuf>,
     /// The metadata that selects the instance, if the server has several. It has no auth token.
     pub(super) selection: Token,
-    pub(super) request: AuthenticateRequest,
     pub(super) timeout: Duration,
+    pub(super) logins: Arc<SharedLogins>,
+}
+
+impl Account {
+    /// Logs in, regardless of other logins.
+    pub(super) async fn log_in(&self, channel: Channel) -> Result<Token, Status> {
+        self.allow_auth_off(self.login(channel).send().await)
+    }
+
+    /// Returns a token that the server accepts. Concurrent callers share one login.
+    pub(super) async fn shared_token(&self, channel: Channel) -> Result<Token, Status> {
+        self.allow_auth_off(self.logins.token(&self.url, self.login(channel)).await)
+    }
+
+    fn login(&self, channel: Channel) -> Login {
+        let file = self.password_file.as_ref();
+        let password_in_file = file.and_then(|file| password::read(file).ok());
+        Login {
+            channel,
+            selection: self.selection.clone(),
+            request: AuthenticateRequest {
+                name: self.name.clone(),
+                password: password_in_file.unwrap_or_else(|| self.password.clone()),
+            },
+            timeout: self.timeout,
+        }
+    }
+
+    /// As in etcdctl, a user may be given even if authentication is disabled.
+    fn allow_auth_off(&self, response: Result<Token, Status>) -> Result<Token, Status> {
+        match response {
+            Err(status) if is_auth_off(&status) => Ok(self.selection.clone()),
+            response => response,
+        }
+    }
+}
+
+impl fmt::Debug for Account {
+    /// Leaves out the password.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} at {}", self.name, self.url)
+    }
+}
+
+/// A login on one connection.
+struct Login {
+    channel: Channel,
+    selection: Token,
+    request: AuthenticateRequest,
+    timeout: Duration,
 }
 
 impl Login {
-    pub(super) async fn send(self) -> Result<Token, Status> {
+    async fn send(self) -> Result<Token, Status> {
         let mut request = Request::new(self.request);
         request.set_timeout(self.timeout);
         let mut auth = AuthClient::with_interceptor(self.channel, self.selection.clone());
@@ -101,6 +159,10 @@ fn is_cheap_failure(status: &Status) -> bool {
     is_auth_off(status) || broken_connection(status) || status.code() == Code::Unavailable
 }
 
+fn is_auth_off(status: &Status) -> bool {
+    Error::relayed(status.code(), status.message()) == Error::AuthNotEnabled
+}
+
 /// The result of an attempt to get a token.
 #[derive(Debug, Clone)]
 struct Outcome {
@@ -128,7 +190,7 @@ pub(super) struct SharedLogins(Mutex<HashMap<String, Attempt>>);
 
 impl SharedLogins {
     /// Returns a token for the endpoint `url`, at which only one login runs at a time.
-    pub(super) async fn token(&self, url: &str, login: Login) -> Result<Token, Status> {
+    async fn token(&self, url: &str, login: Login) -> Result<Token, Status> {
         match timeout(login.timeout, self.join_or_start(url, login)).await {
             Ok(outcome) => outcome.token,
             Err(_) => Err(Status::deadline_exceeded("the login has not finished yet")),
@@ -178,7 +240,7 @@ mod tests {
             .await
             .unwrap();
         let login = || Login {
-            channel: client.channel.clone(),
+            channel: client.transport.channel.clone(),
             selection: Token::default(),
             request: AuthenticateRequest {
                 name: "root".into(),

@@ -1,7 +1,8 @@
 //! gRPC clients: [`Client`] for kvtool and etcd servers, and [`sharded`] for the sharded service.
 
 // - `builder`: the settings of a connection, for programs that use the library.
-// - `endpoint`: the connection flags and the transport built from them.
+// - `endpoint`: the connection flags, and the addresses built from them.
+// - `transport`: adds the token to each request, and logs in again when it is rejected.
 // - `tls_files`: the certificates of a client.
 // - `host_url`: a URL that names a TCP address or a Unix socket.
 // - `errors`: describes request errors.
@@ -39,18 +40,18 @@ pub(crate) mod tenant;
 #[cfg(test)]
 pub(crate) mod testing;
 mod tls_files;
+mod transport;
 pub(crate) mod watch;
 
 pub(crate) use builder::default_args;
 pub use builder::{ClientBuilder, DialError};
 pub(crate) use server_kind::ServerKind;
+pub(crate) use transport::SingleRequest;
+pub use transport::{Token, Transport};
 
 use crate::advice::Details;
 use crate::error::Error;
 use crate::error::retry::is_transient;
-use crate::files::input::password;
-use crate::mvcc::auth::unconfirmed;
-use crate::net::origin::TENANT;
 use crate::pb::etcdserverpb::auth_client::AuthClient;
 use crate::pb::etcdserverpb::cluster_client::ClusterClient;
 use crate::pb::etcdserverpb::kv_client::KvClient;
@@ -58,8 +59,8 @@ use crate::pb::etcdserverpb::lease_client::LeaseClient;
 use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
 use crate::pb::etcdserverpb::{
-    AuthenticateRequest, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest,
-    ResponseHeader, StatusRequest, StatusResponse,
+    LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest, ResponseHeader, StatusRequest,
+    StatusResponse,
 };
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
@@ -72,14 +73,13 @@ use errors::error_message;
 use futures_util::future::ready;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use login::{Login, SharedLogins};
+use login::{Account, SharedLogins};
 use parking_lot::Mutex;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 use survey::{Reached, Role};
-use tonic::metadata::{Ascii, MetadataValue};
-use tonic::service::Interceptor;
-use tonic::service::interceptor::InterceptedService;
+use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
@@ -90,37 +90,6 @@ pub const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
 
 /// The number of leases that a command looks up concurrently.
 pub(crate) const LEASES_AT_ONCE: usize = 64;
-
-/// A channel that adds the auth token to every request.
-pub type Transport = InterceptedService<Channel, Token>;
-
-/// The metadata that is added to every request: an auth token, unless the client is
-/// unauthenticated, and the selected tenant, if there is one.
-#[derive(Debug, Clone, Default)]
-pub struct Token {
-    token: Option<MetadataValue<Ascii>>,
-    /// The instance that an operator has selected.
-    tenant: Option<MetadataValue<Ascii>>,
-}
-
-impl Token {
-    /// Returns whether a member without a leader has issued the token, which allows no reads.
-    pub(crate) fn is_unconfirmed(&self) -> bool {
-        let text = self.token.as_ref().and_then(|token| token.to_str().ok());
-        text.is_some_and(unconfirmed::is_unconfirmed)
-    }
-}
-
-impl Interceptor for Token {
-    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        for (name, value) in [("token", &self.token), (TENANT, &self.tenant)] {
-            if let Some(value) = value {
-                request.metadata_mut().insert(name, value.clone());
-            }
-        }
-        Ok(request)
-    }
-}
 
 /// No endpoint could be reached.
 #[derive(Debug, thiserror::Error)]
@@ -162,9 +131,7 @@ pub struct Client {
     pub(crate) standby: StandbyClient<Transport>,
     /// The connection, from which callers create clients of other services.
     pub(crate) transport: Transport,
-    pub(crate) channel: Channel,
-    pub(crate) token: Token,
-    pub(crate) endpoint: Endpoint,
+    endpoint: Endpoint,
     command_timeout: Duration,
 }
 
@@ -223,7 +190,7 @@ impl Client {
     pub(crate) async fn status(&self) -> Result<(StatusResponse, StatusMetadata), Status> {
         let mut request = self.request(StatusRequest {});
         // kvtool puts the summary in a response header if the request has the same header.
-        let wanted = tonic::metadata::MetadataValue::from_bytes(&[1]);
+        let wanted = MetadataValue::from_bytes(&[1]);
         request.metadata_mut().insert_bin(Summary::HEADER, wanted);
 
         let response = self.maintenance.clone().status(request).await?;
@@ -268,7 +235,7 @@ pub struct Dialer {
     /// A file that is read again at each login, so that the password can change.
     pub(crate) password_file: Option<PathBuf>,
     /// The logins that connections share, or `None` if each connection logs in by itself.
-    logins: Option<SharedLogins>,
+    logins: Option<Arc<SharedLogins>>,
     /// The instance that the connections select.
     pub(crate) tenant: Option<String>,
 }
@@ -344,7 +311,7 @@ impl Dialer {
 
     /// Makes all connections to an endpoint use one token, for as long as the server accepts it.
     pub(crate) fn sharing_logins(mut self) -> Self {
-        self.logins = Some(SharedLogins::default());
+        self.logins = Some(Arc::default());
         self
     }
 
@@ -456,13 +423,14 @@ impl Dialer {
     pub async fn connect_to(&self, endpoint: &Endpoint) -> Result<Client> {
         *diagnosis::DIALED.lock() = Some(endpoint.clone());
         let channel = self.in_time(endpoint, endpoint.connect()).await?;
-        let token = match self.log_in(channel.clone(), endpoint).await {
+        let transport = match self.log_in(channel.clone(), endpoint).await {
             Err(error) if error.downcast_ref().is_some_and(is_learner) => {
-                self.log_in_elsewhere(endpoint).await.ok_or(error)?
+                let token = self.log_in_elsewhere(endpoint).await.ok_or(error)?;
+                Transport::new(channel, token)
             }
-            token => token?,
+            transport => transport?,
         };
-        Ok(self.client(channel, token, endpoint))
+        Ok(self.client(transport, endpoint))
     }
 
     /// Obtains a token from another endpoint. A learner rejects `Authenticate` but accepts tokens
@@ -476,14 +444,14 @@ impl Dialer {
         tokens.next().await
     }
 
-    /// Reconnects to the endpoint of an idle client, whose token may have expired.
+    /// Opens another connection to the endpoint of `client`.
     ///
     /// # Errors
     ///
     /// Fails if the endpoint is unreachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
-    pub async fn connect_again(&self, idle: &Client) -> Result<Client> {
-        self.connect_to(&idle.endpoint).await
+    pub async fn connect_again(&self, client: &Client) -> Result<Client> {
+        self.connect_to(&client.endpoint).await
     }
 
     /// Opens `count` connections that share one token, spread evenly over `endpoints`.
@@ -493,14 +461,14 @@ impl Dialer {
     /// Fails if an endpoint is unreachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn connect_many(&self, endpoints: &[Endpoint], count: usize) -> Result<Vec<Client>> {
-        let mut clients = Vec::with_capacity(count);
-        let mut token = None;
+        let mut clients: Vec<Client> = Vec::with_capacity(count);
         for endpoint in endpoints.iter().cycle().take(count) {
             let channel = self.in_time(endpoint, endpoint.connect()).await?;
-            if token.is_none() {
-                token = Some(self.log_in(channel.clone(), endpoint).await?);
-            }
-            clients.push(self.client(channel, token.clone().unwrap_or_default(), endpoint));
+            let transport = match clients.first() {
+                Some(first) => first.transport.over(channel),
+                None => self.log_in(channel, endpoint).await?,
+            };
+            clients.push(self.client(transport, endpoint));
         }
         Ok(clients)
     }
@@ -517,7 +485,7 @@ impl Dialer {
         }
 
         let channel = self.in_time(endpoint, endpoint.connect()).await?;
-        self.log_in(channel, endpoint).await
+        Ok(self.log_in(channel, endpoint).await?.token())
     }
 
     /// Waits up to `--dial-timeout` for `connection`, a future that connects to `endpoint`.
@@ -544,41 +512,34 @@ impl Dialer {
     }
 
     /// Selects the tenant and authenticates, as far as the flags ask for either.
-    async fn log_in(&self, channel: Channel, endpoint: &Endpoint) -> Result<Token> {
-        let mut token = Token::default();
+    async fn log_in(&self, channel: Channel, endpoint: &Endpoint) -> Result<Transport> {
+        let url = endpoint.url();
+        let mut selection = Token::default();
         if let Some(name) = &self.tenant {
-            token.tenant = Some(tenant::header_value(name)?);
-            let transport = InterceptedService::new(channel.clone(), token.clone());
+            selection.tenant = Some(tenant::header_value(name)?);
+            let transport = Transport::new(channel.clone(), selection.clone());
             let checked = tenant::check_selection(transport, self.args.command_timeout).await;
-            checked.with_context(|| format!("cannot select {name:?} at {}", endpoint.url()))?;
+            checked.with_context(|| format!("cannot select {name:?} at {url}"))?;
         }
 
         let Some((name, password)) = &self.credentials else {
-            return Ok(token);
+            return Ok(Transport::new(channel, selection));
         };
-        let password_in_file = self
-            .password_file
-            .as_ref()
-            .and_then(|file| password::read(file).ok());
-        let login = Login {
-            channel,
-            selection: token.clone(),
-            request: AuthenticateRequest {
-                name: name.clone(),
-                password: password_in_file.unwrap_or_else(|| password.clone()),
-            },
+        let account = Account {
+            url: url.to_owned(),
+            name: name.clone(),
+            password: password.clone(),
+            password_file: self.password_file.clone(),
+            selection,
             timeout: self.args.command_timeout,
+            logins: self.logins.clone().unwrap_or_default(),
         };
-        let response = match &self.logins {
-            Some(logins) => logins.token(endpoint.url(), login).await,
-            None => login.send().await,
+        let token = match self.logins {
+            Some(_) => account.shared_token(channel.clone()).await,
+            None => account.log_in(channel.clone()).await,
         };
-
-        // As in etcdctl, --user is allowed even if authentication is disabled.
-        if response.as_ref().is_err_and(is_auth_off) {
-            return Ok(token);
-        }
-        response.with_context(|| format!("cannot log in as {name} at {}", endpoint.url()))
+        let token = token.with_context(|| format!("cannot log in as {name} at {url}"))?;
+        Ok(Transport::new(channel, token).renewed_by(account))
     }
 
     /// Returns a client on the same connection that has no rights while authentication is enabled.
@@ -590,14 +551,12 @@ impl Dialer {
             token: Some(MetadataValue::from_static("anonymous")),
             tenant: None,
         };
-        self.client(client.channel.clone(), token, &client.endpoint)
+        let transport = Transport::new(client.transport.channel.clone(), token);
+        self.client(transport, &client.endpoint)
     }
 
-    pub(crate) fn client(&self, channel: Channel, token: Token, endpoint: &Endpoint) -> Client {
-        let transport = InterceptedService::new(channel.clone(), token.clone());
+    pub(crate) fn client(&self, transport: Transport, endpoint: &Endpoint) -> Client {
         Client {
-            channel,
-            token,
             transport: transport.clone(),
             standby: StandbyClient::new(transport.clone()),
             kv: KvClient::new(transport.clone()).max_decoding_message_size(MESSAGE_LIMIT_BYTES),
@@ -677,11 +636,6 @@ pub(crate) fn is_denied(status: &Status) -> bool {
         Error::relayed(status.code(), status.message()),
         Error::UserEmpty | Error::AuthFailed | Error::PermissionDenied
     )
-}
-
-/// Returns whether the request failed because authentication is disabled.
-fn is_auth_off(status: &Status) -> bool {
-    Error::relayed(status.code(), status.message()) == Error::AuthNotEnabled
 }
 
 /// Returns whether connecting to another endpoint might succeed after this error.

@@ -469,7 +469,7 @@ mod tests {
         // Simulate a server without `RangeStream` that has sent only small values so far.
         scan.source = Source::Pages(1000);
         assert!(scan.can_resume(&too_large));
-        server.invalidate_tokens().await;
+        scan.reconnect().await.unwrap();
         let page = scan.next().await.unwrap().unwrap();
         assert_eq!(page.len(), FIRST_PAGE_KEYS);
     }

@@ -383,7 +383,7 @@ pub(crate) struct Target {
 }
 
 impl Target {
-    /// Requests the status, on a new connection if the last one has failed or its token has expired.
+    /// Requests the status, on a new connection if the last one has failed.
     pub(crate) async fn reach(&mut self, dialer: &Dialer) -> anyhow::Result<Reached> {
         let mut server = self.request_status(dialer).await?;
 

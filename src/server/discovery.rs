@@ -132,7 +132,7 @@ impl Registry {
         entry: &str,
         failures: &mut u32,
     ) -> Result<(usize, String)> {
-        let mut client = dialer.connect().await?;
+        let client = dialer.connect().await?;
         // A member that comes too late leaves no key behind. Others may still register between this
         // read and the put, so the check is repeated after it.
         self.read(&client).await?.check_not_full(id)?;
@@ -158,7 +158,6 @@ impl Registry {
                 "waiting for other members to register"
             );
             self.wait_for_change(&client, registered.revision).await?;
-            client = dialer.connect_again(&client).await?;
         }
     }
 

@@ -11,7 +11,7 @@ use super::page::{PAGE_BYTES_MAX, receive_page};
 use crate::api::version::EtcdVersion;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
-use crate::client::{Client, ConnectError, Dialer, Token, any_stale_read};
+use crate::client::{Client, ConnectError, Dialer, Token, Transport, any_stale_read};
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::{
@@ -70,7 +70,7 @@ struct Inner {
     dialer: Dialer,
     /// The current connection. It is `None` before the first request, and after a failed reconnect.
     client: Mutex<Option<Client>>,
-    /// The token of the last ordinary login, until a server rejects it.
+    /// The token of an ordinary login that the last failed connection had.
     last_token: parking_lot::Mutex<Option<Token>>,
     /// Set once a server has said that it lacks the call `RangeStream`.
     lacks_range_stream: AtomicBool,
@@ -148,14 +148,6 @@ impl Remote {
         })
     }
 
-    /// Returns a client whose token is valid. A watch with an expired token is only canceled, which
-    /// would not lead to a new login. An empty transaction fails with a proper status instead, which
-    /// makes the client reconnect.
-    async fn connected_for_watch(&self) -> Result<Client, Fault> {
-        self.txn(TxnRequest::default()).await?;
-        self.connected().await
-    }
-
     async fn open_watch(
         &self,
         mut client: Client,
@@ -177,7 +169,7 @@ impl Remote {
 
     /// Unwraps a response, or classifies its error:
     ///
-    /// - After a transient failure or with a missing or rejected token, this reconnects, starting
+    /// - After a transient failure or a failed renewal of the token, this reconnects, starting
     ///   with the next endpoint. The fault is `Unsettled`, so the caller may try again.
     /// - An overloaded server is `Unsettled` too, but the connection is kept.
     /// - Any other error is `Refused`.
@@ -192,10 +184,7 @@ impl Remote {
         };
 
         let error = Error::relayed(status.code(), status.message());
-        // Authentication may have been enabled after this client connected.
-        let lacks_token = error == Error::UserEmpty && self.0.dialer.args.user.is_some();
-        let needs_login = lacks_token || needs_reauthentication(&status);
-        if !needs_login && !is_transient(&status) {
+        if !is_transient(&status) && !needs_reauthentication(&status) {
             return match error {
                 Error::TooManyRequests => Err(Fault::Unsettled(error.to_string().into())),
                 error => Err(Fault::Refused(error)),
@@ -210,8 +199,9 @@ impl Remote {
                 .as_ref()
                 .is_some_and(|current| current.url() == client.url())
         {
-            if needs_login {
-                *self.0.last_token.lock() = None;
+            let token = client.transport.token();
+            if !token.is_unconfirmed() {
+                *self.0.last_token.lock() = Some(token);
             }
             let connected = self.0.dialer.connect_behind(&client).await;
             *current = connected.ok().map(|client| self.with_best_token(client));
@@ -219,21 +209,15 @@ impl Remote {
         Err(Fault::Unsettled(status_message(&status).into()))
     }
 
-    /// Remembers the token of a new client. If that comes from a login without a quorum, which
-    /// allows no stale reads, the client gets the remembered one instead.
+    /// Gives a new client the last token if its own comes from a login without a quorum, which
+    /// allows no stale reads.
     fn with_best_token(&self, client: Client) -> Client {
-        let mut last_token = self.0.last_token.lock();
-        if !client.token.is_unconfirmed() {
-            *last_token = Some(client.token.clone());
-            return client;
+        if client.transport.token().is_unconfirmed()
+            && let Some(token) = self.0.last_token.lock().clone()
+        {
+            client.transport.set_token(token);
         }
-        match last_token.clone() {
-            Some(token) => self
-                .0
-                .dialer
-                .client(client.channel, token, &client.endpoint),
-            None => client,
-        }
+        client
     }
 
     /// Returns whether the server at `endpoint` responds to a read without a login, which would
@@ -249,7 +233,7 @@ impl Remote {
             return true;
         }
 
-        let mut client = dialer.client(channel, Token::default(), endpoint);
+        let mut client = dialer.client(Transport::new(channel, Token::default()), endpoint);
         match client.kv.range(client.request(any_stale_read())).await {
             Ok(_) => true,
             Err(status) => !is_transient(&status),
@@ -317,7 +301,7 @@ impl Keyspace for Remote {
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {
-        let client = self.connected_for_watch().await?;
+        let client = self.connected().await?;
         self.open_watch(client, create_watch(request)).await
     }
 
@@ -325,7 +309,7 @@ impl Keyspace for Remote {
         &self,
         request: WatchCreateRequest,
     ) -> Result<Option<WatchStream>, Fault> {
-        let client = self.connected_for_watch().await?;
+        let client = self.connected().await?;
         let is_reliable = match client.status().await {
             Ok((status, _)) => has_reliable_progress(&status.version),
             Err(status) if is_transient(&status) => {

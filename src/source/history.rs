@@ -206,8 +206,6 @@ pub(super) async fn read(server: &Server, query: &Query, sink: &mut Sink) -> Res
         server.keys(&at_compaction, sink).await?;
     }
 
-    // Sending those keys may have outlasted the login.
-    let client = server.dialer.connect_again(&client).await?;
     let mut read_up_to = oldest;
     while read_up_to < last {
         let range = query.range.clone();

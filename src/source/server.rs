@@ -73,7 +73,7 @@ impl Server {
         })
     }
 
-    /// Opens a new connection, because an earlier one may have outlasted its login or its endpoint.
+    /// Opens a new connection, because an earlier one may have outlasted its endpoint.
     pub(crate) async fn connect(&self) -> Result<Client> {
         let client = self.dialer.connect().await?;
         *self.url.lock() = client.url().to_owned();
@@ -136,7 +136,6 @@ impl Server {
 
         let error = match Snapshot::download(&client).await {
             Ok(snapshot) => {
-                let client = self.dialer.connect_again(&client).await?;
                 if has_same_keys(&client, &snapshot).await? {
                     return Ok(Some(snapshot));
                 }

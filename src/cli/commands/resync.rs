@@ -75,7 +75,7 @@ pub(crate) async fn run(args: ResyncArgs) -> Result<()> {
     if !args.dry_run {
         if !args.yes {
             confirm(&format!("replace {}", both_sides(&report)), "yes", "yes")?;
-            // The login may have expired during the prompt.
+            // The leader may have changed during the prompt.
             members = Members::find(&dialer).await?;
         }
 

@@ -248,9 +248,9 @@ impl Link {
             };
 
             let error = to_client_error(&status);
-            // `UserEmpty` usually means that the request had no token, which a login repairs. But
-            // etcd also returns it for a change to a user without a name, which would fail on every
-            // new connection. Such a change is not idempotent, and that tells the two cases apart.
+            // The transport could not log in, or the standby has no user. A new connection reports
+            // the cause. etcd also returns `UserEmpty` for a change to a user without a name, which
+            // would fail on every connection. Only such a change is not idempotent.
             let lacks_token = is_idempotent && error == Error::UserEmpty;
             let needs_login =
                 access == Access::Own && (needs_reauthentication(&status) || lacks_token);

@@ -1,6 +1,6 @@
 //! Sends the requests of a standby's clients to the source.
 
-use crate::client::{Client, kine};
+use crate::client::{Client, SingleRequest, kine};
 use crate::error::Error;
 use crate::mvcc::auth::Change;
 use crate::mvcc::instance::standby::{Access, Position};
@@ -56,7 +56,8 @@ pub(super) async fn write(client: &Client, request: Request) -> Result<Response,
             Response::LeaseGrant(lease().lease_grant(grant).await?.into_inner())
         }
         Request::LeaseKeepAlive(renewal) => {
-            let requests = client.request(tokio_stream::once(renewal));
+            let mut requests = client.request(tokio_stream::once(renewal));
+            requests.extensions_mut().insert(SingleRequest);
             let mut responses = lease().lease_keep_alive(requests).await?.into_inner();
             let response = responses.message().await?.ok_or(Error::LeaderLost)?;
             // Dropping the stream before its end would count as a failure on the source.

@@ -5,7 +5,7 @@ use super::resync::Replacer;
 use super::task::Task;
 use crate::copy::upstream::feed::Feed;
 use crate::copy::upstream::replica::Replica;
-use crate::copy::upstream::{SourceError, Upstream, logged_in};
+use crate::copy::upstream::{SourceError, Upstream};
 use crate::error::Result;
 use crate::mvcc::Instance;
 use crate::mvcc::instance::standby::Update;
@@ -54,8 +54,7 @@ async fn copy_revisions(standby: &Standby<'_>, mut source: Upstream<'_>) -> Resu
             // Silence does not show that the source is idle, because a member that has lost its
             // quorum sends no events and no error either. Asking for the revision fails on such a
             // member, and the task then starts again on another one.
-            target_revision =
-                logged_in(&mut source, async |source| source.revision().await).await?;
+            target_revision = source.revision().await?;
         }
 
         // An earlier error of this task is cleared once it has copied something, or has found that

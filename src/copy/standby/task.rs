@@ -133,7 +133,7 @@ impl Task {
     /// Shows the error of this task. If the source does not continue the copy, it also stops the
     /// copying for good, because a later check could miss the difference.
     pub(super) async fn report(self, standby: &Standby<'_>, error: &SourceError) {
-        // An expired token is routine, and the next attempt logs in again.
+        // The next attempt connects again, and reports why the login fails if it still does.
         if error.status().is_some_and(needs_reauthentication) {
             return;
         }

@@ -5,7 +5,7 @@
 //! nor the revision reveals the restore. Its Raft log starts again, however, so the checks here
 //! follow the Raft index. `changes` and `verify` compare the history and the keys in addition.
 
-use super::{Result, SourceError, Upstream, if_supported, logged_in, newest};
+use super::{Result, SourceError, Upstream, if_supported, newest};
 use crate::client::ServerKind;
 use crate::mvcc::keyspace::AuthState;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmType, StatusRequest};
@@ -129,13 +129,10 @@ impl Upstream<'_> {
     /// Fails if the source has been restored, or if it is fenced and a copy at `revision` has all
     /// that it will ever get.
     pub(crate) async fn check_health(&mut self, revision: i64) -> Result<()> {
-        logged_in(self, async |source| {
-            source.check_log().await?;
-            if source.is_known_as(ServerKind::Kine) || source.revision().await? > revision {
-                return Ok(());
-            }
-            check_not_fenced(&source.alarms().await?)
-        })
-        .await
+        self.check_log().await?;
+        if self.is_known_as(ServerKind::Kine) || self.revision().await? > revision {
+            return Ok(());
+        }
+        check_not_fenced(&self.alarms().await?)
     }
 }

@@ -1,7 +1,7 @@
 //! Finds data of the source that a copy of its keyspace would leave out.
 
 use super::scope::Scope;
-use super::{Result, SourceError, Upstream, if_supported, logged_in};
+use super::{Result, SourceError, Upstream, if_supported};
 use crate::client::ServerKind;
 use crate::client::metrics::get;
 use crate::pb::etcdserverpb::StatusRequest;
@@ -37,10 +37,7 @@ impl Upstream<'_> {
         if self.is_known_as(ServerKind::Kine) {
             return Ok(Scope::Keyspace);
         }
-        logged_in(self, async |source| {
-            Ok(Scope::of(source.dialer, &source.client).await?)
-        })
-        .await
+        Ok(Scope::of(self.dialer, &self.client).await?)
     }
 
     /// Fails if the source serves keys through etcd's v2 API, which neither snapshots nor watches
@@ -61,11 +58,9 @@ impl Upstream<'_> {
         if self.is_known_as(ServerKind::Kine) {
             return Ok(false);
         }
-        let status = logged_in(self, async |source| {
-            let request = source.client.request(StatusRequest {});
-            if_supported(source.client.maintenance.status(request).await)
-        });
-        let version = status.await?.unwrap_or_default().version;
+        let request = self.client.request(StatusRequest {});
+        let status = if_supported(self.client.maintenance.status(request).await)?;
+        let version = status.unwrap_or_default().version;
         let minor = version.split('.').nth(1).map(str::parse::<u32>);
         Ok(matches!(minor, Some(Ok(..6))))
     }

@@ -30,7 +30,6 @@ use crate::bolt::Database;
 use crate::client::kine::{HEALTH_KEY, Kine, least_version};
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer, ServerKind, header, is_compacted, is_unsupported};
-use crate::error::retry::needs_reauthentication;
 use crate::mvcc::snapshot::Listing;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, RangeRequest, ResponseHeader};
@@ -99,7 +98,7 @@ impl<'a> Upstream<'a> {
         self.known_kind() == Some(kind)
     }
 
-    /// Reconnects after a slow step, because the login may have expired.
+    /// Opens a new connection to the same endpoint.
     pub async fn reconnect(&mut self) -> Result<()> {
         self.client = self.dialer.connect_again(&self.client).await?;
         Ok(())
@@ -218,20 +217,6 @@ impl<'a> Upstream<'a> {
         let request = self.client.request(AlarmRequest::default());
         let listed = if_supported(self.client.maintenance.alarm(request).await)?;
         Ok(listed.unwrap_or_default().alarms)
-    }
-}
-
-/// Makes a request, and repeats it after a new login if the token is no longer valid.
-pub async fn logged_in<'a, T>(
-    source: &mut Upstream<'a>,
-    request: impl AsyncFn(&mut Upstream<'a>) -> Result<T>,
-) -> Result<T> {
-    match request(source).await {
-        Err(error) if error.status().is_some_and(needs_reauthentication) => {
-            source.reconnect().await?;
-            request(source).await
-        }
-        result => result,
     }
 }
 

@@ -1,7 +1,7 @@
 //! Reads what watch events do not carry: leases, users and roles.
 
 use super::continuity::Mismatch;
-use super::{Result, SourceError, Upstream, if_supported, logged_in};
+use super::{Result, SourceError, Upstream, if_supported};
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
 use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many, is_unsupported};
@@ -42,11 +42,9 @@ impl Upstream<'_> {
         if self.is_known_as(ServerKind::Kine) {
             return Ok(None);
         }
-        let status = logged_in(self, async |source| {
-            let request = source.client.request(AuthStatusRequest {});
-            if_supported(source.client.auth.auth_status(request).await)
-        });
-        Ok(status.await?.map(|status| AuthState {
+        let request = self.client.request(AuthStatusRequest {});
+        let status = if_supported(self.client.auth.auth_status(request).await)?;
+        Ok(status.map(|status| AuthState {
             enabled: status.enabled,
             revision: status.auth_revision,
         }))
@@ -94,14 +92,11 @@ impl Upstream<'_> {
         if self.is_known_as(ServerKind::Kine) {
             return Ok(None);
         }
-        logged_in(self, async |source| {
-            // etcd lists its leases serializably, so a linearizable read comes first.
-            source.revision().await?;
-            let request = source.client.request(LeaseLeasesRequest {});
-            let listed = if_supported(source.client.lease.lease_leases(request).await)?;
-            Ok(listed.map(|listed| listed.leases.iter().map(|lease| lease.id).collect()))
-        })
-        .await
+        // etcd lists its leases serializably, so a linearizable read comes first.
+        self.revision().await?;
+        let request = self.client.request(LeaseLeasesRequest {});
+        let listed = if_supported(self.client.lease.lease_leases(request).await)?;
+        Ok(listed.map(|listed| listed.leases.iter().map(|lease| lease.id).collect()))
     }
 
     /// Compares the source's leases with the TTLs of the `known` ones, in which 0 stands for an
@@ -139,7 +134,7 @@ impl Upstream<'_> {
             return Ok(ids.iter().map(|id| self.assumed_lease(*id)).collect());
         }
 
-        let mut leases = match logged_in(self, async |source| source.leases(ids).await).await {
+        let mut leases = match self.leases(ids).await {
             Err(error) if error.status().is_some_and(is_unsupported) => Vec::new(),
             leases => leases?,
         };

@@ -7,7 +7,7 @@ use crate::support::{
     raft_cluster::RaftCluster,
     server::{Program, Server, free_port},
 };
-use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, alarm_request::AlarmAction};
+use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, PutRequest, alarm_request::AlarmAction};
 use rcgen::{BasicConstraints, CertificateParams, IsCa, KeyPair, generate_simple_self_signed};
 use serde_json::{Value, json};
 use std::{
@@ -195,6 +195,38 @@ async fn token_may_expire_while_a_subcommand_runs() {
         let error = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{error}");
     }
+}
+
+/// A user pages slowly through the output of `get`, whose token expires between two pages.
+#[tokio::test(flavor = "multi_thread")]
+async fn get_prints_every_key_although_its_token_expires() {
+    const KEYS: usize = 300;
+    let data = TempDir::new().unwrap();
+    let flags = ["--auth-token-ttl=2", "--bcrypt-cost=4"];
+    let server = Server::start(&Program::Kvtool, data.path(), &flags);
+    let endpoint = server.endpoint();
+    let mut client = Client::connect(&endpoint).await.unwrap();
+    for number in 0..KEYS {
+        let put = PutRequest {
+            key: format!("/app/{number:03}").into(),
+            value: "v".repeat(10_000).into(),
+            ..PutRequest::default()
+        };
+        client.kv.put(put).await.unwrap();
+    }
+    client.enable_auth().await;
+
+    let mut get = command("kvtool", &["get", "/app/", "--prefix", "--consistency=s"]);
+    get.args(["--user=root:secret", "--endpoints", &endpoint]);
+    let mut get = piped(get);
+    let mut lines = BufReader::new(get.stdout.take().unwrap()).lines();
+    assert_eq!(lines.next().unwrap().unwrap(), "/app/000");
+    // The first page fills the pipe, so the command waits with it.
+    tokio::time::sleep(std::time::Duration::from_secs(4)).await;
+
+    let later_keys = lines.filter(|line| line.as_ref().unwrap().starts_with("/app/"));
+    assert_eq!(later_keys.count(), KEYS - 1);
+    assert!(get.wait().unwrap().success());
 }
 
 /// A `kvtool serve` process with TLS, killed when dropped.

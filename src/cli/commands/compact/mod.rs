@@ -293,16 +293,16 @@ async fn run_on(
     let mut defragmentation = Defragmentation::default();
     if args.defrag && !args.dry_run {
         defragmentation = defragment_all(&dialer).await;
-        note_other_members(&dialer, &client, defragmentation.done.len()).await;
+        note_other_members(&client, defragmentation.done.len()).await;
     }
     if args.defrag && args.dry_run {
         defragmentation.failure = reach_all(&dialer).await.err();
     }
     if initial.has_errors {
-        warn_of_nospace(&dialer, &client).await;
+        warn_of_nospace(&client).await;
     }
 
-    let (after, size_error) = match size_after(&dialer, &client).await {
+    let (after, size_error) = match size_after(&client).await {
         Ok(size) => (Some(size), defragmentation.size_error),
         Err(error) => (None, Some(error)),
     };
@@ -392,12 +392,8 @@ async fn defragment_all(dialer: &Dialer) -> Defragmentation {
 
 /// Prints a note if the cluster has more voters than were defragmented. This is only advice, so
 /// errors are ignored.
-async fn note_other_members(dialer: &Dialer, client: &Client, defragmented: usize) {
-    let Ok(client) = dialer.connect_again(client).await else {
-        return;
-    };
-
-    let members = alarm::members(&client).await.unwrap_or_default();
+async fn note_other_members(client: &Client, defragmented: usize) {
+    let members = alarm::members(client).await.unwrap_or_default();
     let voters = members.iter().filter(|member| !member.is_learner).count();
     let remaining = voters.saturating_sub(defragmented);
     // Servers on FoundationDB share one copy of the data.
@@ -410,9 +406,8 @@ async fn note_other_members(dialer: &Dialer, client: &Client, defragmented: usiz
 }
 
 /// Warns if a NOSPACE alarm is active. This is only advice, so errors are ignored.
-async fn warn_of_nospace(dialer: &Dialer, client: &Client) {
-    if let Ok(client) = dialer.connect_again(client).await
-        && let Ok(alarms) = alarm::list(&client).await
+async fn warn_of_nospace(client: &Client) {
+    if let Ok(alarms) = alarm::list(client).await
         && alarms
             .iter()
             .any(|alarm| alarm.alarm() == AlarmType::Nospace)
@@ -484,13 +479,10 @@ async fn server_state(client: &mut Client) -> Result<ServerState> {
     })
 }
 
-/// Reads the database size after a possibly slow operation, for which it connects again.
-async fn size_after(dialer: &Dialer, client: &Client) -> Result<Size> {
-    let queries = async {
-        let mut client = dialer.connect_again(client).await?;
-        server_state(&mut client).await
-    };
-    let state = queries.await.context("cannot read the size afterwards")?;
+/// Reads the database size after an operation.
+async fn size_after(client: &Client) -> Result<Size> {
+    let state = server_state(&mut client.clone()).await;
+    let state = state.context("cannot read the size afterwards")?;
     Ok(state.size)
 }
 
@@ -578,7 +570,7 @@ async fn defragment(
     let seconds = steps::defragment(&client, url).await;
     let seconds = seconds.with_context(|| format!("cannot defragment {url}"))?;
 
-    let after = size_after(dialer, &client).await;
+    let after = size_after(&client).await;
     let done = Defragmented {
         endpoint: url.to_owned(),
         seconds,

@@ -439,7 +439,6 @@ impl Migration<'_> {
     /// The old copy is deleted only after the download has succeeded, and only if `Mirror::open`
     /// accepts it as a copy of this source.
     async fn start_over(&mut self) -> Result<usize> {
-        self.source.reconnect().await?;
         let snapshot = self.source.snapshot(&self.target.temp_dir).await?;
 
         let store = &self.target.store;
@@ -455,7 +454,6 @@ impl Migration<'_> {
     /// Brings the copy up to date, and with `--follow` keeps it so until the cut-over. `restored`
     /// is the number of changes in the snapshot that this run has restored, if it has restored one.
     async fn copy_changes(&mut self, restored: Option<usize>) -> Result<Report, SourceError> {
-        self.source.reconnect().await?;
         let target = self.target;
         let layout = layout_of(target).await?;
         let mut mirror = Mirror::open(&target.store, &layout, self.source.cluster).await?;
@@ -506,7 +504,6 @@ impl Migration<'_> {
         let source = &mut self.source;
         let target = self.target;
         catch_up(source, target, mirror).await?;
-        source.reconnect().await?;
 
         // etcd before 3.5 cannot report whether its users or roles have changed. They are then
         // copied again, unless this run has just taken them from a snapshot and has not followed
@@ -519,13 +516,11 @@ impl Migration<'_> {
         // A lease may have expired since the first catch-up. The copy then has its keys without the
         // lease, so their deletions must be copied too.
         catch_up(source, target, mirror).await?;
-        source.reconnect().await?;
         let comparison = if self.compare {
             verify::compare(source, mirror).await?
         } else {
             None
         };
-        source.reconnect().await?;
 
         source.check_no_v2_keys().await?;
         if self.part == Part::Whole {

@@ -57,10 +57,7 @@ pub async fn copy_users(
     };
     match source.users(known, &target.temp_dir).await? {
         Users::Unchanged => {}
-        Users::Changed(database) => {
-            mirror.set_rules(&database).await?;
-            source.reconnect().await?;
-        }
+        Users::Changed(database) => mirror.set_rules(&database).await?,
         Users::Unavailable => {
             let requires_auth = source.auth_state().await?.is_some_and(|auth| auth.enabled);
             return Ok(!requires_auth);

@@ -53,7 +53,7 @@ use crate::client::kine::ONLY_SLASH_KEYS;
 use crate::client::scan::KeyRange;
 use crate::client::{Client, Dialer, is_unsupported};
 use crate::copy::upstream::tenants::list;
-use crate::copy::upstream::{SourceError, Upstream, logged_in};
+use crate::copy::upstream::{SourceError, Upstream};
 use crate::error::retry::Backoff;
 use crate::error::{Interrupted, UsageError};
 use crate::output::progress;
@@ -199,13 +199,9 @@ impl Backup {
 
         let identity = identify(&source.client, source.cluster).await?;
         if is_overtaken {
-            let wait_and_reconnect = async {
-                let revision = async || Ok(logged_in(&mut source, Upstream::revision).await?);
-                self.wait_for_other(&identity, revision).await?;
-                Result::<()>::Ok(source.reconnect().await?)
-            };
+            let revision = async || Ok(source.revision().await?);
             tokio::select! {
-                waited = wait_and_reconnect => waited?,
+                waited = self.wait_for_other(&identity, revision) => waited?,
                 _ = self.stop.wait() => return Ok(End::Stopped),
             }
         }

@@ -17,8 +17,8 @@ use crate::client::{ServerKind, kine};
 use crate::copy::backup::Time;
 use crate::copy::backup::error::{BackupError, Kind, Result};
 use crate::copy::backup::segment::Record;
+use crate::copy::upstream::Upstream;
 use crate::copy::upstream::changes::Changes;
-use crate::copy::upstream::{Upstream, logged_in};
 use crate::runtime::timers;
 use anyhow::anyhow;
 use std::cell::Cell;
@@ -118,8 +118,7 @@ impl Reader<'_> {
         loop {
             let received = progress.borrow().revision;
             let is_stopping = self.backup.stop.initialized();
-            let mut revision =
-                logged_in(&mut source, async |source| source.revision().await).await?;
+            let mut revision = source.revision().await?;
             let time = Time::now();
             if revision < received && !source.is_known_as(ServerKind::Kine) {
                 return Err(anyhow!("the revision of the source went back").into());

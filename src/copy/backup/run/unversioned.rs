@@ -3,8 +3,8 @@
 use crate::copy::backup::Time;
 use crate::copy::backup::error::Result;
 use crate::copy::backup::segment::Record;
+use crate::copy::upstream::Upstream;
 use crate::copy::upstream::unversioned::{LeaseChanges, Users};
-use crate::copy::upstream::{Upstream, logged_in};
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::Lease;
 use crate::mvcc::snapshot::extension::Auth;
@@ -73,7 +73,7 @@ pub(super) async fn auth_changes(
 /// Returns a record that has only the source's current revision and the time.
 async fn observation(source: &mut Upstream<'_>) -> Result<Record> {
     Ok(Record {
-        revision: logged_in(source, async |source| source.revision().await).await?,
+        revision: source.revision().await?,
         millis: Time::now().millis(),
         ..Record::default()
     })
