@@ -3,22 +3,20 @@
 //!
 //! - `-w` and `--write-out` are aliases of `--output`.
 //! - `--rev` and `--revision` are aliases of each other.
-//! - A subcommand with connection flags also takes `--node`, `--password-file` and `--tenant`.
+//! - `--node` and `--password-file` supply the values of other connection flags.
 //! - A connection flag falls back to its `KVTOOL_*` variable, and then to its `ETCDCTL_*` variable.
 //! - Connection and output flags may precede the subcommand.
 //! - `snapshot status` and `snapshot restore` tolerate connection flags.
 
 use super::node;
 use super::typed::Typed;
-use crate::client::endpoint::ClientArgs;
+use crate::client::endpoint::{ClientArgs, read_password_file};
 use crate::error::UsageError;
-use crate::files::input::password;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::spelling;
-use clap::builder::NonEmptyStringValueParser;
 use clap::parser::ValueSource;
-use clap::{Arg, ArgAction, ArgMatches, Args, Command, ValueHint, value_parser};
+use clap::{Arg, ArgMatches, Args, Command};
 use std::env;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
@@ -27,10 +25,9 @@ const NODE: &str = "node";
 const PASSWORD: &str = "password";
 const PASSWORD_FILE: &str = "password-file";
 const TENANT: &str = "tenant";
-const ETCDCTL_ENV: &str = "etcdctl-env";
 
-/// Adds the aliases and the extra connection flags to `command` and its subcommands.
-pub(super) fn extend(command: Command) -> Command {
+/// Adds the aliases to the flags of `command` and its subcommands.
+pub(super) fn with_aliases(command: Command) -> Command {
     let has_flag = |long| {
         command
             .get_arguments()
@@ -38,7 +35,6 @@ pub(super) fn extend(command: Command) -> Command {
     };
     let has_rev = has_flag("rev");
     let has_revision = has_flag("revision");
-    let connects = has_flag("endpoints") && has_flag(PASSWORD);
 
     let command = command.mut_args(|arg| match arg.get_long() {
         Some("output") => arg.visible_short_alias('w').alias("write-out"),
@@ -46,24 +42,7 @@ pub(super) fn extend(command: Command) -> Command {
         Some("revision") if !has_rev => arg.visible_alias("rev"),
         _ => arg,
     });
-
-    let opens_archive = command
-        .get_positionals()
-        .any(|arg| arg.get_id() == "archive");
-    let command = if connects {
-        with_connection_flags(command)
-    } else if opens_archive {
-        let tenant = Arg::new(TENANT).long(TENANT).value_name("NAME");
-        command.arg(tenant.help("Use the archive of this instance"))
-    } else {
-        command
-    };
-    command.mut_subcommands(extend)
-}
-
-/// Returns the value of `--tenant`.
-pub(super) fn tenant(matches: &ArgMatches) -> Option<&str> {
-    value::<String>(matches, TENANT).map(String::as_str)
+    command.mut_subcommands(with_aliases)
 }
 
 /// Returns the flags with which another command reaches the same keyspace, quoted for a shell. They
@@ -93,48 +72,6 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
         flags.push("--insecure-skip-tls-verify".to_owned());
     }
     flags
-}
-
-/// Adds the connection flags that are resolved before [`ClientArgs`] is built.
-fn with_connection_flags(command: Command) -> Command {
-    let is_global_password = |arg: &Arg| arg.get_id() == PASSWORD && arg.is_global_set();
-    let is_global = command.get_arguments().any(is_global_password);
-
-    let password_file = Arg::new(PASSWORD_FILE)
-        .long(PASSWORD_FILE)
-        .value_name("FILE")
-        .value_parser(value_parser!(PathBuf))
-        .value_hint(ValueHint::FilePath)
-        .requires("user")
-        .conflicts_with(PASSWORD)
-        .help("File whose first line is the password for --user");
-
-    // This flag has no effect, but scripts for earlier releases have it.
-    let etcdctl_env = Arg::new(ETCDCTL_ENV)
-        .long(ETCDCTL_ENV)
-        .action(ArgAction::SetTrue)
-        .hide(true);
-
-    let tenant = Arg::new(TENANT)
-        .long(TENANT)
-        .value_name("NAME")
-        .value_parser(NonEmptyStringValueParser::new())
-        .help("Use this instance of a server that has tenants")
-        .long_help(
-            "Use this instance of a server that has tenants\n\nThe certificate must be in the \
-             server's --instances-operators. In an archive, this selects the archive of that instance.",
-        );
-
-    let node = Arg::new(NODE)
-        .long(NODE)
-        .value_name("KIND")
-        .num_args(0..=1)
-        .require_equals(true)
-        .value_parser(node::DISTRIBUTIONS)
-        .help("Find the endpoint and certificates on this Kubernetes node");
-
-    let flags = [node, password_file, etcdctl_env, tenant];
-    command.args(flags.map(|arg| arg.help_heading("Connection").global(is_global)))
 }
 
 /// Moves the connection and output flags that precede a subcommand of `command` behind it. The
@@ -193,6 +130,8 @@ pub(super) fn without_unused_connection_flags(
     }
 
     let connection = ClientArgs::augment_args(Command::new("connection"));
+    let is_etcdctl_flag =
+        |flag: &Arg| ![NODE, PASSWORD_FILE, TENANT].contains(&flag.get_id().as_str());
     let mut kept = args[..args.len() - typed.rest.len()].to_vec();
     let mut ignored = Vec::new();
     let mut words = typed.rest.iter().cloned();
@@ -200,7 +139,7 @@ pub(super) fn without_unused_connection_flags(
         let text = word.to_string_lossy().into_owned();
         let is_own = find_flag(typed.command, &text).is_some();
         match find_flag(&connection, &text) {
-            Some((flag, has_value)) if !is_own => {
+            Some((flag, has_value)) if !is_own && is_etcdctl_flag(flag) => {
                 ignored.push(format!("--{}", flag.get_long().unwrap_or_default()));
                 if needs_next_word(flag) && !has_value {
                     words.next();
@@ -226,7 +165,7 @@ pub(super) fn without_unused_connection_flags(
 /// Returns a command with the flags that may precede a subcommand.
 pub(super) fn shared_flags() -> Command {
     let output = OutputArgs::augment_args(Command::new("shared"));
-    extend(ClientArgs::augment_args(output))
+    with_aliases(ClientArgs::augment_args(output))
 }
 
 /// Returns the flag of `command` that the word `text` names, and whether the word has its value too.
@@ -353,16 +292,15 @@ fn source(matches: &ArgMatches, id: &str) -> Option<ValueSource> {
     matches.value_source(id)
 }
 
-/// Returns the password from `--password-file` or `ETCDCTL_PASSWORD`, if either applies.
+/// Returns the password from `--password-file` or `ETCDCTL_PASSWORD`, if either applies. The file is
+/// read here and not for each connection, because it may be a pipe.
 ///
 /// # Errors
 ///
 /// Fails if the file is unreadable or its first line is empty or too long.
 pub(super) fn password(matches: &ArgMatches) -> Result<Option<String>, UsageError> {
     if let Some(path) = value::<PathBuf>(matches, PASSWORD_FILE) {
-        return password::read(path).map(Some).map_err(|error| {
-            UsageError::new(format!("--{PASSWORD_FILE} {}: {error}", path.display()))
-        });
+        return read_password_file(path).map(Some);
     }
 
     let applies = value::<String>(matches, "user").is_some_and(|user| !user.contains(':'))

@@ -130,7 +130,7 @@ pub fn main() -> ExitCode {
 
 /// Returns the complete command tree.
 fn command() -> Command {
-    help::prepare(habits::extend(Cli::command()))
+    help::prepare(habits::with_aliases(Cli::command()))
 }
 
 /// Returns the variables that `command` and its subcommands read in place of flags.
@@ -209,7 +209,6 @@ fn execute(args: impl Iterator<Item = OsString>) -> ExitCode {
         Err(error) => return exit::report(Err(error.into())),
     };
 
-    crate::client::tenant::select(habits::tenant(&matches));
     let outcome = run(&matches);
 
     // These commands connect to the standby, and the advice in their errors is about that server.

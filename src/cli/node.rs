@@ -1,12 +1,12 @@
 //! Finds the endpoint and the certificates of etcd on a node of Kubernetes' control plane.
 
+use crate::client::endpoint::DISTRIBUTIONS;
 use crate::error::UsageError;
 use crate::files::yaml::Document;
 use serde_json::Value;
 use std::marker::PhantomData;
 use std::path::Path;
 
-pub(super) const DISTRIBUTIONS: [&str; 3] = ["kubeadm", "k3s", "rke2"];
 const MANIFEST: &str = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 const FLAGS: [&str; 4] = ["endpoints", "cacert", "cert", "key"];
 

@@ -28,7 +28,6 @@ use tonic::Status;
 #[must_use]
 pub struct ClientBuilder {
     args: ClientArgs,
-    tenant: Option<String>,
 }
 
 /// Why [`ClientBuilder::connect`] has failed. Each variant has a message that names the cause.
@@ -64,7 +63,6 @@ impl Client {
         let endpoints = endpoints.into_iter().map(Into::into).collect();
         ClientBuilder {
             args: default_args(endpoints),
-            tenant: None,
         }
     }
 }
@@ -97,7 +95,7 @@ impl ClientBuilder {
     /// Selects a tenant of a kvtool server. This needs the certificate of an operator, because a
     /// tenant's own certificate selects that tenant by itself.
     pub fn tenant(mut self, name: impl Into<String>) -> Self {
-        self.tenant = Some(name.into());
+        self.args.tenant = Some(name.into());
         self
     }
 
@@ -119,8 +117,7 @@ impl ClientBuilder {
     ///
     /// Fails if a setting is invalid, no endpoint is reachable or the server rejects the login.
     pub async fn connect(&self) -> Result<Client, DialError> {
-        let mut dialer = Dialer::new(&self.args).map_err(dial_error)?;
-        dialer.tenant = self.tenant.clone();
+        let dialer = Dialer::new(&self.args).map_err(dial_error)?;
         dialer.connect().await.map_err(dial_error)
     }
 }
@@ -131,7 +128,7 @@ impl fmt::Debug for ClientBuilder {
         f.debug_struct("ClientBuilder")
             .field("endpoints", &self.args.endpoints)
             .field("user", &self.args.user)
-            .field("tenant", &self.tenant)
+            .field("tenant", &self.args.tenant)
             .finish_non_exhaustive()
     }
 }

@@ -4,6 +4,7 @@ use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
 use crate::api::grpc::conventions::OWN_USER_AGENT;
 use crate::error::UsageError;
+use crate::files::input::password;
 use crate::net::tls::{self, HTTP2};
 use crate::net::transport::dialer::{self, error_chain};
 use crate::net::transport::listener::ListenAddress;
@@ -11,8 +12,8 @@ use crate::net::transport::progress::Meter;
 use crate::net::transport::watchdog::{NEVER, Watchdog};
 use crate::units::duration;
 use anyhow::{Context, Result};
-use clap::Args;
-use clap::builder::BoolishValueParser;
+use clap::builder::{BoolishValueParser, NonEmptyStringValueParser};
+use clap::{Args, ValueHint};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use socket2::{SockRef, TcpKeepalive};
@@ -20,7 +21,7 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::ffi::OsStr;
 use std::io::IsTerminal;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fmt, io};
@@ -39,7 +40,13 @@ pub(crate) const STREAM_WINDOW_BYTES: u32 = 4 << 20;
 /// The HTTP/2 connection window, shared by all streams.
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 8 << 20;
 
+/// The Kubernetes distributions whose etcd `--node` can find.
+pub(crate) const DISTRIBUTIONS: [&str; 3] = ["kubeadm", "k3s", "rke2"];
+
 /// The connection flags of every client subcommand, named as in etcdctl.
+///
+/// [`default_args`](super::sharded::default_args) creates them without a command line. Only the
+/// `kvtool` program acts on `node`: it sets the endpoints and the TLS files from it.
 ///
 /// Flatten this struct last, because its help heading applies to all later flags.
 #[derive(Debug, Clone, Args)]
@@ -148,9 +155,40 @@ pub struct ClientArgs {
         value_parser = duration::parse
     )]
     pub keepalive_timeout: Duration,
+    /// Find the endpoint and certificates on this Kubernetes node
+    #[arg(long, value_name = "KIND", require_equals = true, value_parser = DISTRIBUTIONS)]
+    pub node: Option<Option<String>>,
+    /// File whose first line is the password for --user
+    #[arg(
+        id = "password-file",
+        long = "password-file",
+        value_name = "FILE",
+        value_hint = ValueHint::FilePath,
+        requires = "user",
+        conflicts_with = "password"
+    )]
+    pub password_file: Option<PathBuf>,
+    // This flag has no effect, because etcdctl's variables are always read. Scripts may have it.
+    #[doc(hidden)]
+    #[arg(long, hide = true)]
+    pub etcdctl_env: bool,
+    /// Use this instance of a server that has tenants
+    ///
+    /// The certificate must be in the server's --instances-operators. In an archive, this selects
+    /// the archive of that instance.
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    pub tenant: Option<String>,
 }
 
 impl ClientArgs {
+    /// Returns the same flags for one instance of the server.
+    pub(crate) fn for_tenant(&self, name: &str) -> Self {
+        Self {
+            tenant: Some(name.to_owned()),
+            ..self.clone()
+        }
+    }
+
     /// Returns the endpoints in the order given.
     ///
     /// # Errors
@@ -176,7 +214,7 @@ impl ClientArgs {
     ///
     /// # Errors
     ///
-    /// Fails if no password is given and none can be read from a terminal.
+    /// Fails if the password file is invalid, or no password is given and there is no terminal.
     pub fn credentials(&self) -> Result<Option<(String, String)>> {
         let Some(user) = &self.user else {
             return Ok(None);
@@ -184,6 +222,9 @@ impl ClientArgs {
 
         if let Some(password) = &self.password {
             return Ok(Some((user.clone(), password.clone())));
+        }
+        if let Some(path) = &self.password_file {
+            return Ok(Some((user.clone(), read_password_file(path)?)));
         }
         if let Some((name, password)) = user.split_once(':') {
             return Ok(Some((name.to_owned(), password.to_owned())));
@@ -291,6 +332,12 @@ impl ClientArgs {
             }
         }
     }
+}
+
+/// Returns the password in the file that `--password-file` names.
+pub(crate) fn read_password_file(path: &Path) -> Result<String, UsageError> {
+    password::read(path)
+        .map_err(|error| UsageError::new(format!("--password-file {}: {error}", path.display())))
 }
 
 /// Asks for the password of `user`, unless this process already has. A command may connect many times.
@@ -578,5 +625,16 @@ mod tests {
             ("a:b".into(), "x".into())
         );
         assert!(args(&[]).credentials().unwrap().is_none());
+    }
+
+    #[test]
+    fn password_comes_from_a_file() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "secret\n").unwrap();
+        let flags = args(&["--user=a", "--password-file", file.path().to_str().unwrap()]);
+        assert_eq!(
+            flags.credentials().unwrap(),
+            Some(("a".into(), "secret".into()))
+        );
     }
 }

@@ -236,8 +236,6 @@ pub struct Dialer {
     pub(crate) password_file: Option<PathBuf>,
     /// The logins that connections share, or `None` if each connection logs in by itself.
     logins: Option<Arc<SharedLogins>>,
-    /// The instance that the connections select.
-    pub(crate) tenant: Option<String>,
 }
 
 impl Dialer {
@@ -253,7 +251,6 @@ impl Dialer {
             credentials: args.credentials()?,
             password_file: None,
             logins: None,
-            tenant: tenant::selected(),
             args: args.clone(),
         })
     }
@@ -266,9 +263,16 @@ impl Dialer {
             credentials: self.credentials.clone(),
             password_file: self.password_file.clone(),
             logins: None,
-            tenant: tenant.map(str::to_owned),
-            args: self.args.clone(),
+            args: ClientArgs {
+                tenant: tenant.map(str::to_owned),
+                ..self.args.clone()
+            },
         }
+    }
+
+    /// Returns the instance that the connections select.
+    pub(crate) fn tenant(&self) -> Option<&str> {
+        self.args.tenant.as_deref()
     }
 
     /// Returns the endpoints in the order they are tried.
@@ -480,7 +484,7 @@ impl Dialer {
     /// Fails if the endpoint is unreachable or authentication fails.
     #[cfg_attr(doc, doc(hidden))]
     pub async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
-        if self.credentials.is_none() && self.tenant.is_none() {
+        if self.credentials.is_none() && self.tenant().is_none() {
             return Ok(Token::default());
         }
 
@@ -515,7 +519,7 @@ impl Dialer {
     async fn log_in(&self, channel: Channel, endpoint: &Endpoint) -> Result<Transport> {
         let url = endpoint.url();
         let mut selection = Token::default();
-        if let Some(name) = &self.tenant {
+        if let Some(name) = self.tenant() {
             selection.tenant = Some(tenant::header_value(name)?);
             let transport = Transport::new(channel.clone(), selection.clone());
             let checked = tenant::check_selection(transport, self.args.command_timeout).await;

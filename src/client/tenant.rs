@@ -8,7 +8,6 @@ use crate::pb::kvtool::admin::v1::{
     GetSelectionRequest, GetSelectionResponse, ListTenantsRequest, ListTenantsResponse, Tenant,
 };
 use anyhow::Result;
-use parking_lot::Mutex;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use std::time::Duration;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -16,19 +15,6 @@ use tonic::{Code, Request, Status};
 
 /// The shortest timeout of a list, which reads the store for each instance.
 const LIST_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// The value of `--tenant`. It is not a field of `ClientArgs`, because a new field would break the
-/// programs that build that struct with a literal.
-static SELECTED: Mutex<Option<String>> = Mutex::new(None);
-
-/// Makes every later [`Dialer`](super::Dialer) of this process select that instance.
-pub(crate) fn select(name: Option<&str>) {
-    *SELECTED.lock() = name.map(str::to_owned);
-}
-
-pub(crate) fn selected() -> Option<String> {
-    SELECTED.lock().clone()
-}
 
 /// Returns a tenant's name as a header value. It is percent-encoded, because headers are ASCII.
 pub(super) fn header_value(name: &str) -> Result<MetadataValue<Ascii>> {

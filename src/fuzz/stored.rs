@@ -70,7 +70,7 @@ pub(super) fn dump(input: &[u8]) -> bool {
     let Ok(input) = Input::new(Cursor::new(input.to_vec())) else {
         return false;
     };
-    let Ok(file) = DumpFile::check(input, STDIN.as_ref(), None) else {
+    let Ok(file) = DumpFile::check(input, STDIN.as_ref(), None, None) else {
         return false;
     };
 

@@ -4,7 +4,6 @@
 use super::backup::{Archived, BackupArgs};
 use super::dump::Format;
 use crate::client::endpoint::ClientArgs;
-use crate::client::tenant;
 #[cfg(feature = "backup")]
 use crate::copy::backup::{Archive, Target};
 use crate::error::UsageError;
@@ -24,7 +23,12 @@ pub(crate) enum Location {
     /// The database in etcd's data directory, which stands for the writes in the WAL too.
     EtcdDirectory(PathBuf),
     /// A snapshot or a dump.
-    File(PathBuf, Option<Format>),
+    File {
+        path: PathBuf,
+        format: Option<Format>,
+        /// The instance to read from a dump of all tenants.
+        tenant: Option<String>,
+    },
     /// A store, and the name of the instance if one was given.
     Store(Backend, Option<String>),
     #[cfg(feature = "backup")]
@@ -135,7 +139,7 @@ impl SourceArgs {
                 "--endpoints conflicts with --snapshot, --data-dir and --store: give one source",
             ));
         }
-        if tenant::selected().is_some() && is_offline {
+        if self.client.tenant.is_some() && is_offline {
             return Err(UsageError::new(
                 "--tenant applies to a server or an archive: in a store, use --instance",
             ));
@@ -148,7 +152,11 @@ impl SourceArgs {
                     "--endpoints conflicts with --backup: give one source",
                 ));
             }
-            return Ok(Location::Backup(Archived::new(url, &self.backup)));
+            return Ok(Location::Backup(Archived::new(
+                url,
+                self.client.tenant.clone(),
+                &self.backup,
+            )));
         }
 
         Ok(match &self.snapshot {
@@ -190,7 +198,11 @@ impl SourceArgs {
     ) -> Result<Location, UsageError> {
         #[cfg(feature = "backup")]
         if Archive::is_named_by(operand) {
-            return Ok(Location::Backup(Archived::new(operand, &self.backup)));
+            return Ok(Location::Backup(Archived::new(
+                operand,
+                self.client.tenant.clone(),
+                &self.backup,
+            )));
         }
 
         let path = Path::new(operand);
@@ -202,7 +214,11 @@ impl SourceArgs {
         } else if path.is_dir() {
             Ok(self.directory(path))
         } else if path.exists() || operand == STDIN {
-            Ok(Location::File(path.to_owned(), format))
+            Ok(Location::File {
+                path: path.to_owned(),
+                format,
+                tenant: self.client.tenant.clone(),
+            })
         } else if let Some(instance) = operand.strip_prefix("fdb:") {
             let backend = Backend::Fdb(Box::new(self.fdb.options()?));
             Ok(Location::Store(backend, Some(instance.to_owned())))
@@ -223,7 +239,7 @@ impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
-            Self::Snapshot(path) | Self::EtcdDirectory(path) | Self::File(path, _) => {
+            Self::Snapshot(path) | Self::EtcdDirectory(path) | Self::File { path, .. } => {
                 f.write_str(&input::name(path))
             }
             #[cfg(feature = "backup")]

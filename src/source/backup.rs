@@ -1,7 +1,6 @@
 //! Reads a backup archive, by restoring one of its states to a temporary snapshot.
 
 use super::snapshot::Snapshot;
-use crate::client::tenant;
 use crate::copy::backup::restore::restore;
 use crate::copy::backup::{Archive, CredentialArgs, IdentityArgs, Target};
 use crate::copy::upstream::snapshot::database;
@@ -38,22 +37,28 @@ pub(super) struct BackupArgs {
 pub(crate) struct Archived {
     pub(super) url: String,
     pub(super) target: Target,
+    tenant: Option<String>,
     args: BackupArgs,
 }
 
 impl Archived {
-    pub(super) fn new(url: &str, args: &BackupArgs) -> Box<Self> {
+    pub(super) fn new(url: &str, tenant: Option<String>, args: &BackupArgs) -> Box<Self> {
         Box::new(Self {
             url: url.to_owned(),
             target: args.at.unwrap_or_default(),
+            tenant,
             args: args.clone(),
         })
     }
 
     pub(super) async fn open(&self) -> Result<Snapshot> {
-        let Self { url, target, args } = self;
-        let archive =
-            Archive::open(url, args.credentials)?.of_tenant(tenant::selected().as_deref());
+        let Self {
+            url,
+            target,
+            tenant,
+            args,
+        } = self;
+        let archive = Archive::open(url, args.credentials)?.of_tenant(tenant.as_deref());
         archive.refuse_part(*target).await?;
         let identities = args.identities.load()?;
 

@@ -99,10 +99,15 @@ impl Source {
                 let open = move || Snapshot::open_directory(open_input(&path)?, &path, hash);
                 Self::Snapshot(Arc::new(tokio::task::spawn_blocking(open).await??))
             }
-            Location::File(path, format) => {
+            Location::File {
+                path,
+                format,
+                tenant,
+            } => {
                 let path = path.clone();
                 let format = *format;
-                let open = move || Self::open_dump_or_snapshot(&path, format, hash);
+                let tenant = tenant.clone();
+                let open = move || Self::open_dump_or_snapshot(&path, format, tenant, hash);
                 tokio::task::spawn_blocking(open).await??
             }
             #[cfg(feature = "backup")]
@@ -126,13 +131,18 @@ impl Source {
     }
 
     /// This blocks.
-    fn open_dump_or_snapshot(path: &Path, format: Option<Format>, hash: HashCheck) -> Result<Self> {
+    fn open_dump_or_snapshot(
+        path: &Path,
+        format: Option<Format>,
+        tenant: Option<String>,
+        hash: HashCheck,
+    ) -> Result<Self> {
         let input = open_input(path)?;
         if !forms::is_text(input.head()) {
             return Self::open_snapshot(input, path, hash);
         }
 
-        let dump = Dump::open(input, path, format)
+        let dump = Dump::open(input, path, format, tenant)
             .with_context(|| format!("cannot read {}", input::name(path)))?;
         Ok(Self::Dump(Arc::new(dump)))
     }

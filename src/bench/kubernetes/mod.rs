@@ -360,7 +360,7 @@ impl KubernetesArgs {
                 "--watches must be from 3 to {WATCHES_MAX}"
             )));
         }
-        if self.tenants.is_some() && crate::client::tenant::selected().is_some() {
+        if self.tenants.is_some() && self.client.tenant.is_some() {
             return Err(UsageError::new("give either --tenant or --tenants"));
         }
         bounded("--precision", self.precision, 100)?;

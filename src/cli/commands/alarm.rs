@@ -73,7 +73,7 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
     let (Action::List { scope, common } | Action::Disarm { scope, common, .. }) = &args.action;
     let dialer = Dialer::new(&common.client)?;
     let client = dialer.connect().await?;
-    let scope = match scope.requested()? {
+    let scope = match scope.requested() {
         Some(scope) => scope,
         None => Scope::of(&dialer, &client).await?,
     };

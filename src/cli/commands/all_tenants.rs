@@ -3,8 +3,8 @@
 pub(super) use super::each::Reported;
 
 use super::each::{Named, Repetition};
+use crate::client::Client;
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Client, tenant};
 use crate::copy::upstream::tenants::{self, Manifest};
 use crate::output::OutputArgs;
 use anyhow::Result;
@@ -24,7 +24,7 @@ pub(super) async fn list(client: &ClientArgs) -> Result<Manifest> {
     Ok(manifest)
 }
 
-/// Selects each instance in turn, calls `run`, and prints all reports at the end. A failure does
+/// Calls `run` with the name of each instance, and prints all reports at the end. A failure does
 /// not stop the loop unless the user has interrupted the command. The first error is returned.
 /// Instances that wait for a restore are an error too.
 pub(super) async fn each<R: Serialize>(
@@ -36,7 +36,6 @@ pub(super) async fn each<R: Serialize>(
     let mut repetition = Repetition::new(manifest.tenants.len());
     let mut tenants = Vec::new();
     for name in manifest.tenants.keys() {
-        tenant::select(Some(name));
         tenants.push(repetition.run(name, Box::pin(run(name))).await?);
     }
 

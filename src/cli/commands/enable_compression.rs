@@ -1,8 +1,8 @@
 //! `kvtool enable-compression`: lets a cluster from an earlier release compress its values.
 
 use super::confirm::confirm;
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Dialer, tenant};
 use crate::error::UsageError;
 use crate::output::OutputArgs;
 use crate::pb::kvtool::admin::v1::EnableCompressionRequest;
@@ -48,7 +48,7 @@ enum Report {
 
 pub(crate) async fn run(args: EnableCompressionArgs) -> Result<()> {
     ensure!(
-        tenant::selected().is_none(),
+        args.client.tenant.is_none(),
         UsageError::new("compression is enabled for all tenants at once: remove --tenant")
     );
 

@@ -1,10 +1,9 @@
 //! The flags that say how much of a server's data a command covers.
 
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Dialer, tenant};
 use crate::copy::upstream::scope::Scope;
-use crate::error::UsageError;
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use clap::Args;
 
 #[derive(Debug, Clone, Copy, Args)]
@@ -19,29 +18,25 @@ pub(super) struct ScopeArgs {
     #[arg(long, conflicts_with = "all_tenants")]
     all_groups: bool,
     /// Cover all instances of a server that allows tenants, even if it has none yet
-    #[arg(long)]
+    #[arg(long, conflicts_with = "tenant")]
     all_tenants: bool,
 }
 
 impl ScopeArgs {
     /// Returns the scope that the flags ask for, if any.
-    pub(super) fn requested(self) -> Result<Option<Scope>> {
-        ensure!(
-            !self.all_tenants || tenant::selected().is_none(),
-            UsageError::new("--all-tenants conflicts with --tenant")
-        );
-        Ok(if self.own_keyspace {
+    pub(super) fn requested(self) -> Option<Scope> {
+        if self.own_keyspace {
             Some(Scope::Keyspace)
         } else if self.all_groups {
             Some(Scope::Service)
         } else {
             self.all_tenants.then_some(Scope::Tenants)
-        })
+        }
     }
 
     /// Returns the scope that the flags ask for, or else the one that the address stands for.
     pub(super) async fn resolve(self, client: &ClientArgs) -> Result<Scope> {
-        if let Some(scope) = self.requested()? {
+        if let Some(scope) = self.requested() {
             return Ok(scope);
         }
         let dialer = Dialer::new(client)?;

@@ -5,6 +5,7 @@
 
 use super::flag_type::Kind;
 use crate::client::endpoint::ClientArgs;
+use crate::client::sharded::default_args;
 use crate::server::discovery::{Discovery, Registry};
 use crate::server::dns_discovery::Domain;
 use crate::units::duration;
@@ -149,7 +150,6 @@ impl DiscoveryFlags {
         };
 
         let servers = ClientArgs {
-            endpoints: endpoints.into_iter().map(url).collect(),
             cacert: file(CACERT),
             cert,
             key,
@@ -160,6 +160,7 @@ impl DiscoveryFlags {
             command_timeout: self.time(REQUEST_TIMEOUT)?,
             keepalive_time: self.time(KEEPALIVE_TIME)?.max(KEEPALIVE_MIN),
             keepalive_timeout: self.time(KEEPALIVE_TIMEOUT)?,
+            ..default_args(endpoints.into_iter().map(url).collect())
         };
         let token = token.to_owned();
         Ok(Some(Registry { token, servers }))

@@ -40,7 +40,7 @@ impl Scope {
 
     /// Like [`of`](Self::of), for the data that the server itself has. This reads no key.
     pub(crate) async fn of_instances(dialer: &Dialer, client: &Client) -> Result<Self> {
-        if dialer.tenant.is_some() {
+        if dialer.tenant().is_some() {
             return Ok(Self::Keyspace);
         }
         match client.selection().await {

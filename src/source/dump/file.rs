@@ -7,7 +7,6 @@ use super::record::{Encoding, Record, visit_map};
 use super::survey::Survey;
 use super::yaml::Translator;
 use crate::bolt::is_database;
-use crate::client::tenant;
 use crate::error::UsageError;
 use crate::files::input::{Input, STDIN, TemporaryFile, forms};
 use anyhow::{Context, Result, bail};
@@ -38,7 +37,12 @@ pub(crate) struct DumpFile {
 
 impl DumpFile {
     /// Reads all of the input that was opened at `path`. This blocks.
-    pub(crate) fn check(input: Input, path: &Path, format: Option<Format>) -> Result<Self> {
+    pub(crate) fn check(
+        input: Input,
+        path: &Path,
+        format: Option<Format>,
+        tenant: Option<String>,
+    ) -> Result<Self> {
         if is_database(input.head()) {
             bail!(UsageError::new(
                 "it is a snapshot, not a dump: pipe `kvtool dump --snapshot FILE` into this command"
@@ -56,7 +60,6 @@ impl DumpFile {
             copy: pipe_copy.as_mut(),
         };
         let mut survey = Survey::new(format);
-        let tenant = tenant::selected();
         let mut has_other_tenants = false;
         visit_objects(Box::new(text), is_json, &mut |object, place| {
             if is_of_other_tenant(object, place, format, tenant.as_deref())? {

@@ -7,7 +7,7 @@ use std::io::Cursor;
 
 fn read(text: &str, format: Option<Format>) -> Result<Vec<Record>> {
     let input = Input::new(Cursor::new(text.to_owned()))?;
-    let file = DumpFile::check(input, STDIN.as_ref(), format)?;
+    let file = DumpFile::check(input, STDIN.as_ref(), format, None)?;
 
     let mut records = Vec::new();
     file.read(|record| {

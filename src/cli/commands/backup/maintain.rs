@@ -1,6 +1,6 @@
 //! `kvtool backup list`, `verify` and `prune`.
 
-use super::{ArchiveArgs, groups, manifest_of, refuse_timeline};
+use super::{ArchiveArgs, TenantArgs, groups, manifest_of, refuse_timeline};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::each::Reported;
 use crate::cli::commands::scope::ScopeArgs;
@@ -43,6 +43,8 @@ pub(super) struct ListArgs {
     scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    tenant: TenantArgs,
 }
 
 /// Read a whole archive and verify it
@@ -74,6 +76,8 @@ pub(super) struct VerifyArgs {
     scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    tenant: TenantArgs,
 }
 
 /// Delete what no restore of a recent time needs, and merge segments
@@ -112,6 +116,8 @@ pub(super) struct PruneArgs {
     scope: ScopeArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    tenant: TenantArgs,
 }
 
 /// Rejects zero, which some users would take to mean "never" or "all".
@@ -157,7 +163,7 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
         Ok((listing, outcome))
     };
 
-    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    let (root, scope) = args.archive.open(&args.tenant, args.scope).await?;
     match scope {
         Scope::Service => {
             let overview = Overview::read(&root).await?;
@@ -253,7 +259,7 @@ fn fail_on(problems: &BTreeSet<String>) -> Result<()> {
 }
 
 pub(super) async fn verify(args: VerifyArgs) -> Result<()> {
-    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    let (root, scope) = args.archive.open(&args.tenant, args.scope).await?;
     refuse_timeline(&scope, args.timeline)?;
     match scope {
         Scope::Service => verify_groups(&root, &args).await,
@@ -319,7 +325,7 @@ fn draw_verified(verified: &Verified) -> String {
 }
 
 pub(super) async fn prune(args: PruneArgs) -> Result<()> {
-    let (root, scope) = args.archive.open_scope(args.scope).await?;
+    let (root, scope) = args.archive.open(&args.tenant, args.scope).await?;
     refuse_timeline(&scope, args.expire_timeline)?;
     let expirable = args.expire_timeline.unwrap_or(0);
     let draw = |pruned: &Pruned| {

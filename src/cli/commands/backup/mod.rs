@@ -7,7 +7,6 @@ mod run;
 
 use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::interruptible;
-use crate::client::tenant;
 use crate::copy::backup::{Archive, CredentialArgs};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::tenants::{MANIFEST, Manifest};
@@ -54,16 +53,20 @@ struct ArchiveArgs {
     credentials: CredentialArgs,
 }
 
-impl ArchiveArgs {
-    fn open(&self) -> Result<Archive> {
-        let archive = Archive::open(&self.url, self.credentials)?;
-        Ok(archive.of_tenant(tenant::selected().as_deref()))
-    }
+// `backup run` has this flag among its connection flags.
+#[derive(Debug, Args)]
+struct TenantArgs {
+    /// Use the archive of this instance
+    #[arg(long, value_name = "NAME")]
+    tenant: Option<String>,
+}
 
+impl ArchiveArgs {
     /// Opens the archive, and returns the scope that `flags` ask for, or else the archive's own.
-    async fn open_scope(&self, flags: ScopeArgs) -> Result<(Archive, Scope)> {
-        let archive = self.open()?;
-        let scope = match flags.requested()? {
+    async fn open(&self, tenant: &TenantArgs, flags: ScopeArgs) -> Result<(Archive, Scope)> {
+        let archive = Archive::open(&self.url, self.credentials)?;
+        let archive = archive.of_tenant(tenant.tenant.as_deref());
+        let scope = match flags.requested() {
             Some(scope) => scope,
             None => archive.scope().await?,
         };

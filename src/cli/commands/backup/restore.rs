@@ -1,6 +1,6 @@
 //! `kvtool backup restore`.
 
-use super::{ArchiveArgs, groups, manifest_of, refuse_timeline};
+use super::{ArchiveArgs, TenantArgs, groups, manifest_of, refuse_timeline};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::commands::snapshot::create_output;
@@ -68,6 +68,8 @@ pub(super) struct RestoreArgs {
     identities: IdentityArgs,
     #[command(flatten)]
     output: OutputArgs,
+    #[command(flatten)]
+    tenant: TenantArgs,
 }
 
 #[derive(Serialize)]
@@ -114,7 +116,7 @@ impl RestoreArgs {
 }
 
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
-    let (archive, scope) = args.archive.open_scope(args.scope).await?;
+    let (archive, scope) = args.archive.open(&args.tenant, args.scope).await?;
     refuse_timeline(&scope, args.timeline)?;
     match scope {
         Scope::Service => restore_groups(&archive, &args).await,

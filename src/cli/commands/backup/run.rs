@@ -78,7 +78,7 @@ pub(super) struct RunArgs {
 }
 
 pub(super) async fn run(args: RunArgs) -> Result<()> {
-    let requested = args.scope.requested()?;
+    let requested = args.scope.requested();
     let recipients = args.recipients.load()?;
     let dialer = Dialer::new(&args.client)?;
     let scope = match &requested {
@@ -96,7 +96,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
 
     let backup = Backup {
         recipients: Arc::new(recipients),
-        archive: archive.of_tenant(dialer.tenant.as_deref()),
+        archive: archive.of_tenant(dialer.tenant()),
         dialer,
         interval: args.interval,
         base_interval: args.base_interval,

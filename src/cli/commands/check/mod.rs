@@ -95,7 +95,7 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
     let scope = match &location {
         Location::Server(client) => args.scope.resolve(client).await?,
-        _ => args.scope.requested()?.unwrap_or(Scope::Keyspace),
+        _ => args.scope.requested().unwrap_or(Scope::Keyspace),
     };
 
     match (scope, &location) {
@@ -111,7 +111,8 @@ pub(crate) async fn run(args: CheckArgs) -> Result<()> {
         (Scope::Service, Location::Server(master)) => Box::pin(run_on_service(master, &args)).await,
         (Scope::Tenants, Location::Server(client)) => {
             let manifest = all_tenants::list(client).await?;
-            all_tenants::each(&manifest, &args.output, draw, async |_| {
+            all_tenants::each(&manifest, &args.output, draw, async |name: &str| {
+                let location = Location::Server(Box::new(client.for_tenant(name)));
                 run_one(&location, &args).await
             })
             .await

@@ -186,7 +186,7 @@ struct ServerState {
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
     let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
-    let scope = match args.scope.requested()? {
+    let scope = match args.scope.requested() {
         Some(scope) => scope,
         None => Scope::of(&dialer, &client).await?,
     };
@@ -229,8 +229,8 @@ async fn run_on_service(args: &CompactArgs) -> Result<()> {
 async fn run_on_tenants(mut args: CompactArgs, operator: &Dialer) -> Result<()> {
     let wants_defragmentation = std::mem::take(&mut args.defrag);
     let manifest = all_tenants::list(&args.client).await?;
-    all_tenants::each(&manifest, &args.output, draw, async |_| {
-        let dialer = Dialer::new(&args.client)?;
+    all_tenants::each(&manifest, &args.output, draw, async |name: &str| {
+        let dialer = operator.for_tenant(Some(name));
         let client = dialer.connect().await?;
         run_on(&args, dialer, client).await
     })

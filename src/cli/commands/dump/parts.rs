@@ -3,7 +3,6 @@
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::client::endpoint::ClientArgs;
-use crate::client::tenant;
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::tenants::some_of;
 use crate::error::{Error, UsageError};
@@ -37,13 +36,13 @@ impl Parts {
     ) -> Result<Self> {
         let scope = match location {
             Location::Server(client) => Some(flags.resolve(client).await?.refuse_group()?),
-            _ => flags.requested()?,
+            _ => flags.requested(),
         };
 
         let source = match (scope, location) {
             (Some(Scope::Service), _) => Source::open_groups(location).await?,
             (Some(Scope::Tenants), Location::Server(client)) => {
-                return Self::of_tenants(client, location).await;
+                return Self::of_tenants(client).await;
             }
             (Some(Scope::Tenants), Location::Store(backend, None)) => {
                 return Self::of_instances(OpenStore::open(backend).await?, location).await;
@@ -70,16 +69,16 @@ impl Parts {
         })
     }
 
-    async fn of_tenants(client: &ClientArgs, location: &Location) -> Result<Self> {
+    async fn of_tenants(client: &ClientArgs) -> Result<Self> {
         let manifest = all_tenants::list(client).await?;
         manifest.check_complete()?;
 
         let mut all = Vec::new();
         for name in manifest.tenants.into_keys() {
-            tenant::select(Some(&name));
+            let location = Location::Server(Box::new(client.for_tenant(&name)));
             all.push(Part {
                 tenant: Some(name),
-                source: Source::open(location, HashCheck::Verify).await?,
+                source: Source::open(&location, HashCheck::Verify).await?,
             });
         }
         Ok(Self { all, _store: None })

@@ -231,7 +231,7 @@ pub(crate) async fn run(mut args: InspectArgs) -> Result<()> {
     let location = args.source.location()?.at_revision(args.rev);
     let scope = match &location {
         Location::Server(client) => args.scope.resolve(client).await?,
-        _ => args.scope.requested()?.unwrap_or(Scope::Keyspace),
+        _ => args.scope.requested().unwrap_or(Scope::Keyspace),
     };
     let needs_revisions =
         args.rev.is_some() || args.versions || args.growth.is_some() || args.kubernetes;
@@ -267,11 +267,17 @@ async fn run_on_tenants(args: &InspectArgs, location: &Location) -> Result<()> {
     // Some instances may be empty, as that of the operators often is.
     let mut lacks_objects = true;
     let manifest = all_tenants::list(client).await?;
-    all_tenants::each(&manifest, &args.output, Inspected::draw, async |_| {
-        let report = inspect(args, &Source::open(location, HashCheck::Skip).await?).await?;
-        lacks_objects &= report.lacks_objects();
-        Ok((report, Ok(())))
-    })
+    all_tenants::each(
+        &manifest,
+        &args.output,
+        Inspected::draw,
+        async |name: &str| {
+            let location = Location::Server(Box::new(client.for_tenant(name)));
+            let report = inspect(args, &Source::open(&location, HashCheck::Skip).await?).await?;
+            lacks_objects &= report.lacks_objects();
+            Ok((report, Ok(())))
+        },
+    )
     .await?;
 
     if lacks_objects {

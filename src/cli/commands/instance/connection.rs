@@ -38,6 +38,11 @@ pub(super) struct Common {
 }
 
 impl Common {
+    /// Returns the value of `--tenant`, which selects nothing on the operator's connection.
+    pub(super) fn tenant(&self) -> Option<&str> {
+        self.client.tenant.as_deref()
+    }
+
     /// Returns the control URL, unless the flag `--endpoints` overrides it.
     fn chosen_control_url(&self) -> Option<&HostUrl> {
         if self.endpoints_flag.0 {

@@ -9,7 +9,7 @@ use super::unwrap_response;
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::restore_target::warn_if_copied_database;
 use crate::client::Transport;
-use crate::client::tenant::{self, tenants_client};
+use crate::client::tenant::tenants_client;
 #[cfg(feature = "backup")]
 use crate::copy::backup::{self, Archive, CredentialArgs, IdentityArgs, Target};
 use crate::copy::upstream::tenants::{MANIFEST, MANIFEST_BYTES_MAX, Manifest, path_of, some_of};
@@ -18,7 +18,7 @@ use crate::mvcc::keyspace::bump::BUMP_MARGIN;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::output::progress;
 use crate::pb::kvtool::admin::v1::RestoreTenantRequest;
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use clap::{ArgGroup, Args};
 use futures_util::{StreamExt, stream};
 use serde::Serialize;
@@ -80,7 +80,7 @@ pub(super) struct RestoreArgs {
     /// Restore all tenants of the source
     ///
     /// A failure does not keep the command from the other instances.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "tenant")]
     all_tenants: bool,
     #[command(flatten)]
     common: Common,
@@ -130,10 +130,6 @@ struct Report {
 /// Restores one instance or all tenants. The server discards an instance's data only with
 /// `--replace`.
 pub(super) async fn run(args: RestoreArgs) -> Result<()> {
-    ensure!(
-        !args.all_tenants || tenant::selected().is_none(),
-        UsageError::new("--all-tenants conflicts with --tenant")
-    );
     let source = args.source()?;
     // The lock keeps the etcd that owns the file from starting until the restore ends.
     let etcd_lock = match &args.snapshot {
@@ -167,8 +163,8 @@ pub(super) async fn run(args: RestoreArgs) -> Result<()> {
         // The data comes from the tenant that --tenant names, or else from the one with the same
         // name. A source without tenants has only one keyspace.
         let has_name = manifest.is_some() || source.has_tenant(name).await?;
-        let from = tenant::selected().or(has_name.then(|| name.clone()));
-        let report = restore(name, from.as_deref()).await?;
+        let from = args.common.tenant().or(has_name.then_some(name.as_str()));
+        let report = restore(name, from).await?;
         return args.common.output.print(&report, draw);
     }
 

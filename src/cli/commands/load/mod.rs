@@ -185,9 +185,10 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
 
     let path = args.file.clone().unwrap_or_else(|| STDIN.into());
     let format = args.input_format;
+    let tenant = args.client.tenant.clone();
     let prepare = async {
         let preview = spawn_blocking(move || {
-            let file = check(contents, &path, format)?;
+            let file = check(contents, &path, format, tenant)?;
             let leases = input::preview(&file, &rules)?;
             anyhow::Ok((file, rules, leases))
         });
@@ -235,13 +236,18 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
 }
 
 /// Reads the input to its end, and fails if it has an error. This blocks.
-fn check(contents: Contents, path: &Path, format: Option<Format>) -> Result<DumpFile> {
+fn check(
+    contents: Contents,
+    path: &Path,
+    format: Option<Format>,
+    tenant: Option<String>,
+) -> Result<DumpFile> {
     let bar = progress::sized("checking");
     progress::without_length(&bar);
     let input = Input::new(bar.wrap_read(contents));
     let input = input.map_err(|error| UsageError::new(error.to_string()))?;
 
-    let file = DumpFile::check(input, path, format);
+    let file = DumpFile::check(input, path, format, tenant);
     bar.finish_and_clear();
     file
 }

@@ -198,7 +198,7 @@ struct Migration<'a> {
 }
 
 pub(crate) async fn run(args: MigrateArgs) -> Result<()> {
-    let requested = args.scope.requested()?;
+    let requested = args.scope.requested();
     let dialer = Dialer::new(&args.client)?;
     let target = args.target.clone().backend()?;
     let (scope, part) = match requested {

@@ -8,7 +8,7 @@ use super::{MigrateArgs, Part, Report, Run, draw, plan, unless_interrupted};
 use crate::cli::commands::all_tenants;
 use crate::cli::commands::restore_target::NewDirectory;
 use crate::cli::interruptible;
-use crate::client::{Dialer, tenant};
+use crate::client::Dialer;
 use crate::copy::upstream::SourceError;
 use crate::copy::upstream::tenants::{Manifest, some_of};
 use crate::error::{Error, Interrupted, UsageError};
@@ -46,7 +46,7 @@ struct Round {
 /// Shows the plan of each tenant. Their copies must fit in the target together.
 pub(super) async fn dry_run(args: &MigrateArgs, dialer: &Dialer) -> Result<()> {
     let (backend, _) = args.target.clone().backend()?;
-    let manifest = list(args).await?;
+    let manifest = all_tenants::list(&args.client).await?;
     check_instance_flag(args, &manifest)?;
 
     let mut planned_bytes = 0;
@@ -79,7 +79,7 @@ pub(super) async fn copy_all(run: &mut Run<'_>) -> Result<()> {
     let copied = all_tenants::each(&round.manifest, &args.output, draw, copy_one).await;
     round.finish(copied)?;
 
-    let listed = list(args).await?.tenants.into_keys();
+    let listed = all_tenants::list(&args.client).await?.tenants.into_keys();
     let new = Vec::from_iter(listed.filter(|name| names.binary_search(name).is_err()));
     ensure!(
         new.is_empty(),
@@ -137,7 +137,7 @@ async fn copy_round(run: &mut Run<'_>, positions: &mut Positions) -> Result<()> 
                 }) => _ = positions.insert(name.clone(), Position { cluster, revision }),
                 Err(error) if error.is::<Interrupted>() => return Err(error),
                 // The tenant may have been deleted since the round began.
-                Err(_) if !list(run.args).await?.tenants.contains_key(name) => {}
+                Err(_) if !has_tenant(run.args, name).await? => {}
                 Err(error) => {
                     return Err(error.context(format!("cannot copy {}", some_of(&[name]))));
                 }
@@ -149,9 +149,9 @@ async fn copy_round(run: &mut Run<'_>, positions: &mut Positions) -> Result<()> 
     round.finish(copied)
 }
 
-async fn list(args: &MigrateArgs) -> Result<Manifest> {
-    tenant::select(None);
-    all_tenants::list(&args.client).await
+async fn has_tenant(args: &MigrateArgs, name: &str) -> Result<bool> {
+    let manifest = all_tenants::list(&args.client).await?;
+    Ok(manifest.tenants.contains_key(name))
 }
 
 /// Fails if `--instance` asks for a name that the copy of the server's own instance would not get.
@@ -172,7 +172,7 @@ fn check_instance_flag(args: &MigrateArgs, manifest: &Manifest) -> Result<()> {
 impl Round {
     async fn begin(args: &MigrateArgs, positions: &mut Positions) -> Result<Self> {
         let (mut backend, _) = args.target.clone().backend()?;
-        let manifest = list(args).await?;
+        let manifest = all_tenants::list(&args.client).await?;
         check_instance_flag(args, &manifest)?;
 
         let new_directory = NewDirectory::begin(&mut backend)?;

@@ -7,7 +7,7 @@ use crate::cli::commands::all_groups::describe;
 use crate::cli::commands::scope::ScopeArgs;
 use crate::cli::commands::{all_tenants, refusal};
 use crate::client::endpoint::ClientArgs;
-use crate::client::{Dialer, ServerKind, survey, tenant};
+use crate::client::{Dialer, ServerKind, survey};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::snapshot::download;
 use crate::copy::upstream::tenants::{Manifest, list_available};
@@ -112,7 +112,7 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     // Ctrl-C at the password prompt kills the process, which would leave a temporary file behind.
     // So the dialer, which shows that prompt, is created before any file.
     let dialer = Dialer::new(&args.client)?;
-    let scope = match args.scope.requested()? {
+    let scope = match args.scope.requested() {
         Some(scope) => scope,
         None if args.as_is => Scope::of_instances(&dialer, &dialer.connect().await?).await?,
         None => Scope::of(&dialer, &dialer.connect().await?).await?,
@@ -139,7 +139,7 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
 }
 
 async fn save_data_dir(args: &SaveArgs, path: &Path) -> Result<()> {
-    if args.endpoints_flag.0 || tenant::selected().is_some() {
+    if args.endpoints_flag.0 || args.client.tenant.is_some() {
         bail!(UsageError::new(
             "--data-dir conflicts with --endpoints and --tenant: give one source"
         ));
@@ -156,7 +156,7 @@ async fn save_data_dir(args: &SaveArgs, path: &Path) -> Result<()> {
         save_with(output, write).await
     };
 
-    let requested = args.scope.requested()?;
+    let requested = args.scope.requested();
     if args.instance.is_none() && requested != Some(Scope::Keyspace) {
         if directory.has_tenants || requested == Some(Scope::Tenants) {
             return save_all_tenants(args, directory.manifest().await?, save_one).await;

@@ -110,7 +110,7 @@ impl StatusArgs {
 
 pub(crate) async fn run(args: StatusArgs, connection_flags: Vec<String>) -> Result<()> {
     let started = Instant::now();
-    let requested = args.scope.requested()?;
+    let requested = args.scope.requested();
     if requested == Some(Scope::Service) {
         return Box::pin(groups::run(&args, started)).await;
     }

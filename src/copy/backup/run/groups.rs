@@ -95,7 +95,7 @@ impl Backup {
 
         let own = Self {
             archive: self.archive.clone(),
-            dialer: self.dialer.for_tenant(self.dialer.tenant.as_deref()),
+            dialer: self.dialer.for_tenant(self.dialer.tenant()),
             recipients: self.recipients.clone(),
             status: Arc::default(),
             group: None,

@@ -243,8 +243,8 @@ impl Backup {
     /// Returns the name of the instance that the backup reads: the tenant that the user has chosen,
     /// or else the instance that the source has selected for this client, if it reports one.
     async fn instance_name(&self, client: &Client) -> Option<String> {
-        if let Some(name) = &self.dialer.tenant {
-            return Some(name.clone());
+        if let Some(name) = self.dialer.tenant() {
+            return Some(name.to_owned());
         }
         match client.selection().await {
             Ok(selection) => selection.map(|selection| selection.instance),
