@@ -169,7 +169,7 @@ impl Client {
     }
 
     /// Returns what a server that is or was a standby reports, or `None` if the server is not
-    /// kvtool 0.2.0 or later.
+    /// kvtool.
     pub(crate) async fn standby_status(&self) -> Result<Option<StandbyStatus>, Status> {
         let request = self.request(GetStandbyRequest {});
         match self.standby.clone().get_standby(request).await {

@@ -3,7 +3,7 @@
 //! | Kind | Sign |
 //! |---|---|
 //! | kine | Its cluster ID is 0. |
-//! | kvtool | It has the Standby service (since 0.2.0) and the metric `kvtool_build_info`. |
+//! | kvtool | It has the Standby service and the metric `kvtool_build_info`. |
 //! | etcd | It has none of these signs. |
 //!
 //! Most callers have seen only one sign, and another would cost a request. They hold an

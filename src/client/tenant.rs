@@ -33,7 +33,7 @@ pub(super) async fn check_selection(transport: Transport, timeout: Duration) -> 
 
 /// Names the fix for the error of a server that offers no management of tenants to this client.
 pub(crate) fn explain(status: Status) -> anyhow::Error {
-    let fix = "the server must be kvtool 0.3.0 or later with --instance-from, and a connection to its \
+    let fix = "the server must be kvtool with --instance-from, and a connection to its \
                client port needs a certificate that is in its --instances-operators";
     match status.code() {
         Code::Unimplemented => UsageError::new(fix).into(),

@@ -309,13 +309,12 @@ impl StepReport {
 
 /// Returns the index in a record and the name of each kind, in the order of a report.
 fn reported_kinds() -> impl Iterator<Item = (usize, &'static str)> {
-    // Scripts may select a kind by its position in the JSON output. Release 0.3.0 had the watch
-    // events at this position, so they stay there, and the later kinds come after them.
-    const WATCH_POSITION: usize = 6;
-    let mut kinds = Vec::from_iter(MIX.iter().map(|kind| kind.name).enumerate());
-    kinds.insert(WATCH_POSITION, (WATCH, "watch"));
-    kinds.extend([(POD_STARTUP, "pod-startup"), (WHOLE_LIST, "whole-list")]);
-    kinds.into_iter()
+    let requests = MIX.iter().map(|kind| kind.name).enumerate();
+    requests.chain([
+        (WATCH, "watch"),
+        (POD_STARTUP, "pod-startup"),
+        (WHOLE_LIST, "whole-list"),
+    ])
 }
 
 fn microseconds(time: Duration) -> f64 {

@@ -250,7 +250,9 @@ async fn benchmark_deletes_only_the_instances_that_it_has_created() {
     let step = &serde_json::from_str::<Value>(&report).unwrap()["servers"][0]["steps"][0];
     assert_eq!(step["clusters"], 3);
     assert!(step["compactions"].as_u64() > Some(0), "{step}");
-    assert!(step["kinds"][6]["operations"].as_u64() > Some(10), "{step}");
+    let mut kinds = step["kinds"].as_array().unwrap().iter();
+    let events = kinds.find(|kind| kind["name"] == "watch").unwrap();
+    assert!(events["operations"].as_u64() > Some(10), "{step}");
     let (listed, _) = site.operate(&["instance", "list"], 0);
     assert_eq!(listed.matches("bench-").count(), 1, "{listed}");
     assert_eq!(site.operate(&["dump", "--tenant=bench-00002"], 0).0, "");

@@ -452,7 +452,7 @@ async fn raise_revision(client: &Client, revisions: i64) -> Result<i64> {
     let response = match response {
         Err(status) if status.code() == Code::Unimplemented => {
             return Err(status).context(
-                "--bump-revision needs kvtool 0.3.0: for etcd, restore a snapshot with that flag",
+                "--bump-revision needs a kvtool server: for etcd, restore a snapshot with that flag",
             );
         }
         response => response.context("cannot raise the revision")?,

@@ -3,7 +3,7 @@
 use super::connection::Common;
 use crate::cli::commands::tenant_load::Load;
 use crate::client::Transport;
-use crate::client::tenant::tenants_client;
+use crate::client::tenant::{explain, tenants_client};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::{bytes, or_dash, progress, table};
 use crate::pb::kvtool::admin::v1::{ListTenantsRequest, Tenant};
@@ -72,7 +72,7 @@ pub(super) async fn run(common: &Common) -> Result<()> {
     }
 
     if merged.tenants.is_empty() && !failures.is_empty() {
-        return Err(failures.swap_remove(0).into());
+        return Err(explain(failures.swap_remove(0)));
     }
     for status in failures {
         let reason = printable(status.message().as_bytes(), REASON_CHARS_MAX);
