@@ -60,14 +60,12 @@ impl Claim {
 
     /// Deletes the keys of the area that were written since [`Claim::take`].
     pub async fn clean_up(&self, client: &Client) -> Result<()> {
-        let deleting = async {
-            self.delete_keys(client).await?;
-            if self.is_new {
-                delete_all(client, vec![delete(self.area.marker())]).await?;
-            }
-            Ok(())
-        };
-        progress::waiting("deleting the keys".to_owned(), client, deleting).await
+        let _spinner = progress::timed("deleting the keys".to_owned());
+        self.delete_keys(client).await?;
+        if self.is_new {
+            delete_all(client, vec![delete(self.area.marker())]).await?;
+        }
+        Ok(())
     }
 
     async fn delete_keys(&self, client: &Client) -> Result<()> {

@@ -1,9 +1,6 @@
 //! Progress indicators on stderr, shown only on a terminal.
 
-use super::bytes;
 use super::encoding::{NAME_CHARS_MAX, printable};
-use crate::client::Client;
-use crate::pb::etcdserverpb::StatusRequest;
 use indicatif::{ProgressBar, ProgressStyle};
 use std::fmt::Display;
 use std::future::Future;
@@ -11,7 +8,6 @@ use std::io::{IsTerminal, Write};
 use std::time::Duration;
 
 const REDRAW_INTERVAL: Duration = Duration::from_millis(200);
-const STATUS_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Returns a progress bar that counts keys. It is hidden if stderr is not a terminal, or if the
 /// keys themselves are printed to one.
@@ -50,6 +46,11 @@ pub(crate) fn status() -> ProgressBar {
     bar("{spinner} {msg}")
 }
 
+/// Returns a status line with a spinner, `what` and the elapsed time.
+pub(crate) fn timed(what: String) -> ProgressBar {
+    bar("{spinner} {msg}  {elapsed}").with_message(what)
+}
+
 tokio::task_local! {
     static SUBJECT: String;
 }
@@ -70,33 +71,6 @@ pub(crate) fn note(text: impl Display) {
 /// Prints a warning to stderr.
 pub(crate) fn warn(text: impl Display) {
     note(format_args!("warning: {text}"));
-}
-
-/// Awaits `work` while showing a spinner with `what` and the database size in use.
-pub async fn waiting<T>(what: String, client: &Client, work: impl Future<Output = T>) -> T {
-    let line = bar("{spinner} {msg}  {elapsed}").with_message(what.clone());
-    let show_size = async {
-        let mut client = client.clone();
-        loop {
-            tokio::time::sleep(STATUS_POLL_INTERVAL).await;
-            let request = client.request(StatusRequest {});
-            if let Ok(status) = client.maintenance.status(request).await {
-                let in_use = status.into_inner().db_size_in_use.max(0) as u64;
-                line.set_message(format!("{what}, {} in use", bytes(in_use)));
-            }
-        }
-    };
-
-    let result = if line.is_hidden() {
-        work.await
-    } else {
-        tokio::select! {
-            result = work => result,
-            never = show_size => never,
-        }
-    };
-    line.finish_and_clear();
-    result
 }
 
 /// Makes a bar that counts bytes show only their number and rate, because the total is unknown.

@@ -36,6 +36,7 @@ mod standby_members;
 pub(crate) mod status;
 mod tenant_load;
 pub(crate) mod top;
+mod waiting;
 
 /// Returns the error for a request that a command declines, which has the exit code 4.
 fn refusal(message: &str) -> anyhow::Error {

@@ -9,6 +9,7 @@
 //! These sizes only approximate the server's storage format, so the estimate is that share, 65%, of
 //! the size in use that the server reports.
 
+use crate::cli::commands::waiting::waiting;
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, Dialer};
@@ -163,7 +164,7 @@ async fn written_bytes(client: &Client, revisions: RangeInclusive<i64>) -> Resul
         sample(client, start, length, bytes_max)
     });
     let all = timeout(SAMPLE_TIMEOUT, try_join_all(samples));
-    let sampled = progress::waiting("sampling the history".to_owned(), client, all).await;
+    let sampled = waiting("sampling the history".to_owned(), client, all).await;
     Ok(sampled
         .context("the server did not send its history")??
         .iter()

@@ -15,6 +15,7 @@ use super::all_tenants;
 use super::defrag::steps;
 use super::each::Reported;
 use super::scope::ScopeArgs;
+use crate::cli::commands::waiting::waiting;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
@@ -497,7 +498,7 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
 
     let mut kv = client.kv.clone();
     let what = format!("compacting to revision {revision}");
-    match progress::waiting(what, client, kv.compact(request)).await {
+    match waiting(what, client, kv.compact(request)).await {
         Ok(_) => Ok(Outcome::Compacted),
         Err(status) if is_compacted(&status) => Ok(Outcome::AlreadyCompacted),
         Err(status) => Err(status).context(format!("cannot compact to revision {revision}")),

@@ -2,6 +2,7 @@
 
 use super::plan::Member;
 use super::survey::{catch_up, survey};
+use crate::cli::commands::waiting::waiting;
 use crate::client::endpoint::Endpoint;
 use crate::client::survey::Reached;
 use crate::client::{Client, Dialer};
@@ -49,7 +50,7 @@ pub(crate) async fn defragment(client: &Client, name: &str) -> Result<f64> {
     let started = Instant::now();
     let mut maintenance = client.maintenance.clone();
     let work = maintenance.defragment(DefragmentRequest {});
-    progress::waiting(format!("defragmenting {name}"), client, work).await?;
+    waiting(format!("defragmenting {name}"), client, work).await?;
     Ok(round(started.elapsed().as_secs_f64(), 3))
 }
 

@@ -7,6 +7,7 @@ mod raw;
 use super::all_tenants;
 use super::keyspace_page::KeyspacePage;
 use super::scope::ScopeArgs;
+use crate::cli::commands::waiting::waiting;
 use crate::client::scan::KeyRange;
 use crate::client::watch::{RangeWatch, Step};
 use crate::client::{Client, ServerKind, kine};
@@ -473,7 +474,7 @@ async fn watch(
     };
 
     let what = format!("watching for {}", humantime::format_duration(length));
-    let result = progress::waiting(what, client, tokio::time::timeout(length, changes)).await;
+    let result = waiting(what, client, tokio::time::timeout(length, changes)).await;
     // The timeout is the normal outcome. Only an error ends the watch earlier.
     result.unwrap_or(Ok(()))
 }

@@ -1,11 +1,11 @@
 //! Compares the copy with its source.
 
+use crate::cli::commands::waiting::waiting;
 use crate::client::{is_compacted, is_unsupported};
 use crate::copy::upstream::snapshot::corrupt;
 use crate::copy::upstream::verify::first_difference;
 use crate::copy::upstream::{Result, Upstream};
 use crate::mvcc::snapshot::Mirror;
-use crate::output::progress;
 use crate::pb::etcdserverpb::HashKvRequest;
 use serde::Serialize;
 
@@ -23,7 +23,7 @@ pub enum Comparison {
 /// Returns `None` if the source has compacted the copy's revision.
 pub async fn compare(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Option<Comparison>> {
     let what = "comparing hashes".to_owned();
-    let hashes = progress::waiting(what, &source.client, hashes_match(source, mirror));
+    let hashes = waiting(what, &source.client, hashes_match(source, mirror));
     let difference = match hashes.await? {
         Some(true) => return Ok(Some(Comparison::Hashes)),
         Some(false) => "the hashes do not match".to_owned(),
