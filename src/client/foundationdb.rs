@@ -130,6 +130,7 @@ impl State {
 }
 
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
@@ -166,7 +167,7 @@ mod tests {
             ),
             ("kvtool_disks_full 1\n", State::Hidden),
         ] {
-            let page = Metrics::parse(page);
+            let page = Metrics::parse(page).unwrap();
             assert_eq!(State::Hidden.or_from_metrics(Some(&page)), expected);
         }
     }

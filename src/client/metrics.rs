@@ -8,7 +8,9 @@ use hyper::StatusCode;
 use hyper::client::conn::http1;
 use hyper::header::HOST;
 use hyper_util::rt::TokioIo;
+use prometheus_parse::{Scrape, Value};
 use std::collections::{BTreeMap, HashMap};
+use std::io;
 
 /// The maximum size of a metrics page. etcd's has about 1 MiB with `--metrics=extensive`.
 const PAGE_BYTES_MAX: usize = 32 << 20;
@@ -16,7 +18,7 @@ const PAGE_BYTES_MAX: usize = 32 << 20;
 /// to any member, so one attempt may not be enough.
 const ATTEMPTS: usize = 8;
 
-/// The labels of one series, with their values still escaped.
+/// The labels of one series.
 type Labels = BTreeMap<String, String>;
 
 /// A bucket of a histogram.
@@ -38,7 +40,7 @@ impl Metrics {
         if !code.is_success() {
             bail!("the server returned {code}");
         }
-        Ok(Self::parse(&page))
+        Ok(Self::parse(&page)?)
     }
 
     /// Like [`Metrics::fetch`], but rejects a page that names another member than `id`. It also
@@ -70,14 +72,25 @@ impl Metrics {
     }
 
     /// Parses the text format. Lines that are not samples are ignored.
-    pub(crate) fn parse(page: &str) -> Self {
-        let mut metrics = Self::default();
+    pub(super) fn parse(page: &str) -> io::Result<Self> {
+        // Without the comments that give the types, each bucket of a histogram stays a series.
         let lines = page.lines().filter(|line| !line.starts_with('#'));
-        for (name, labels, value) in lines.filter_map(parse_sample) {
-            let series = metrics.0.entry(name.to_owned()).or_default();
-            series.insert(labels, value);
+        let scrape = Scrape::parse(lines.map(|line| Ok(line.to_owned())))?;
+
+        let mut metrics = Self::default();
+        for sample in scrape.samples {
+            if let Value::Untyped(value) = sample.value
+                && value.is_finite()
+            {
+                let labels = Labels::from_iter(HashMap::clone(&sample.labels));
+                metrics
+                    .0
+                    .entry(sample.metric)
+                    .or_default()
+                    .insert(labels, value);
+            }
         }
-        metrics
+        Ok(metrics)
     }
 
     /// Returns the growth of each series since `before`. A series that has shrunk was reset by a
@@ -194,49 +207,23 @@ pub(crate) async fn get(endpoint: &Endpoint, path: &str) -> Result<(StatusCode, 
     Ok((code, String::from_utf8_lossy(&page).into_owned()))
 }
 
-/// Parses a line such as `name{label="text"} 1.5`.
-fn parse_sample(line: &str) -> Option<(&str, Labels, f64)> {
-    let (name, mut unparsed) = line.split_at(line.find(['{', ' '])?);
-    let mut labels = Labels::new();
-    while let Some(pairs) = unparsed.strip_prefix(['{', ',']) {
-        let Some((label, text)) = pairs.split_once("=\"") else {
-            // The list is empty or ends with a comma, as in `name{}` and `name{label="text",}`.
-            unparsed = pairs;
-            break;
-        };
-
-        // The value ends at the first quote that no backslash escapes.
-        let mut is_escaped = false;
-        let end = text.find(|c: char| {
-            let is_end = c == '"' && !is_escaped;
-            is_escaped = c == '\\' && !is_escaped;
-            is_end
-        })?;
-        labels.insert(label.to_owned(), text[..end].to_owned());
-        unparsed = &text[end + 1..];
-    }
-
-    let value = unparsed.trim_start_matches('}').split_whitespace().next()?;
-    let value: f64 = value.parse().ok()?;
-    value.is_finite().then_some((name, labels, value))
-}
-
 #[cfg(test)]
+#[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
 
     #[test]
     fn labels_may_contain_quotes_braces_and_spaces() {
         let page = "# HELP a 7\na{x=\"b\\\"} 9\",y=\"\\\\\",} 1e3 17\na{} 2\nb NaN\nc{x=\"\nd 4";
-        let metrics = Metrics::parse(page);
+        let metrics = Metrics::parse(page).unwrap();
         let sums = ["a", "b", "c", "d"].map(|name| metrics.sum(name));
         assert_eq!(sums, [Some(1002.0), None, None, Some(4.0)]);
     }
 
     #[test]
     fn growth_survives_a_restart() {
-        let before = Metrics::parse("a 5\nb 100");
-        let growth = Metrics::parse("a 8\nb 2\nc 1").since(&before);
+        let before = Metrics::parse("a 5\nb 100").unwrap();
+        let growth = Metrics::parse("a 8\nb 2\nc 1").unwrap().since(&before);
         let sums = ["a", "b", "c"].map(|name| growth.sum(name));
         assert_eq!(sums, [3.0, 2.0, 1.0].map(Some));
     }
@@ -248,8 +235,11 @@ mod tests {
             let line = |(le, count)| format!("t_bucket{{m=\"{method}\",le=\"{le}\"}} {count}\n");
             buckets.map(line).collect::<String>()
         };
-        let page = series("a", [0, 4, 4]) + &series("b", [2, 2, 4]) + &series("c", [0; 3]);
-        let metrics = Metrics::parse(&page);
+        let page = "# TYPE t histogram\n".to_owned()
+            + &series("a", [0, 4, 4])
+            + &series("b", [2, 2, 4])
+            + &series("c", [0; 3]);
+        let metrics = Metrics::parse(&page).unwrap();
         let of = |method: &str, quantile| metrics.quantile("t", quantile, |it| it["m"] == method);
         assert_eq!([of("a", 0.5), of("b", 0.99)], [Some(2.0), Some(3.0)]);
         assert_eq!(of("c", 0.5), None);
