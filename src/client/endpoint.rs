@@ -396,8 +396,7 @@ pub struct Endpoint {
 }
 
 /// A plaintext or TLS byte stream.
-#[cfg_attr(doc, doc(hidden))]
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 

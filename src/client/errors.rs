@@ -1,8 +1,5 @@
 //! Describes the errors of requests to a server.
 
-// `cli::compat` exports this function under its released path.
-pub use crate::error::retry::is_transient;
-
 use super::survey::Problem;
 use crate::advice::{Advice, Details, Explanation};
 use crate::error::retry::{broken_connection, timed_out};

@@ -25,13 +25,11 @@ pub(crate) mod diagnosis;
 pub mod endpoint;
 pub(crate) mod errors;
 pub(crate) mod foundationdb;
-#[cfg_attr(doc, doc(hidden))]
-pub mod host_url;
+pub(crate) mod host_url;
 pub(crate) mod kine;
 mod login;
 pub(crate) mod metrics;
-#[cfg_attr(doc, doc(hidden))]
-pub mod scan;
+pub(crate) mod scan;
 mod server_kind;
 pub mod sharded;
 pub(crate) mod split;
@@ -85,8 +83,7 @@ use tonic::{Code, Request, Status};
 
 /// The maximum size of a received message. It is gRPC's own limit, so only the server restricts
 /// response sizes.
-#[cfg_attr(doc, doc(hidden))]
-pub const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
+pub(crate) const MESSAGE_LIMIT_BYTES: usize = i32::MAX as usize;
 
 /// The number of leases that a command looks up concurrently.
 pub(crate) const LEASES_AT_ONCE: usize = 64;
@@ -334,8 +331,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if no endpoint is reachable or authentication fails.
-    #[cfg_attr(doc, doc(hidden))]
-    pub async fn connect_behind(&self, failed: &Client) -> Result<Client> {
+    pub(crate) async fn connect_behind(&self, failed: &Client) -> Result<Client> {
         // The given endpoints stay ahead of the discovered ones, so each list is rotated by itself.
         // The failed endpoint is taken out of its list and tried last of all.
         let mut lists = [self.endpoints.clone(), self.discovered.lock().clone()];
@@ -453,8 +449,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if the endpoint is unreachable or authentication fails.
-    #[cfg_attr(doc, doc(hidden))]
-    pub async fn connect_again(&self, client: &Client) -> Result<Client> {
+    pub(crate) async fn connect_again(&self, client: &Client) -> Result<Client> {
         self.connect_to(&client.endpoint).await
     }
 
@@ -463,8 +458,11 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if an endpoint is unreachable or authentication fails.
-    #[cfg_attr(doc, doc(hidden))]
-    pub async fn connect_many(&self, endpoints: &[Endpoint], count: usize) -> Result<Vec<Client>> {
+    pub(crate) async fn connect_many(
+        &self,
+        endpoints: &[Endpoint],
+        count: usize,
+    ) -> Result<Vec<Client>> {
         let mut clients: Vec<Client> = Vec::with_capacity(count);
         for endpoint in endpoints.iter().cycle().take(count) {
             let channel = self.in_time(endpoint, endpoint.connect()).await?;
@@ -482,8 +480,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Fails if the endpoint is unreachable or authentication fails.
-    #[cfg_attr(doc, doc(hidden))]
-    pub async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
+    pub(crate) async fn token(&self, endpoint: &Endpoint) -> Result<Token> {
         if self.credentials.is_none() && self.tenant().is_none() {
             return Ok(Token::default());
         }
@@ -497,8 +494,7 @@ impl Dialer {
     /// # Errors
     ///
     /// Returns a [`ConnectError`] on timeout, or with the cause that `connection` reports.
-    #[cfg_attr(doc, doc(hidden))]
-    pub async fn in_time<C>(
+    pub(crate) async fn in_time<C>(
         &self,
         endpoint: &Endpoint,
         connection: impl Future<Output = Result<C, String>>,
@@ -593,8 +589,7 @@ pub(crate) fn any_stale_read() -> RangeRequest {
 /// # Errors
 ///
 /// Returns the status of the failed range request.
-#[cfg_attr(doc, doc(hidden))]
-pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, Status> {
+pub(crate) async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, Status> {
     let request = client.request(RangeRequest {
         key,
         count_only: true,
@@ -605,8 +600,7 @@ pub async fn header(client: &mut Client, key: Bytes) -> Result<ResponseHeader, S
 }
 
 /// Returns whether the requested revision has been compacted.
-#[cfg_attr(doc, doc(hidden))]
-pub fn is_compacted(status: &Status) -> bool {
+pub(crate) fn is_compacted(status: &Status) -> bool {
     // etcd's gRPC proxy passes the error on without its code.
     let code = match status.code() {
         Code::Unknown => Error::Compacted.code(),
@@ -616,14 +610,12 @@ pub fn is_compacted(status: &Status) -> bool {
 }
 
 /// Returns whether the server rejected the request because of overload or a rate limit.
-#[cfg_attr(doc, doc(hidden))]
-pub fn is_too_many(status: &Status) -> bool {
+pub(crate) fn is_too_many(status: &Status) -> bool {
     Error::relayed(status.code(), status.message()) == Error::TooManyRequests
 }
 
 /// Returns whether the request was rejected because the member is a learner.
-#[cfg_attr(doc, doc(hidden))]
-pub fn is_learner(status: &Status) -> bool {
+pub(crate) fn is_learner(status: &Status) -> bool {
     // The code differs between the versions of etcd.
     status.message().ends_with("not supported for learner")
 }

@@ -205,11 +205,6 @@ impl<'a> Scan<'a> {
         self.client.url()
     }
 
-    /// Returns the current connection, which differs from the first one after a reconnect.
-    pub fn into_client(self) -> Client {
-        self.client
-    }
-
     /// Returns the number of keys that the scan will yield. On etcd this walks the index. On kine
     /// the result may be too high.
     ///

@@ -4,7 +4,6 @@ use super::Plane;
 use super::toolkit::{Service, assert_fails, fruit, kvtool, path_in, stderr};
 use crate::support::client::Client;
 use crate::support::server::{Program, Server};
-use kvtool::client::scan::KeyRange;
 use kvtool::pb::etcdserverpb::{PutRequest, RangeRequest};
 use kvtool::pb::kvtool::data::v1::Pair;
 use kvtool::pb::mvccpb::KeyValue;
@@ -23,10 +22,9 @@ async fn upsert(service: &Service, prefix: &str) -> bool {
 
 /// Returns the master's own keys under `prefix`.
 async fn stored(service: &Service, prefix: &str) -> Vec<KeyValue> {
-    let range = KeyRange::prefix(prefix.as_bytes());
     let read = RangeRequest {
-        key: range.start,
-        range_end: range.end,
+        key: prefix.to_owned().into(),
+        range_end: [prefix.as_bytes(), &[0xff]].concat().into(),
         ..RangeRequest::default()
     };
     let mut master = Client::connect(&service.plane.0).await.unwrap();

@@ -550,10 +550,9 @@ fn number(value: &Value) -> f64 {
 
 /// Returns the number of keys under `prefix` at `revision`, or `None` if that is compacted.
 async fn count(server: &Server, prefix: &str, revision: i64) -> Option<i64> {
-    let range = kvtool::client::scan::KeyRange::prefix(prefix.as_bytes());
     let request = kvtool::pb::etcdserverpb::RangeRequest {
-        key: range.start,
-        range_end: range.end,
+        key: prefix.max("\0").to_owned().into(),
+        range_end: [prefix.as_bytes(), &[0xff]].concat().into(),
         revision,
         count_only: true,
         ..Default::default()
@@ -561,7 +560,7 @@ async fn count(server: &Server, prefix: &str, revision: i64) -> Option<i64> {
     let mut client = Client::connect(&server.endpoint()).await.unwrap();
     match client.kv.range(request).await {
         Ok(response) => Some(response.into_inner().count),
-        Err(status) if kvtool::client::is_compacted(&status) => None,
+        Err(status) if status.message().ends_with("has been compacted") => None,
         Err(status) => panic!("{status}"),
     }
 }

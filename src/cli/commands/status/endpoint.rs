@@ -6,10 +6,11 @@ use super::row::{
 };
 use crate::cli::commands::tenant_load::alarm_texts;
 use crate::client::endpoint::Endpoint;
-use crate::client::errors::{advice_of, error_message, is_transient, status_message};
+use crate::client::errors::{advice_of, error_message, status_message};
 use crate::client::survey::{self, Identity, Problem, Reached};
 use crate::client::{Client, Dialer, ServerKind, is_denied, kine};
 use crate::copy::upstream::tenants::{list_with_reserved, some_of};
+use crate::error::retry::is_transient;
 use crate::output::round;
 use crate::pb::etcdserverpb::{AlarmRequest, AlarmType, MemberListResponse};
 use anyhow::{Context, Result, ensure};
