@@ -1,8 +1,8 @@
 //! What an address stands for. A command covers all of that, or fails before it starts.
 
 use super::tenants::some_of;
-use crate::client::survey::{self, Reached};
-use crate::client::{Client, Dialer, is_denied};
+use crate::client::survey::Reached;
+use crate::client::{Client, Dialer, ServerKind, is_denied};
 use crate::error::UsageError;
 use crate::shard::clusters::{self, Role};
 use anyhow::{Context, Result};
@@ -69,11 +69,12 @@ impl Scope {
 
 /// Returns whether the status of a server explains why it has refused a serializable read.
 ///
-/// A member that has started without a leader and one with the CORRUPT alarm serve no keys, so no
-/// service can be reached through them. They still give their status, and snapshots that count as
-/// outdated. Some releases of kine refuse all such reads, and report no leader either.
+/// A member with the CORRUPT alarm serves no keys until an operator disarms it, so no service can be
+/// reached through it. Some releases of kine refuse all such reads. A missing leader does not count:
+/// it may return at any moment, and a command that retries would then cover only the master's keys.
 async fn cannot_lead_to_service(client: &Client) -> bool {
     Reached::over(client.clone()).await.is_ok_and(|server| {
-        server.role() == survey::Role::Leaderless || server.alarms().any(|alarm| alarm == "CORRUPT")
+        let is_kine = ServerKind::from_cluster_id(server.id.cluster) == Some(ServerKind::Kine);
+        is_kine || server.alarms().any(|alarm| alarm == "CORRUPT")
     })
 }

@@ -115,7 +115,7 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     let scope = match args.scope.requested() {
         Some(scope) => scope,
         None if args.as_is => Scope::of_instances(&dialer, &dialer.connect().await?).await?,
-        None => Scope::of(&dialer, &dialer.connect().await?).await?,
+        None => scope_of(&dialer).await?,
     };
 
     match scope.refuse_group()? {
@@ -136,6 +136,20 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
             args.report(&save_from_server(&args.file, &dialer).await?)
         }
     }
+}
+
+/// Returns what the endpoints stand for. A member without a leader may be unable to say that. It
+/// then gives what it has itself, and that snapshot is reported as outdated.
+async fn scope_of(dialer: &Dialer) -> Result<Scope> {
+    let client = dialer.connect().await?;
+    let scope = Scope::of(dialer, &client).await;
+    if scope.is_err()
+        && let Ok(server) = survey::Reached::over(client.clone()).await
+        && server.role() == survey::Role::Leaderless
+    {
+        return Scope::of_instances(dialer, &client).await;
+    }
+    scope
 }
 
 async fn save_data_dir(args: &SaveArgs, path: &Path) -> Result<()> {

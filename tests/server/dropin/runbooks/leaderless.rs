@@ -58,6 +58,11 @@ async fn survivor_gives_a_snapshot_before_and_after_a_restart() {
         site.shell("$K status --user root:secret")
             .contains("no leader")
     );
+    // The member may be the master of a sharded service, so a command must not guess its scope.
+    for command in ["dump", "backup run archive"] {
+        let said = site.shell(&format!("! timeout 60 $K {command} --user root:secret"));
+        assert!(said.contains("part of a sharded service"), "{said}");
+    }
     site.shell("! $K snapshot save no.db && ! $K snapshot save no.db --user root:wrong");
     for (path, code) in [("/livez", 200), ("/metrics", 200), ("/health", 503)] {
         assert!(
