@@ -78,28 +78,20 @@ pub(super) struct TaskChannels {
 }
 
 impl Instance {
-    /// Opens the instance `name`, creating it if necessary, and starts its background tasks.
+    /// Opens the instance `name`, creating it if necessary, and starts its background tasks. It
+    /// belongs to no server, and so has no memory limit.
     ///
     /// # Errors
     ///
     /// Fails if the store cannot be read or written, or the instance's records are corrupt or in an
     /// unsupported format.
     pub async fn open(store: Store, name: &str, options: Options) -> Result<Self> {
-        Self::open_with(store, name, options, Resources::default()).await
+        Self::open_in_server(store, name, options, Resources::default(), true).await
     }
 
-    /// Like [`open`](Self::open), with the resources of a server.
-    pub(crate) async fn open_with(
-        store: Store,
-        name: &str,
-        options: Options,
-        resources: Resources,
-    ) -> Result<Self> {
-        Self::open_if(store, name, options, resources, true).await
-    }
-
-    /// Like [`open_with`](Self::open_with), but fails for a missing instance unless `may_create`.
-    pub(crate) async fn open_if(
+    /// Opens the instance `name` with the `resources` of a server. Fails for a missing instance
+    /// unless `may_create`.
+    pub(crate) async fn open_in_server(
         store: Store,
         name: &str,
         options: Options,

@@ -31,7 +31,13 @@ async fn open(keys: usize, value_bytes: usize) -> (Instance, Faulty) {
         memory: ServerMemory::new(POOL_BYTES),
         ..Resources::default()
     };
-    let opened = Instance::open_with(Store::Faulty(store.clone()), "test", options, resources);
+    let opened = Instance::open_in_server(
+        Store::Faulty(store.clone()),
+        "test",
+        options,
+        resources,
+        true,
+    );
     let instance = opened.await.unwrap();
     for numbers in Vec::from_iter(0..keys).chunks(100) {
         let puts = numbers.iter().map(|it| put(key(*it), value_bytes));

@@ -86,7 +86,7 @@ impl Serving<'_> {
             let name = &self.settings.instance;
             let resources = self.resources.clone();
 
-            match Instance::open_if(
+            match Instance::open_in_server(
                 store,
                 name,
                 self.options.clone(),

@@ -70,10 +70,9 @@ settings! {
 
     /// Compress values above 1 KiB
     ///
-    /// A cluster from kvtool 0.3.0 or older also needs `kvtool enable-compression`. Give all
-    /// servers the same value, because the one that commits a write decides. With false, new values
-    /// are stored as they are, and an empty cluster starts in the format of 0.3.0. A keyspace that
-    /// is restored or copied into a new cluster is compressed either way.
+    /// Give all servers the same value, because the one that commits a write decides. With false,
+    /// new values are stored as they are. A keyspace that is restored or copied is compressed either
+    /// way.
     COMPRESS_VALUES: bool = switch("compress-values").default("true");
 
     /// Acknowledge writes before they are on disk, for tests only

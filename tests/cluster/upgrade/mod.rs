@@ -180,11 +180,12 @@ async fn release_keeps_serving_when_an_upgraded_member_raises_the_format() {
     }
     assert_eq!(write_pods(&members.0.endpoint(1), "before/"), (false, 1));
 
-    for (program, prefix) in [(current(), "upgraded/"), (released, "rolled-back/")] {
+    for (program, step) in [(current(), "upgraded"), (released, "rolled-back")] {
         members.restart(0, program);
         assert!(members.0.server(0).wait_for_log("ready to serve"));
         for number in 0..SERVERS {
-            assert_eq!(write_pods(&members.0.endpoint(number), prefix), (true, 1));
+            let prefix = format!("{step}-{number}/");
+            assert_eq!(write_pods(&members.0.endpoint(number), &prefix), (true, 1));
         }
     }
 }

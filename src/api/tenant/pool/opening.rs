@@ -87,7 +87,7 @@ impl Pool {
         let resources = self.resources.clone();
         let open_instance = match found {
             Some(found) => Instance::open_found(store, name, found, options, resources).boxed(),
-            None => Instance::open_with(store, name, options, resources).boxed(),
+            None => Instance::open_in_server(store, name, options, resources, true).boxed(),
         };
         let instance = self.unless_closing(open_instance).await?;
 

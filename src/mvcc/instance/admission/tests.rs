@@ -380,7 +380,13 @@ async fn tenant_watchers_leave_most_of_a_small_server_to_others() {
         memory: crate::memory::Memory::new(4 << 20),
         ..Default::default()
     };
-    let opened = Instance::open_with(Store::Memory(Memory::new()), "test", options, resources);
+    let opened = Instance::open_in_server(
+        Store::Memory(Memory::new()),
+        "test",
+        options,
+        resources,
+        true,
+    );
     let instance = opened.await.unwrap();
     let streams = std::iter::repeat_with(|| instance.watch(None, stream::pending()));
     let mut streams: Vec<_> = streams.take(100).collect();

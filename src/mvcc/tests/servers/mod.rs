@@ -283,7 +283,13 @@ async fn without_compression(memory: &Memory, options: Options) -> Server {
         compresses: false,
         ..Resources::default()
     };
-    let opened = Instance::open_with(Store::Faulty(store.clone()), INSTANCE, options, resources);
+    let opened = Instance::open_in_server(
+        Store::Faulty(store.clone()),
+        INSTANCE,
+        options,
+        resources,
+        true,
+    );
     let instance = opened.await.unwrap();
     // Let the background jobs run once.
     sleep(Duration::from_millis(1)).await;
