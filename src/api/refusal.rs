@@ -1,6 +1,5 @@
 //! The responses of a server that has no keyspace to serve, and tells its clients why.
 
-use super::grpc::conventions::is_from_own_client;
 use super::grpc::outage::{self, CallFacts, Outage, OutageTimer};
 use super::metrics::{self, CONTENT_TYPE};
 use super::probes::{only_get, unhealthy};
@@ -74,14 +73,10 @@ impl Refusal {
         let decision = outage::decide(Outage::NotOpen, call, timers::request_timeout_min());
         sleep(decision.delay).await;
 
-        // Other clients have no use for the advice, and may have a low limit on metadata.
-        let text = if is_from_own_client(request.headers()) {
-            self.reason()
-        } else {
-            self.reason().to_string().into()
-        };
-        let code = Code::Unavailable;
-        let error = decision.error(Error::Relayed { code, text });
+        let error = decision.error(Error::Relayed {
+            code: Code::Unavailable,
+            text: self.reason(),
+        });
         Status::from(error).into_http()
     }
 

@@ -146,8 +146,7 @@ impl From<Error> for Status {
             Error::Store(StoreError::Fatal(_) | StoreError::Unreadable(_)) => {
                 Status::new(error.code(), STORE_FAILED)
             }
-            Error::Relayed { code, text } => text.to_status(code),
-            error => Status::new(error.code(), error.to_string()),
+            error => error.explanation().to_status(error.code()),
         }
     }
 }

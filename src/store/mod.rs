@@ -69,7 +69,7 @@ pub enum StoreError {
     ViewExpired,
     /// The store is temporarily unreachable, or a single disk read failed.
     #[error("the store is unavailable: {0}")]
-    Unavailable(Arc<str>),
+    Unavailable(Explanation),
     /// The store has failed permanently or cannot be opened.
     #[error("{0}")]
     Fatal(Explanation),
@@ -98,6 +98,7 @@ impl StoreError {
     pub(crate) fn explanation(&self) -> Explanation {
         match self {
             Self::Fatal(explanation) | Self::Unreadable(explanation) => explanation.clone(),
+            Self::Unavailable(cause) => Explanation::new(self.to_string(), cause.advice()),
             error => error.to_string().into(),
         }
     }

@@ -51,7 +51,7 @@ impl Time {
 
 impl fmt::Display for Time {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let local = self.0.to_zoned(TimeZone::system());
+        let local = self.0.to_zoned_datetime(TimeZone::system());
         f.pad(&local.strftime("%F %T%.3f %:z").to_string())
     }
 }
@@ -95,7 +95,9 @@ fn parse(text: &str, now: Timestamp, zone: Option<TimeZone>) -> Result<Timestamp
         return now.checked_sub(age).map_err(|_| INVALID);
     }
 
-    let today = now.to_zoned(zone.clone().unwrap_or(TimeZone::UTC)).date();
+    let today = now
+        .to_zoned_datetime(zone.clone().unwrap_or(TimeZone::UTC))
+        .date();
     let text = (text.to_uppercase())
         .replace("YESTERDAY", &today.yesterday().unwrap_or(today).to_string())
         .replace("TODAY", &today.to_string())

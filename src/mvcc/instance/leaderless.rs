@@ -79,7 +79,7 @@ impl Instance {
     pub(crate) fn leaderless_error(&self) -> Error {
         let management = self.store().member().and_then(|raft| raft.management());
         let problem = management.and_then(|management| management.problem.lock().clone());
-        let reason = problem.unwrap_or_else(|| "the member is waiting for a leader".to_owned());
-        StoreError::Unavailable(reason.into()).into()
+        let reason = problem.unwrap_or_else(|| "the member is waiting for a leader".into());
+        StoreError::Unavailable(reason).into()
     }
 }

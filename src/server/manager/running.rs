@@ -35,7 +35,8 @@ impl Manager {
             let applied = raft.progress().applied;
             let leadership = *raft.leadership().borrow();
             if leadership.leads() {
-                warnings.note(self.change_members(raft, traffic, earlier).await);
+                let obstacle = self.change_members(raft, traffic, earlier).await;
+                warnings.note(obstacle.map(Into::into));
             } else {
                 self.status.is_removing.store(false, SeqCst);
                 warnings.note(None);
