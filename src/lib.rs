@@ -52,22 +52,17 @@
 //!
 //! # Compatibility
 //!
-//! These pages show the API that later releases keep. Everything that they hide can change in any
-//! release.
+//! These pages show the API that later releases keep.
 
 // Only restores use parts of the manager and the stores. The default build still finds unused code.
 #![cfg_attr(not(feature = "backup"), allow(dead_code, unused_imports))]
 
-// docs/ARCHITECTURE.md lists the layers. The modules that are hidden from the documentation are
-// public only for the integration tests. They are hidden with `cfg_attr`, which keeps the lint
-// `missing_docs` in effect for them.
+// docs/ARCHITECTURE.md lists the layers. `fuzz` and `testing` are public only for the tests.
 
 mod advice;
-#[cfg_attr(doc, doc(hidden))]
-pub mod api;
+mod api;
 mod bench;
-#[cfg_attr(doc, doc(hidden))]
-pub mod bolt;
+mod bolt;
 pub mod cli;
 pub mod client;
 mod copy;
@@ -78,27 +73,20 @@ pub mod fuzz;
 mod kubernetes;
 mod logs;
 mod memory;
-#[cfg_attr(doc, doc(hidden))]
-pub mod mvcc;
-#[cfg_attr(doc, doc(hidden))]
-pub mod net;
-#[cfg_attr(doc, doc(hidden))]
-pub mod output;
+mod mvcc;
+mod net;
+mod output;
 pub mod pb;
-#[cfg_attr(doc, doc(hidden))]
-pub mod peer;
+mod peer;
 mod runtime;
 pub mod server;
 pub mod shard;
 mod source;
-#[cfg_attr(doc, doc(hidden))]
-pub mod stats;
-#[cfg_attr(doc, doc(hidden))]
-pub mod store;
+mod stats;
+mod store;
 #[doc(hidden)]
 pub mod testing;
-#[cfg_attr(doc, doc(hidden))]
-pub mod units;
+mod units;
 
 /// The parts of the integration tests' helpers that need no binary.
 #[cfg(test)]

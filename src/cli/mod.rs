@@ -15,11 +15,9 @@
 
 mod advice;
 mod causes;
-#[cfg_attr(doc, doc(hidden))]
-pub mod commands;
+pub(crate) mod commands;
 mod etcd_compat;
-#[cfg_attr(doc, doc(hidden))]
-pub mod exit;
+pub(crate) mod exit;
 mod flag_values;
 mod habits;
 mod help;
@@ -69,8 +67,7 @@ const INTERRUPTED_GRACE: Duration = Duration::from_secs(1);
 /// As in etcdctl, connection flags and -o (or -w) may come before the subcommand.
 #[derive(Debug, Parser)]
 #[command(name = "kvtool", version, long_version = env!("KVTOOL_LONG_VERSION"), propagate_version = true, after_help = exit::EXIT_CODES_HELP)]
-#[cfg_attr(doc, doc(hidden))]
-pub struct Cli {
+pub(crate) struct Cli {
     #[command(subcommand)]
     subcommand: CliCommand,
 }
@@ -231,8 +228,7 @@ fn without_empty_variable(arg: Arg) -> Arg {
 ///
 /// The arguments are first parsed by the subcommand alone, so that help and usage errors show the
 /// binary's name.
-#[cfg_attr(doc, doc(hidden))]
-pub fn main_for(program: &'static str) -> ExitCode {
+fn main_for(program: &'static str) -> ExitCode {
     let subcommand = program.trim_start_matches("kvtool-");
     let args = || std::env::args_os().skip(1);
     if let Some(command) = command().find_subcommand(subcommand) {

@@ -20,7 +20,6 @@ pub const EXIT_DATA: u8 = 5;
 pub const EXIT_INTERRUPTED: u8 = 130;
 
 /// Returns the exit code for a gRPC status code.
-#[cfg_attr(doc, doc(hidden))]
 pub fn exit_code(code: Code) -> u8 {
     match code {
         Code::Ok => 0,
@@ -63,5 +62,4 @@ impl UsageError {
 /// The command received SIGINT or SIGTERM, or lost its terminal.
 #[derive(Debug, thiserror::Error)]
 #[error("interrupted")]
-#[cfg_attr(doc, doc(hidden))]
 pub struct Interrupted;

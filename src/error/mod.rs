@@ -13,8 +13,9 @@ mod status;
 
 pub use exit::{
     EXIT_DATA, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_REFUSED, EXIT_UNAVAILABLE, EXIT_USAGE,
-    Interrupted, UsageError, exit_code,
+    UsageError,
 };
+pub(crate) use exit::{Interrupted, exit_code};
 
 use crate::advice::Explanation;
 use crate::store::raft::{NotChanged, Refused};
@@ -28,14 +29,11 @@ pub(crate) const HISTORY_CORRUPT: &str =
     "the history is corrupt; the server's log says how to recover";
 
 /// `Result` with kvtool's [`Error`].
-#[cfg_attr(doc, doc(hidden))]
-pub type Result<T, E = Error> = std::result::Result<T, E>;
+pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error from a request, from startup or from a background job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-#[cfg_attr(doc, doc(hidden))]
-pub enum Error {
+pub(crate) enum Error {
     /// The request has no key.
     #[error("etcdserver: key is not provided")]
     EmptyKey,

@@ -4,8 +4,7 @@
 // representation.
 #![allow(missing_docs, clippy::all)]
 
-#[cfg_attr(doc, doc(hidden))]
-pub mod codec;
+pub(crate) mod codec;
 mod unary;
 
 /// Keys, values and events.
@@ -72,8 +71,7 @@ pub mod kvtool {
     }
 
     /// The protocol between servers that share an instance.
-    #[cfg_attr(doc, doc(hidden))]
-    pub mod peer {
+    pub(crate) mod peer {
         /// Version 1.
         pub mod v1 {
             tonic::include_proto!("kvtool.peer.v1");
@@ -81,8 +79,7 @@ pub mod kvtool {
     }
 
     /// The protocol between members of a Raft cluster.
-    #[cfg_attr(doc, doc(hidden))]
-    pub mod raft {
+    pub(crate) mod raft {
         /// Version 1.
         pub mod v1 {
             tonic::include_proto!("kvtool.raft.v1");

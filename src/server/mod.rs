@@ -53,8 +53,7 @@ mod peer_urls;
 mod phase;
 mod resources;
 mod serving;
-#[cfg_attr(doc, doc(hidden))]
-pub mod settings;
+pub(crate) mod settings;
 pub(crate) mod shard;
 pub(crate) mod signals;
 mod start;
