@@ -543,16 +543,14 @@ async fn unreachable_member_gets_messages_over_its_own_connections() {
 
 #[tokio::test]
 async fn member_replies_to_unknown_peers() {
-    let (url, _) = denying_peer(1).await;
+    let (url, mut calls) = denying_proxy(1).await;
     let network = Arc::new(Network::new(Dialer::default(), Arc::default()));
     network.introduce(2, vec![url]);
     let (_store, membership) = watch::channel(Members::default());
     let following = network.follow(1, Members::default(), membership);
-    let is_removed = tokio::time::timeout(FOREVER, following).await;
-    assert!(
-        is_removed.unwrap(),
-        "the peer should have reported the removal"
-    );
+    crate::runtime::task::spawn(following);
+    let called = tokio::time::timeout(FOREVER, calls.changed()).await;
+    called.unwrap().unwrap();
 }
 
 /// A wiped member starts as an initial member if it cannot reach a peer first. It must not vote,

@@ -55,8 +55,8 @@ use futures_util::future::BoxFuture;
 use running::driver::{DriverHandle, DriverRequest};
 use running::failure::Failure;
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::{oneshot, watch};
 
@@ -86,6 +86,8 @@ pub struct Raft {
     /// The data directory.
     path: Arc<Path>,
     local: Local,
+    /// Weak, so that a handle does not keep connections open after the member has stopped.
+    transport: Weak<dyn RaftTransport>,
     driver: DriverHandle,
     /// The initial index of the log, if the log had no entries when it was opened.
     empty_log_start: Option<u64>,

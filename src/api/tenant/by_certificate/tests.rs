@@ -475,7 +475,8 @@ async fn leader_opens_all_wanted_tenants_and_keeps_those_whose_writes_it_receive
         key: "k".into(),
         ..PutRequest::default()
     });
-    let Taken::Queued(queued) = open[0].take(Call::internal(put), &QueueSlots::default()) else {
+    let Taken::Queued(queued) = open[0].take(Call::internal(put), None, &QueueSlots::default())
+    else {
         panic!("the leader should queue the write");
     };
     queued.await.unwrap().unwrap();

@@ -199,7 +199,7 @@ fn closing_cancels_defragmentation() {
         let directory = tempfile::tempdir().unwrap();
         let store = open(directory.path(), BlockCache::default()).unwrap();
         let engine = store.shared.engine().unwrap();
-        store.shared.shut_down(closed());
+        store.shared.shut_down(StoreError::Fatal(closed()));
         engine.reclaim().unwrap_err();
     }
 }

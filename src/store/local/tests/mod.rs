@@ -281,7 +281,7 @@ fn read_only_open_creates_no_files() {
         // A journaled engine fails at the first due compaction, which then remains pending.
         let _ = (0..TABLES).try_for_each(|_| engine.flush());
         drop(engine);
-        store.shared.shut_down(closed());
+        store.shared.shut_down(StoreError::Fatal(closed()));
         let before = corruption::files(path);
         let copy = corruption::copy(path);
         let reader = Local::open_read_only(path).unwrap();

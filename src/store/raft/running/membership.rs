@@ -170,7 +170,7 @@ impl Raft {
             let deadline = Instant::now() + self.election_timeout;
             // The extra wait ends as soon as any member is disconnected. That member may be the
             // successor, and writes are blocked for as long as the transfer is pending.
-            while Instant::now() < deadline && self.disconnected_member().is_none() {
+            while Instant::now() < deadline && self.is_connected_to_all() {
                 tokio::time::sleep(STEP_DOWN_TIMEOUT / 10).await;
             }
         };
@@ -180,5 +180,17 @@ impl Raft {
             () = transfer => {}
             () = overdue => {}
         }
+    }
+
+    /// Returns whether this member has a connection to every other one.
+    fn is_connected_to_all(&self) -> bool {
+        let Some(transport) = self.transport.upgrade() else {
+            return false;
+        };
+
+        // The transport takes locks of its own, so the IDs are copied instead of borrowed.
+        let ids = Vec::from_iter(self.driver.members.borrow().members.keys().copied());
+        let mut others = ids.into_iter().filter(|id| *id != self.id);
+        others.all(|id| !transport.connected_for(id).is_zero())
     }
 }

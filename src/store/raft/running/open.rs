@@ -109,8 +109,14 @@ impl Raft {
         let empty_log_start = empty_log_start(&data_dir.log);
         let write_times = data_dir.log.write_times.clone();
         let shared = local.shared().clone();
-        let (mut driver, inbox, handle) =
-            Driver::new(path, options, transport, may_repair, shared, data_dir)?;
+        let (mut driver, inbox, handle) = Driver::new(
+            path,
+            options,
+            transport.clone(),
+            may_repair,
+            shared,
+            data_dir,
+        )?;
 
         // A crash can lose the newest applied entries, and not equally in all parts of the state.
         // They are applied again before any caller can see that state or its membership.
@@ -123,6 +129,7 @@ impl Raft {
             id,
             path: path.into(),
             local,
+            transport: Arc::downgrade(&transport),
             driver: handle,
             empty_log_start,
             write_times,
