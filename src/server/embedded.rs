@@ -3,8 +3,8 @@
 use super::settings::{Layers, RawSettings, validate_strictly};
 use super::start::{Host, serve_until};
 use crate::client::Client;
+use crate::client::default_args;
 use crate::error::UsageError;
-use crate::shard::client::default_args;
 use clap::{Args, Command, FromArgMatches};
 use futures_util::FutureExt;
 use std::ffi::{OsStr, OsString};

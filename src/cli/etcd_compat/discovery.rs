@@ -4,8 +4,8 @@
 //! cluster (`--discovery-endpoints`), in which each member registers under a shared token.
 
 use super::flag_type::Kind;
+use crate::client::default_args;
 use crate::client::endpoint::ClientArgs;
-use crate::client::sharded::default_args;
 use crate::server::discovery::{Discovery, Registry};
 use crate::server::dns_discovery::Domain;
 use crate::units::duration;

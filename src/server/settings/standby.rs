@@ -4,10 +4,10 @@ use super::declaration::{Declaration, Scope};
 use super::table::*;
 use super::{Layers, Settings};
 use crate::client::Dialer;
+use crate::client::default_args;
 use crate::copy::standby::{Options, describe};
 use crate::error::UsageError;
 use crate::files::input::password;
-use crate::shard::client::default_args;
 use std::path::Path;
 
 /// Returns the options of `--follow`, or `None` without that setting.

@@ -3,9 +3,9 @@
 mod routing;
 mod streams;
 
-pub(crate) use crate::client::default_args;
 pub use streams::{Changes, Scan};
 
+use crate::client::default_args;
 use crate::client::endpoint::ClientArgs;
 use crate::pb::kvtool::data::v1 as pb;
 use crate::shard::{ClientId, Session, Ticket};

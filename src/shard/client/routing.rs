@@ -8,7 +8,6 @@
 //! own configuration. The client then repeats the call at that owner. It also loads and caches the
 //! configuration, so that later calls go to the right group at once.
 
-use super::bad_node;
 use crate::client::MESSAGE_LIMIT_BYTES;
 use crate::client::endpoint::{ClientArgs, Unprotected};
 use crate::client::errors::error_message;
@@ -16,6 +15,7 @@ use crate::error::retry::{Backoff, is_transient};
 use crate::pb::kvtool::data::v1::data_client::DataClient;
 use crate::pb::kvtool::data::v1::{BadNode, LocateRequest, LocateResponse};
 use crate::shard::api::wire::SERVICE_HEADER;
+use crate::shard::api::wire::bad_node;
 use anyhow::{Context, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;

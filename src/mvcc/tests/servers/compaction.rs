@@ -3,7 +3,8 @@
 use super::*;
 use crate::mvcc::keyspace::retention::Holders;
 use crate::mvcc::keyspace::{BlobRef, Change, Current, Replaced, Revision, Value, retention};
-use crate::mvcc::maintenance::compaction::{self, AutoCompaction};
+use crate::mvcc::maintenance::auto_compaction::AutoCompaction;
+use crate::mvcc::maintenance::compaction;
 use crate::store::testing::faulty::ZOMBIE_CALLS_MAX;
 
 #[tokio::test(start_paused = true)]

@@ -4,8 +4,9 @@ mod load;
 mod servers;
 
 use crate::cli::interrupted;
+use crate::client::default_args;
 use crate::output::{OutputArgs, or_dash, progress, table};
-use crate::shard::client::{ShardClient, default_args};
+use crate::shard::client::ShardClient;
 use crate::shard::remote::Remote;
 use crate::shard::{Configuration, Operator, Router};
 use anyhow::{Context, Result, ensure};

@@ -1,8 +1,8 @@
 //! The demo's server processes.
 
 use crate::client::Client;
+use crate::client::default_args;
 use crate::pb::etcdserverpb::StatusRequest;
-use crate::shard::client::default_args;
 use anyhow::{Context, Result, bail};
 use parking_lot::Mutex;
 use serde::Serialize;
