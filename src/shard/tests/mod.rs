@@ -372,6 +372,27 @@ async fn move_restarts_after_its_source_is_restored() {
     assert_eq!(router.get(b"k").await.unwrap().unwrap(), "new");
 }
 
+/// A forced join writes its record to a keyspace before it stores a configuration there.
+#[tokio::test(start_paused = true)]
+async fn outdated_move_is_not_completed_in_a_keyspace_that_was_claimed_since() {
+    let network = with_groups(1).await;
+    let router = network.router();
+    let stored = router.master().load(None).await.unwrap();
+    let outdated = stored.configuration.moved(1, "b").unwrap();
+
+    let claim = lock::Record {
+        number: outdated.number + 1,
+        process: 1,
+        revision: 0,
+    };
+    let writes = vec![backend::put(&change_key(), claim.text().unwrap(), 0)];
+    let source = network.beside(&["a".to_owned()]).unwrap();
+    source.txn(backend::when(Vec::new(), writes)).await.unwrap();
+
+    let outcome = router.decide_to_complete(&outdated).await;
+    assert!(matches!(outcome, Err(Error::Ahead(_))));
+}
+
 /// Both planes use the same partition IDs and configuration numbers.
 #[tokio::test]
 async fn planes_cannot_read_each_others_keys() {
