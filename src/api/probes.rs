@@ -114,10 +114,11 @@ impl Starting {
         let starting = self.clone();
         let metrics = move || {
             let page = match &starting.member {
-                Some(StartingMember { store, .. }) => {
-                    metrics::starting(starting.has_leader(), store.corruption().is_some())
-                }
-                None => metrics::waiting(false),
+                Some(StartingMember { store, .. }) => metrics::without_keyspace(
+                    starting.has_leader(),
+                    Some(store.corruption().is_some()),
+                ),
+                None => metrics::without_keyspace(false, None),
             };
             async { ([(header::CONTENT_TYPE, CONTENT_TYPE)], page) }
         };

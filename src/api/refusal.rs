@@ -36,7 +36,7 @@ pub(crate) enum Refusal {
 impl Refusal {
     pub(crate) fn router(&self) -> Router {
         let metrics = any(async || {
-            let page = metrics::waiting(false);
+            let page = metrics::without_keyspace(false, None);
             ([(header::CONTENT_TYPE, CONTENT_TYPE)], page)
         });
         let pages = match self {

@@ -73,15 +73,18 @@ fn read_expiries(certificates: &[tls::Options]) -> Vec<Expiry> {
     all
 }
 
-/// Returns the metrics page served before the keyspace is open.
-pub fn waiting(has_leader: bool) -> String {
-    waiting_page(has_leader).into_text()
-}
-
-/// Like [`waiting`], for a member whose store is open and may be waiting for a repair.
-pub(crate) fn starting(has_leader: bool, is_corrupt: bool) -> String {
-    let mut page = waiting_page(has_leader);
-    corruption_gauge(&mut page, is_corrupt);
+/// Returns the metrics page of a server whose keyspace is not open. `is_corrupt` is `None` unless it
+/// is a member whose store is open, and which may be waiting for a repair.
+pub(crate) fn without_keyspace(has_leader: bool, is_corrupt: Option<bool>) -> String {
+    let mut page = Page::default();
+    page.gauge(
+        "etcd_server_has_leader",
+        "Whether a leader is known (1) or not (0).",
+        u8::from(has_leader),
+    );
+    if let Some(is_corrupt) = is_corrupt {
+        corruption_gauge(&mut page, is_corrupt);
+    }
     page.into_text()
 }
 
@@ -91,17 +94,6 @@ fn corruption_gauge(page: &mut Page, is_corrupt: bool) {
         "Whether this server has found a corrupt file in its data directory.",
         u8::from(is_corrupt),
     );
-}
-
-fn waiting_page(has_leader: bool) -> Page {
-    let mut page = Page::default();
-    let name = "etcd_server_has_leader";
-    page.gauge(
-        name,
-        "Whether a leader is known (1) or not (0).",
-        u8::from(has_leader),
-    );
-    page
 }
 
 impl Metrics {
