@@ -4,8 +4,8 @@
 use super::endpoint::Endpoint;
 use super::foundationdb::State;
 use super::{Token, Transport};
-use crate::api::grpc::conventions::REQUIRE_LEADER;
 use crate::error::Error;
+use crate::net::headers::REQUIRE_LEADER;
 use crate::net::tls::HTTP1;
 use crate::pb::etcdserverpb::StatusRequest;
 use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;

@@ -2,9 +2,9 @@
 
 use super::host_url::HostUrl;
 use super::tls_files::TlsFiles;
-use crate::api::grpc::conventions::OWN_USER_AGENT;
 use crate::error::UsageError;
 use crate::files::input::password;
+use crate::net::headers::OWN_USER_AGENT;
 use crate::net::tls::{self, HTTP2};
 use crate::net::transport::dialer::{self, error_chain};
 use crate::net::transport::listener::ListenAddress;

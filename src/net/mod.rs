@@ -9,11 +9,13 @@
 //! - `clients`: the table of what each client has asked of the server.
 //! - `tls`: TLS configuration and certificate verification.
 //! - `dns`: reverse lookups and SRV records.
+//! - `headers`: the headers that kvtool's client sends and its server reads.
 //! - `limits`: the limits on connections and requests.
 //! - `shutdown`: notifies the services that the server is shutting down.
 
 pub(crate) mod clients;
 pub(crate) mod dns;
+pub(crate) mod headers;
 pub mod limits;
 pub(crate) mod logins;
 pub mod origin;

@@ -1,6 +1,7 @@
 //! etcd's conventions for gRPC calls: the require-leader header and the texts of statuses.
 
 use crate::mvcc::oversize::log_oversized_request;
+use crate::net::headers::{OWN_USER_AGENT, REQUIRE_LEADER};
 use crate::net::limits::REQUEST_OVERHEAD_BYTES;
 use crate::net::transport::request_body::DISCONNECTED;
 use tonic::codec::CompressionEncoding;
@@ -8,17 +9,11 @@ use tonic::codegen::http::{HeaderMap, HeaderName};
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status};
 
-/// Set to `true` by a client that would rather fail than hang on a server without a leader.
-pub(crate) static REQUIRE_LEADER: HeaderName = HeaderName::from_static("hasleader");
-
 /// Header in which etcd's Go client sends its API version.
 pub(crate) static CLIENT_API_VERSION: HeaderName = HeaderName::from_static("client-api-version");
 
 /// Header that the JSON gateway adds to its calls.
 pub(crate) const FROM_GATEWAY: &str = "kvtool-gateway";
-
-/// The beginning of the user agent of kvtool's own client.
-pub(crate) const OWN_USER_AGENT: &str = "kvtool";
 
 /// Header that names the compression of a call's messages.
 pub(crate) static ENCODING: HeaderName = HeaderName::from_static("grpc-encoding");

@@ -1,7 +1,7 @@
 use super::*;
-use crate::api::grpc::conventions::REQUIRE_LEADER;
 use crate::api::tenant::{Access, CertificateTenancy, Rule};
 use crate::mvcc::Options;
+use crate::net::headers::REQUIRE_LEADER;
 use crate::net::tls::CertificateNames;
 use crate::peer::forward::ForwardReceiver;
 use crate::store::Store;

@@ -1,9 +1,9 @@
 //! Connects `kvtool instance` to a control port, or to a client port as an operator.
 
-use crate::api::grpc::conventions::OWN_USER_AGENT;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{ConnectError, Dialer, Token, Transport};
 use crate::error::UsageError;
+use crate::net::headers::OWN_USER_AGENT;
 use crate::net::transport::dialer::error_chain;
 use crate::output::{OutputArgs, progress};
 use crate::pb::kvtool::control::v1::instances_client::InstancesClient;
