@@ -22,7 +22,7 @@ mod verify;
 mod write;
 
 pub(crate) use compressed::{is_database, open_snapshot, snapshot_file};
-pub use read::{Bucket, Database};
+pub use read::Database;
 pub use write::Writer;
 
 use std::io;

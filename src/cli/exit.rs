@@ -7,7 +7,7 @@ use crate::client::{ConnectError, is_too_many};
 use crate::copy::upstream::SourceError;
 use crate::error::retry::{broken_connection, timed_out};
 use crate::error::{self, EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_UNAVAILABLE, EXIT_USAGE};
-pub use crate::error::{Interrupted, UsageError};
+pub(crate) use crate::error::{Interrupted, UsageError};
 use crate::output::terminal;
 use std::error::Error as StdError;
 use std::io::{self, Write};

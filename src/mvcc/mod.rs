@@ -66,9 +66,8 @@ pub mod watch;
 pub mod write;
 
 pub use cache::Coverage;
-pub use instance::{Advertised, Instance, InstanceStatus, Observation, Options, SnapshotFile};
+pub use instance::{Advertised, Instance, Observation, Options};
 pub use maintenance::auto_compaction::AutoCompaction;
-pub use offload::offload;
 pub use publish::relay::Report;
 pub use publish::tailer::Tailer;
 pub use read::encoded_range::{CHUNK_BYTES, EncodedRange, RESPONSE_BYTES_MAX, RangeOutput};

@@ -10,7 +10,7 @@ pub mod progress;
 pub mod records;
 pub(crate) mod terminal;
 
-pub use columns::{Table, table};
+pub use columns::table;
 
 use anyhow::Context;
 use clap::{Args, ValueEnum};

@@ -39,7 +39,7 @@ mod tests;
 mod waiting;
 mod wire;
 
-pub use crate::peer::stats::{PeerStats, Traffic};
+pub use crate::peer::stats::Traffic;
 pub use corruption_check::PeerHashClient;
 pub(crate) use fork_report::report_fork;
 pub use listener::{PEER_CONNECTIONS_MAX, PeerPort};

@@ -68,7 +68,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot, watch};
-pub use tree::{BlockCache, JOURNALS_BYTES, OPEN_FILES_MAX};
+pub use tree::{BlockCache, JOURNALS_BYTES};
 pub(crate) use tree::{Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within};
 pub use view::LocalView;
 pub(super) use view::Waiting;
