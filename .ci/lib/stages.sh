@@ -201,7 +201,7 @@ stage_tests_older() {
 
 stage_accounting() { .ci/test-report "$results/tests" check; }
 
-stage_simulation() { KVTOOL_TEST_SEEDS=10000 cargo test --locked --lib server::manager::decide::simulation; }
+stage_simulation() { KVTOOL_TEST_SEEDS=10000 cargo test --locked --lib server::membership::manager::decide::simulation; }
 
 # --- Checks of the debug binary.
 

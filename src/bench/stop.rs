@@ -1,6 +1,6 @@
 //! The cancellation flag that ends a run early, and the signals that set it.
 
-use crate::server::signals::{Signals, exit_interrupted, hangup};
+use crate::server::process::signals::{Signals, exit_interrupted, hangup};
 use anyhow::Result;
 use futures_util::future::OptionFuture;
 use std::sync::Arc;

@@ -30,7 +30,7 @@ mod typed;
 
 use crate::bench;
 use crate::error::{EXIT_USAGE, Interrupted, UsageError};
-use crate::server::signals::{Signals, ctrl_c, exit_interrupted, hangup};
+use crate::server::process::signals::{Signals, ctrl_c, exit_interrupted, hangup};
 use anyhow::{Context, Result};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -258,7 +258,7 @@ fn runtime() -> Result<Runtime> {
     let _ = rustix::thread::disable_transparent_huge_pages(true);
 
     // A restore or a migration often runs in the same small container as the server.
-    if let Some(limit_bytes) = crate::server::memory_limit::detect() {
+    if let Some(limit_bytes) = crate::server::process::memory_limit::detect() {
         crate::store::local::fit_memtables(limit_bytes);
     }
     Runtime::new().context("cannot start the runtime")

@@ -1,12 +1,12 @@
 //! Opens the store of a server, and the connections to its peers.
 
-use super::manager::check_sole_voter;
+use super::membership::manager::check_sole_voter;
+use super::membership::{copied_backup, member};
 use super::phase::Phase;
 use super::settings::ClusterConfig;
 use super::start::Server;
 use super::storage::{check_restore_finished, open_store};
 use super::takeover::restore_id;
-use super::{copied_backup, member};
 use crate::api::probes::Starting;
 use crate::mvcc::Options;
 use crate::mvcc::instance::corruption_check::CorruptionCheck;

@@ -9,7 +9,8 @@
 //! it serves, [`Witness::interrupted`] decides when it must stop. Afterwards, [`Witness::connect`]
 //! decides whether it may serve again.
 
-use super::namesake::Namesake;
+mod namesake;
+
 use super::phase::{Phase, Phases};
 use super::settings::Settings;
 use super::storage::open_store;
@@ -24,6 +25,7 @@ use crate::store::fdb::Probed;
 use crate::store::{Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
 use anyhow::Result;
 use bytes::{Buf, Bytes};
+use namesake::Namesake;
 use parking_lot::Mutex;
 use std::future::pending;
 use std::sync::Arc;

@@ -16,7 +16,7 @@
 //! a later phase. That is the default, as in etcd, because gRPC's clients pass over a server that
 //! does not complete its handshake, but keep using one that refuses their calls.
 
-use super::manager::REPORT_DELAY;
+use super::membership::manager::REPORT_DELAY;
 use crate::api::probes::Starting;
 use crate::api::refusal::Refusal;
 use crate::api::server::{Api, ConnectionShares, Ports};

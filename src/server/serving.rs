@@ -11,8 +11,8 @@ mod opening;
 
 use super::backend::Opened;
 use super::fdb_wait::Interruption;
-use super::memory_balance::log_plan;
 use super::phase::Phase;
+use super::process::memory_balance::log_plan;
 use super::settings::Settings;
 use super::start::Server;
 use super::tenancy_record::{self, Wish};

@@ -1,11 +1,11 @@
 //! Binds the ports of a gateway or a shard node, and ties the sharded service to the process.
 
-use super::file_limit::{left_for_clients, raise_file_limit};
 use super::listeners::bind_all;
+use super::process::file_limit::{left_for_clients, raise_file_limit};
+use super::process::signals::Signals;
+use super::process::systemd::notify_ready;
 use super::settings::shard::NodeSettings;
 use super::settings::{HostUrl, Settings};
-use super::signals::Signals;
-use super::systemd::notify_ready;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::error::UsageError;

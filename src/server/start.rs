@@ -4,17 +4,18 @@
 //! FoundationDB is interrupted, or if its manager has stopped the member to start it again. The
 //! ports stay bound meanwhile.
 
-use super::discovery::Discovery;
 use super::fdb_wait::{Witness, is_interruption};
-use super::file_limit::raise_connection_limit;
-use super::manager::Manager;
+use super::membership::discovery::Discovery;
+use super::membership::manager::Manager;
+use super::membership::{member, memory_group};
 use super::phase::{Phase, Phases};
-use super::resources::OwnedResources;
+use super::process::file_limit::raise_connection_limit;
+use super::process::resources::OwnedResources;
+use super::process::systemd::extend_start;
 use super::serving::Serving;
 use super::settings::shard::NodeSettings;
 use super::settings::{Backend, Settings};
-use super::systemd::extend_start;
-use super::{listeners, member, memory_group, shard, storage, takeover};
+use super::{listeners, shard, storage, takeover};
 use crate::api::refusal::Refusal;
 use crate::error::Error;
 use crate::mvcc::Advertised;

@@ -1,10 +1,10 @@
 //! The server of `kvtool serve -- COMMAND`, which needs neither a port nor a directory of its own.
 
 use super::abort_on_panic;
+use super::process::temporary_directory::TemporaryDirectory;
 use super::settings::table::{AUTO_TLS, CERT_FILE, DATA_DIR, LISTEN_CLIENT_URLS, STORE};
 use super::settings::{Layers, Source, validate_strictly};
 use super::start::{Host, serve_until};
-use super::temporary_directory::TemporaryDirectory;
 use crate::files::input::temp_dir;
 use crate::store::fdb;
 use anyhow::{Context, Result};

@@ -7,10 +7,11 @@ mod variables;
 pub(crate) use inherited::Inherited;
 
 use crate::output::{Format, OutputArgs, table};
+use crate::server::process::logging;
+use crate::server::serve;
 use crate::server::settings::declaration::Declaration;
 use crate::server::settings::table::*;
 use crate::server::settings::{self, Layers, Log, RawSettings, Source};
-use crate::server::{logging, serve};
 use anyhow::{Context, Result};
 use clap::{Arg, Args};
 use serde_json::{Map, Value, json};

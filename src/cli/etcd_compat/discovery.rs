@@ -6,8 +6,8 @@
 use super::flag_type::Kind;
 use crate::client::default_args;
 use crate::client::endpoint::ClientArgs;
-use crate::server::discovery::{Discovery, Registry};
-use crate::server::dns_discovery::Domain;
+use crate::server::membership::discovery::{Discovery, Registry};
+use crate::server::membership::dns_discovery::Domain;
 use crate::units::duration;
 use anyhow::{Result, anyhow, bail};
 use std::collections::BTreeMap;

@@ -21,14 +21,15 @@ use crate::error::{EXIT_FAILURE, EXIT_USAGE, Error};
 use crate::mvcc::auth::COSTS;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::raise_revision;
-use crate::server::log_file::Rotation;
+use crate::server::process::log_file::Rotation;
+use crate::server::process::logging;
 use crate::server::settings::declaration::{Declaration, InEtcd, Scope, Syntax};
 use crate::server::settings::layers::{from_environment, variable, variables};
 use crate::server::settings::{
     Backend, Layers, Log, Settings, Source, StoreKind, WATCH_PROGRESS_INTERVAL_MIN, file, safety,
     spelling, table,
 };
-use crate::server::{self, logging, takeover};
+use crate::server::{self, takeover};
 use crate::store::raft::Raft;
 use crate::store::raft::directory::force_new_cluster::{Force, force_new_cluster};
 use crate::units::duration;
@@ -604,7 +605,8 @@ impl EtcdConfig {
         let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.cluster.as_ref();
-        let single_member = cluster.map(|cluster| server::member::bootstrap_single(name, cluster));
+        let single_member =
+            cluster.map(|cluster| server::membership::member::bootstrap_single(name, cluster));
         settings.is_named_etcd = true;
         if let Backend::Raft(path) | Backend::Local(path) = &mut settings.backend {
             // If this member was removed from its cluster and added again, its old data is moved
@@ -652,7 +654,10 @@ impl EtcdConfig {
         if let (Backend::Raft(path), Some(cluster)) = (&settings.backend, &settings.cluster)
             && self.forces_new_cluster
         {
-            runtime.block_on(server::copied_backup::settle(path, &cluster.alone(name)))?;
+            runtime.block_on(server::membership::copied_backup::settle(
+                path,
+                &cluster.alone(name),
+            ))?;
         }
         // As in etcd, the flag may stay set after it has taken effect, and a new member ignores it.
         if let Backend::Raft(path) = &settings.backend

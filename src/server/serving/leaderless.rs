@@ -5,7 +5,7 @@ use super::Serving;
 use crate::api::probes::Starting;
 use crate::error::Result;
 use crate::mvcc::Instance;
-use crate::server::manager::REPORT_DELAY;
+use crate::server::membership::manager::REPORT_DELAY;
 use crate::server::phase::Phase;
 use crate::server::tenancy_record;
 use crate::store::Leadership;

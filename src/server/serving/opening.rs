@@ -5,7 +5,7 @@ use crate::api::probes::Starting;
 use crate::copy::standby;
 use crate::error::{Error, UsageError};
 use crate::mvcc::Instance;
-use crate::server::member::check_not_alone;
+use crate::server::membership::member::check_not_alone;
 use crate::server::phase::Phase;
 use crate::server::tenancy_record;
 use crate::store::StoreError;

@@ -7,7 +7,7 @@ use super::{HostUrl, RawSettings, StoreKind, tls_files, values};
 use crate::error::UsageError;
 use crate::net::tls::{self, Side};
 use crate::net::transport::listener::ListenAddress;
-use crate::server::peer_urls;
+use crate::server::membership::peer_urls;
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use crate::store::raft::{Policy, Raft};
 use clap::Args;

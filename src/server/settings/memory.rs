@@ -13,7 +13,7 @@ use super::table::{CACHE_BYTES, MAX_MEMORY};
 use super::values::MemoryLimit;
 use super::{Backend, Layers, Settings};
 use crate::error::UsageError;
-use crate::server::memory_limit;
+use crate::server::process::memory_limit;
 use crate::store::local::{BlockCache, memtable_bytes_within};
 
 const MIB: usize = 1 << 20;

@@ -38,7 +38,6 @@ pub(crate) use space::{check_space_in, check_space_in_fdb};
 pub(crate) use verify::verify_member;
 
 use super::settings::Backend;
-use super::systemd;
 use crate::advice::{Advice, Explanation, Procedure};
 use crate::bolt::{BoltError, Database};
 use crate::error::Error;
@@ -46,6 +45,7 @@ use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::snapshot::{Bump, restore, set_floor, set_pending_bump};
 use crate::mvcc::tenant::catalog;
 use crate::server;
+use crate::server::process::systemd;
 use crate::store::local::{
     BlockCache, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, is_unfinished_restore,
 };

@@ -11,7 +11,7 @@
 use super::neighbor::{RESTORED, restore_id, store_in, was_taken_over};
 use super::{MEMBER, PROGRESS, TAKEN_OVER, restored};
 use crate::files::permissions::{restrict, restrict_data_dir};
-use crate::server::member::awaited_id;
+use crate::server::membership::member::awaited_id;
 use crate::server::settings::ClusterConfig;
 use crate::store::StoreError;
 use crate::store::local::{

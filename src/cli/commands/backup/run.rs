@@ -12,7 +12,7 @@ use crate::copy::upstream::scope::Scope;
 use crate::error::Interrupted;
 use crate::net::transport::listener::listen;
 use crate::output::{OutputArgs, progress};
-use crate::server::signals::Signals;
+use crate::server::process::signals::Signals;
 use anyhow::{Context, Result, bail};
 use axum::Router;
 use axum::routing::get;

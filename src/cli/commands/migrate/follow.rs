@@ -13,7 +13,7 @@ use crate::error::retry::Backoff;
 use crate::mvcc::snapshot::Mirror;
 use crate::output::progress;
 use crate::runtime::timers;
-use crate::server::signals::{Signals, hangup};
+use crate::server::process::signals::{Signals, hangup};
 use futures_util::future::OptionFuture;
 use indicatif::ProgressBar;
 use std::cell::Cell;

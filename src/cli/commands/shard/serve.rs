@@ -3,7 +3,7 @@
 use crate::client::endpoint::ClientArgs;
 use crate::error::UsageError;
 use crate::net::tls;
-use crate::server::logging;
+use crate::server::process::logging;
 use crate::server::settings::shard::ServiceFlags;
 use crate::server::settings::{HostUrl, Layers, Log, Output, Settings};
 use crate::server::shard::serve_gateway;

@@ -10,7 +10,7 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, FORMAT};
 use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
-use crate::server::member;
+use crate::server::membership::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
 use crate::server::takeover::{check_space_in, hold_stopped};
 use crate::store::raft::bootstrap_in_term;

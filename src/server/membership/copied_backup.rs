@@ -14,13 +14,13 @@
 mod advice;
 mod decide;
 
-use super::settings::ClusterConfig;
 use crate::error::Error;
 use crate::mvcc::check::instance::{has_history_up_to_its_revision, is_sound};
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::keyspace::bump::recovery_term;
 use crate::mvcc::reader::KeyspaceReader;
 use crate::mvcc::snapshot::raise_revision;
+use crate::server::settings::ClusterConfig;
 use crate::store::local::Local;
 use crate::store::local::scratch::Scratch;
 use crate::store::raft::directory::force_new_cluster::{Force, force, force_new_cluster};
@@ -70,7 +70,7 @@ pub(crate) async fn settle(path: &Path, cluster: &ClusterConfig) -> Result<()> {
 }
 
 /// Like [`settle`], for a server with `--cluster-size`.
-pub(super) async fn settle_managed(path: &Path, cluster: &ClusterConfig) -> Result<()> {
+pub(in crate::server) async fn settle_managed(path: &Path, cluster: &ClusterConfig) -> Result<()> {
     let peers = if cluster.initial.len() > 1 {
         Peers::Managed
     } else {

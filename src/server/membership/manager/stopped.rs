@@ -9,7 +9,7 @@ use super::request::Pending;
 use super::{Manager, POLL_INTERVAL, Subject, Warnings};
 use crate::net::transport::acceptor::Acceptor;
 use crate::peer::raft::Described;
-use crate::server::member::Identity;
+use crate::server::membership::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::directory::{marker, replaced};
 use crate::store::raft::{Facts, Stopped};

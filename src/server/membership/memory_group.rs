@@ -2,8 +2,8 @@
 //!
 //! The directory is never opened again, so a restarted server joins as a new member. See ADR 45.
 
-use super::settings::{Backend, Settings};
-use super::temporary_directory::TemporaryDirectory;
+use crate::server::process::temporary_directory::TemporaryDirectory;
+use crate::server::settings::{Backend, Settings};
 use anyhow::{Context, Result};
 use std::path::Path;
 
@@ -13,7 +13,9 @@ const SHARED_MEMORY: &str = "/dev/shm";
 const PREFIX: &str = "kvtool-memory-";
 
 /// Creates a directory if the server is a member of a group in memory.
-pub(super) fn create_directory(settings: &Settings) -> Result<Option<TemporaryDirectory>> {
+pub(in crate::server) fn create_directory(
+    settings: &Settings,
+) -> Result<Option<TemporaryDirectory>> {
     if settings.backend != Backend::Memory || settings.cluster.is_none() {
         return Ok(None);
     }

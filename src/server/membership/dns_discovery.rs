@@ -1,8 +1,8 @@
 //! Finds the initial members in DNS SRV records, as etcd's `--discovery-srv` does.
 
 use super::peer_urls;
-use super::settings::{ClusterConfig, HostUrl};
 use crate::net::dns;
+use crate::server::settings::{ClusterConfig, HostUrl};
 use anyhow::{Context, Result, anyhow, bail};
 
 /// The domain whose SRV records list the peer URLs of a cluster.

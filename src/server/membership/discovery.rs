@@ -10,8 +10,6 @@
 //! - `members/ID`: one member's *entry* for `--initial-cluster`, such as `a=http://a:2380`.
 
 use super::dns_discovery::Domain;
-use super::listeners::texts;
-use super::settings::ClusterConfig;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
@@ -19,6 +17,8 @@ use crate::client::{Client, ConnectError, Dialer, watch};
 use crate::error::UsageError;
 use crate::pb::etcdserverpb::{PutRequest, RangeRequest};
 use crate::pb::mvccpb::KeyValue;
+use crate::server::listeners::texts;
+use crate::server::settings::ClusterConfig;
 use crate::store::raft::{Raft, member_id};
 use anyhow::{Context, Result, anyhow, bail};
 use std::path::Path;
@@ -39,7 +39,7 @@ pub(crate) enum Discovery {
 
 impl Discovery {
     /// Returns the cluster configuration with the initial members.
-    pub(super) async fn complete(
+    pub(in crate::server) async fn complete(
         &self,
         path: &Path,
         name: &str,

@@ -1,10 +1,10 @@
 //! Creates and ends the resources that the instances of a server share.
 
 use super::memory_balance;
-use super::settings::Settings;
 use crate::logs::audit_log;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
+use crate::server::settings::Settings;
 use anyhow::{Context, Result};
 use rustix::process::{getpriority_process, setpriority_process};
 use std::time::Duration;
@@ -29,14 +29,14 @@ async fn keep_blocking_threads(runtimes: Vec<Handle>) {
 }
 
 /// The owner of a server's resources.
-pub(super) struct OwnedResources {
-    pub(super) shared: Resources,
+pub(in crate::server) struct OwnedResources {
+    pub(in crate::server) shared: Resources,
     runtimes: Vec<Runtime>,
 }
 
 impl OwnedResources {
     /// Starts the threads, divides the memory and opens the audit log.
-    pub(super) fn start(settings: &Settings) -> Result<Self> {
+    pub(in crate::server) fn start(settings: &Settings) -> Result<Self> {
         let mut owned = Self {
             shared: Resources::default(),
             runtimes: Vec::new(),
@@ -85,7 +85,7 @@ impl OwnedResources {
     }
 
     /// Waits until the threads have dropped their tasks and the audit log has its last lines.
-    pub(super) async fn stop(mut self) {
+    pub(in crate::server) async fn stop(mut self) {
         // Dropping a runtime blocks until its threads have ended.
         let runtimes = std::mem::take(&mut self.runtimes);
         let stopping = crate::runtime::task::spawn_blocking(move || drop((runtimes, self)));

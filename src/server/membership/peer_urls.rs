@@ -18,14 +18,14 @@ const RESOLVE_PAUSE: Duration = Duration::from_secs(1);
 /// A comparison that depends on a name that does not resolve.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot resolve {host}: {error}")]
-pub(super) struct Unresolved {
+pub(in crate::server) struct Unresolved {
     host: String,
     error: io::Error,
 }
 
 /// Returns the index of the candidate that has the same addresses as `urls`. It waits for names that
 /// do not resolve yet.
-pub(super) async fn find(
+pub(in crate::server) async fn find(
     urls: &[HostUrl],
     candidates: &[Vec<HostUrl>],
 ) -> Result<Option<usize>, Unresolved> {
@@ -49,7 +49,7 @@ pub(super) async fn find(
 }
 
 /// Like [`find`], but it blocks the thread and looks each name up only once.
-pub(super) fn find_now(
+pub(in crate::server) fn find_now(
     urls: &[HostUrl],
     candidates: &[Vec<HostUrl>],
 ) -> Result<Option<usize>, Unresolved> {
@@ -74,7 +74,10 @@ pub(super) fn find_now(
 }
 
 /// Like [`find`], but it resolves no names.
-pub(super) fn find_literally(urls: &[HostUrl], candidates: &[Vec<HostUrl>]) -> Option<usize> {
+pub(in crate::server) fn find_literally(
+    urls: &[HostUrl],
+    candidates: &[Vec<HostUrl>],
+) -> Option<usize> {
     (candidates.iter()).position(|candidate| are_same(urls, candidate, &mut is_literally_same))
 }
 

@@ -1,7 +1,7 @@
 //! Raises the limit of open files, and derives the connection limit from it.
 
-use super::settings::{Backend, Settings};
 use crate::peer::raft::PEER_CONNECTIONS_MAX;
+use crate::server::settings::{Backend, Settings};
 use crate::store::local::Descriptors;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 

@@ -11,7 +11,7 @@ use tempfile::TempDir;
 const DATA: &str = "data";
 
 /// A private data directory, which is deleted when this is dropped.
-pub(super) struct TemporaryDirectory {
+pub(in crate::server) struct TemporaryDirectory {
     root: TempDir,
     _lock: File,
 }
@@ -19,7 +19,7 @@ pub(super) struct TemporaryDirectory {
 impl TemporaryDirectory {
     /// Creates a directory in `parent` whose name starts with `prefix`. It first deletes those with
     /// the same prefix that killed servers have left there.
-    pub(super) fn create(parent: &Path, prefix: &str) -> io::Result<Self> {
+    pub(in crate::server) fn create(parent: &Path, prefix: &str) -> io::Result<Self> {
         // A running server keeps its directory locked, so one that can be locked is abandoned. A
         // directory without `DATA` may be so new that it is not locked yet.
         for entry in fs::read_dir(parent)?.flatten() {
@@ -41,7 +41,7 @@ impl TemporaryDirectory {
     }
 
     /// Returns the server's data directory, which the server creates.
-    pub(super) fn path(&self) -> PathBuf {
+    pub(in crate::server) fn path(&self) -> PathBuf {
         self.root.path().join(DATA)
     }
 }

@@ -28,11 +28,7 @@ mod stopped;
 pub(crate) use decide::advice::{BUMP_ADVICE, Choice};
 pub(crate) use decide::recovery::{Keep, Request};
 
-use super::listeners::texts;
 use super::member;
-use super::settings::membership::{Membership, Server, read_size};
-use super::settings::{ClusterConfig, Settings};
-use super::takeover::keep_etcd_out;
 use crate::advice::procedures::replace_member;
 use crate::advice::{Advice, Explanation};
 use crate::api::refusal::Refusal;
@@ -41,6 +37,10 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
 use crate::peer::raft::{Described, PeerPort};
+use crate::server::listeners::texts;
+use crate::server::settings::membership::{Membership, Server, read_size};
+use crate::server::settings::{ClusterConfig, Settings};
+use crate::server::takeover::keep_etcd_out;
 use crate::store::StoreError;
 use crate::store::local::BlockCache;
 use crate::store::raft::directory::{marker, replaced};
@@ -65,7 +65,7 @@ use tokio::time::{Instant, timeout};
 /// The pause between two rounds in which a server looks at the others.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a server waits before it reports to its clients and its log what it waits for.
-pub(super) const REPORT_DELAY: Duration = Duration::from_secs(3);
+pub(in crate::server) const REPORT_DELAY: Duration = Duration::from_secs(3);
 /// How often the log repeats that.
 const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -73,7 +73,7 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(15);
 const SURVEY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Manages the successive members of one server.
-pub(super) struct Manager {
+pub(in crate::server) struct Manager {
     server: Server,
     /// The server's own instance.
     instance: String,
@@ -94,7 +94,7 @@ pub(super) struct Manager {
 impl Manager {
     /// Returns `None` if an operator manages the membership. `memory` is the data directory of a
     /// member in memory.
-    pub(super) fn of(settings: &Settings, memory: Option<PathBuf>) -> Option<Arc<Self>> {
+    pub(in crate::server) fn of(settings: &Settings, memory: Option<PathBuf>) -> Option<Arc<Self>> {
         let config = settings.cluster.as_ref()?;
         let is_in_memory = memory.is_some();
         let (path, membership) = match memory {
@@ -152,12 +152,12 @@ impl Manager {
         before
     }
 
-    pub(super) fn dialer(&self) -> Dialer {
+    pub(in crate::server) fn dialer(&self) -> Dialer {
         self.dialer.clone()
     }
 
     /// Starts the member in the data directory, or else waits until this server becomes one.
-    pub(super) async fn open(
+    pub(in crate::server) async fn open(
         self: &Arc<Self>,
         peer_ports: &Acceptor,
         blocks: BlockCache,
@@ -341,7 +341,7 @@ impl Manager {
     }
 
     /// Returns whether the server outlives its member. Otherwise it exits with it.
-    pub(super) fn restarts_itself(&self) -> bool {
+    pub(in crate::server) fn restarts_itself(&self) -> bool {
         !self.is_in_memory && self.config.initial.contains_key(&self.server.name)
     }
 
@@ -378,7 +378,7 @@ impl Manager {
 
     /// Waits until the member may serve clients: it votes, and a cluster that it has just
     /// bootstrapped replicates its writes.
-    pub(super) async fn ready(&self, raft: &Raft) {
+    pub(in crate::server) async fn ready(&self, raft: &Raft) {
         let phase = *self.phase.borrow();
         let is_ready = |cluster: &Members| {
             let needed = phase.voters_needed(self.status.size.load(Ordering::Relaxed));
@@ -399,7 +399,7 @@ impl Manager {
     }
 
     /// Returns the refusal that tells clients why the server is not ready.
-    pub(super) fn refusal(&self) -> Refusal {
+    pub(in crate::server) fn refusal(&self) -> Refusal {
         let status = self.status.clone();
         Refusal::NoCluster(Arc::new(move || {
             let problem = status.problem.lock().clone();
@@ -418,14 +418,14 @@ impl Manager {
     }
 
     /// Completes when the server must stop its member, and then start again.
-    pub(super) async fn wait_for_release(&self) {
+    pub(in crate::server) async fn wait_for_release(&self) {
         let mut phase = self.phase.subscribe();
         let _ = phase.wait_for(|phase| *phase == Phase::Stopping).await;
         tracing::warn!("stopping the member, to compare its data with that of the other servers");
     }
 
     /// Prepares the next start, if the server goes on without the stopped member.
-    pub(super) fn note_stopped(&self, raft: &Raft) {
+    pub(in crate::server) fn note_stopped(&self, raft: &Raft) {
         self.status.connected.lock().clear();
         let is_marked = marker::is_forked(&self.path) || marker::is_rolled_back(&self.path);
         if self.restarts_itself() && (is_marked || raft.was_removed()) {
@@ -437,7 +437,7 @@ impl Manager {
 
     /// Resets the phase after a member has stopped, and returns whether the server should start
     /// again. Because of that reset, a second call returns `false`.
-    pub(super) fn take_restart(&self) -> bool {
+    pub(in crate::server) fn take_restart(&self) -> bool {
         self.advance(Event::Reset) == Phase::Restarting
     }
 
@@ -487,7 +487,7 @@ impl Manager {
 /// from an early copy of its directory. It would elect itself and take writes beside the real
 /// cluster. So it first asks the servers in `--initial-cluster`. This check is for a server without
 /// `--cluster-size`, which has no manager to review its member.
-pub(super) async fn check_sole_voter(
+pub(in crate::server) async fn check_sole_voter(
     path: &Path,
     name: &str,
     config: &ClusterConfig,

@@ -10,7 +10,7 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::net::transport::acceptor::Acceptor;
 use crate::peer::raft::{Described, Report, serve_waiting};
 use crate::runtime::timers;
-use crate::server::member::Identity;
+use crate::server::membership::member::Identity;
 use crate::store::local::aside;
 use crate::store::raft::{Generation, Member, Members, cluster_id, record_generation};
 use anyhow::{Result, anyhow};

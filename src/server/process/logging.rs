@@ -2,9 +2,9 @@
 
 use super::library_log;
 use super::log_file::{LogFile, Rotation};
-use super::settings::{Log, Output};
 use crate::logs::line_queue::LineQueue;
 use crate::output::terminal;
+use crate::server::settings::{Log, Output};
 use anyhow::{Context, Result, ensure};
 use serde_json::{Map, Value};
 use std::fmt::Debug;

@@ -1,9 +1,9 @@
 //! Keeps the store, the caches and the clients within the memory limit while the server runs.
 
-use super::settings::memory::MemoryPlan;
 use super::{allocator, memory_limit};
 use crate::memory::Share;
 use crate::mvcc::Resources;
+use crate::server::settings::memory::MemoryPlan;
 use crate::store::local::fit_memtables;
 use std::time::Duration;
 
@@ -74,7 +74,7 @@ pub(super) async fn follow(mut plan: MemoryPlan, resources: Resources) {
 }
 
 /// Logs how the memory limit is divided.
-pub(super) fn log_plan(plan: MemoryPlan) {
+pub(in crate::server) fn log_plan(plan: MemoryPlan) {
     let limit = plan.limit_bytes;
     let fixed = plan.store_bytes();
     let caches = plan.all_caches_bytes(0);

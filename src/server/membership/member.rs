@@ -10,14 +10,14 @@
 //! A member that has lost its data must not start under its old ID, because it has forgotten its
 //! votes. The first two ways therefore ask the peers whether that ID has started before.
 
-use super::listeners::texts;
 use super::peer_urls;
-use super::settings::{ClusterConfig, HostUrl, InitialMembers};
 use crate::error::{Error, UsageError};
 use crate::net::tls;
 use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
 use crate::peer::raft::{Network, PeerPort, Traffic, describe};
+use crate::server::listeners::texts;
+use crate::server::settings::{ClusterConfig, HostUrl, InitialMembers};
 use crate::store::local::BlockCache;
 use crate::store::raft::{
     Management, Member, Members, Options, Raft, already_started, cluster_id, member_id,
@@ -30,7 +30,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Opens the member's data directory and starts serving its peer ports.
-pub(super) async fn open(
+pub(in crate::server) async fn open(
     path: PathBuf,
     name: &str,
     config: &ClusterConfig,
@@ -166,7 +166,10 @@ pub(super) async fn start(
 /// by force, may keep its old list.
 ///
 /// The member must have applied its log, because the peers may have been added just before a crash.
-pub(super) fn check_not_alone(config: &ClusterConfig, raft: &Raft) -> Result<(), UsageError> {
+pub(in crate::server) fn check_not_alone(
+    config: &ClusterConfig,
+    raft: &Raft,
+) -> Result<(), UsageError> {
     let cluster = raft.members().borrow().clone();
     let was_always_alone = cluster.members.keys().eq([&raft.id()]) && cluster.removed.is_empty();
     if config.initial.len() > 1 && was_always_alone {
@@ -182,7 +185,7 @@ pub(super) fn check_not_alone(config: &ClusterConfig, raft: &Raft) -> Result<(),
 }
 
 /// Returns the dialer for peer connections.
-pub(super) fn dialer(config: &ClusterConfig) -> Dialer {
+pub(in crate::server) fn dialer(config: &ClusterConfig) -> Dialer {
     if let Some(tls::Options {
         self_signed: None,
         authorities: None,
@@ -209,7 +212,7 @@ fn quiet_dialer(config: &ClusterConfig) -> Dialer {
 /// Returns a dialer for servers with the same TLS settings as this one. It presents `client_identity` or
 /// this server's certificate, and applies the CAs and the allowlist with which this server verifies
 /// clients.
-pub(super) fn tls_dialer(
+pub(in crate::server) fn tls_dialer(
     tls: Option<&tls::Options>,
     client_identity: Option<(PathBuf, PathBuf)>,
 ) -> Dialer {
@@ -277,7 +280,7 @@ pub(crate) fn bootstrap_from_snapshot(
 /// The restore ID makes the cluster ID differ from that of the replaced cluster, whose members may
 /// still connect. Fails if a listed member is waiting for this one, because its cluster may need
 /// this member for quorum.
-pub(super) async fn restored(
+pub(in crate::server) async fn restored(
     path: &Path,
     name: &str,
     config: &ClusterConfig,
@@ -353,7 +356,7 @@ async fn join(
 
 /// Returns the ID under which the cluster waits for the joining member `name` to start for the first
 /// time, according to the first other member that responds.
-pub(super) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64> {
+pub(in crate::server) async fn awaited_id(name: &str, config: &ClusterConfig) -> Option<u64> {
     let dialer = quiet_dialer(config);
     let own = own_urls(name, config);
     let urls = config.initial.values().flatten().map(HostUrl::to_string);
