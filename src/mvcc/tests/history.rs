@@ -174,6 +174,8 @@ impl Written {
 #[derive(Debug, Clone)]
 struct Scenario {
     before: Vec<Changes>,
+    /// Whether the instance is then opened again, which empties its cache.
+    reopens: bool,
     /// The compaction revision, in thousandths of the history.
     compacted: i64,
     after: Vec<Changes>,
@@ -184,9 +186,10 @@ fn scenarios() -> impl Strategy<Value = Scenario> {
     let value = prop_oneof![24 => any::<u8>().prop_map(Some), 1 => Just(None)];
     let changes = prop::collection::btree_map(0..KEYS, value, 1..3);
     let up_to = |count| prop::collection::vec(changes.clone(), 0..count);
-    let all = (up_to(80), 0..=1000i64, up_to(40));
-    all.prop_map(|(before, compacted, after)| Scenario {
+    let all = (up_to(80), any::<bool>(), 0..=1000i64, up_to(40));
+    all.prop_map(|(before, reopens, compacted, after)| Scenario {
         before,
+        reopens,
         compacted,
         after,
     })
@@ -196,6 +199,9 @@ async fn check(store: Store, scenario: &Scenario) {
     let mut written = Written::open(store).await;
     for changes in &scenario.before {
         written.write(changes).await;
+    }
+    if scenario.reopens {
+        written.reopen().await;
     }
     written.check(1).await;
     let compacted = 1 + (written.newest() - 1) * scenario.compacted / 1000;
