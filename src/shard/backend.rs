@@ -82,9 +82,6 @@ pub(crate) trait Keyspace: Clone + Send + Sync + 'static {
     /// Grants a lease with the given TTL and returns its ID.
     fn grant(&self, seconds: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
 
-    /// Revokes a lease.
-    fn revoke(&self, lease: i64) -> impl Future<Output = Result<(), Fault>> + Send;
-
     /// Reads a range.
     fn range(
         &self,

@@ -175,13 +175,6 @@ impl Configuration {
         self.plane == other.plane && self.number < other.number
     }
 
-    /// Returns whether all the keys are in one partition.
-    pub fn are_together(&self, first: &[u8], others: &[&[u8]]) -> bool {
-        let id = |key: &[u8]| self.partition_of(key).map(|partition| partition.id);
-        let first = id(first);
-        others.iter().all(|key| id(key) == first)
-    }
-
     /// Returns a partition and the start of its successor, if any.
     ///
     /// # Errors

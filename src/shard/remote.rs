@@ -15,8 +15,8 @@ use crate::client::{Client, ConnectError, Dialer, Token, Transport, any_stale_re
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse,
-    WatchCreateRequest, WatchRequest,
+    LeaseGrantRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse, WatchCreateRequest,
+    WatchRequest,
 };
 use anyhow::Result;
 use futures_util::future::ready;
@@ -324,15 +324,6 @@ impl Keyspace for Remote {
 
         let requests = create_watch_with_progress(request);
         self.open_watch(client, requests).await.map(Some)
-    }
-
-    async fn revoke(&self, id: i64) -> Result<(), Fault> {
-        let mut client = self.connected().await?;
-        let request = client.request(LeaseRevokeRequest { id });
-        let response = client.lease.lease_revoke(request).await;
-        self.classify_and_reconnect(client, response)
-            .await
-            .map(drop)
     }
 }
 

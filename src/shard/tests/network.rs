@@ -4,8 +4,8 @@ use crate::client::any_stale_read;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, LeaseRevokeRequest, RangeRequest, RangeResponse, RequestOp, TxnRequest,
-    TxnResponse, WatchCreateRequest,
+    LeaseGrantRequest, RangeRequest, RangeResponse, RequestOp, TxnRequest, TxnResponse,
+    WatchCreateRequest,
 };
 use crate::shard::backend::{
     Received, WatchStream, create_watch, create_watch_with_progress, put, range, range_responses,
@@ -295,14 +295,5 @@ impl Keyspace for Network {
             .await
             .map_err(fault)?
             .id)
-    }
-
-    async fn revoke(&self, id: i64) -> Result<(), Fault> {
-        let request = LeaseRevokeRequest { id };
-        self.instance()?
-            .lease_revoke(request)
-            .await
-            .map_err(fault)?;
-        Ok(())
     }
 }
