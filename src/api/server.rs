@@ -311,7 +311,7 @@ impl Shared {
             let planes = planes
                 .clone()
                 .filter(|planes| planes.is_reached_through(instance));
-            let keys = etcd::keys_with(instance, planes.clone(), limits.max_request_bytes);
+            let keys = etcd::keys(instance, planes.clone(), limits.max_request_bytes);
 
             let admin = etcd::admin::service(instance, shared.metrics.calls.clone());
             let mut grpc = base_routes(instance, planes, shared.version, limits, &shared.stopping)
@@ -377,7 +377,7 @@ fn base_routes(
     let health = health
         .max_decoding_message_size(limits.message_bytes_max())
         .accept_compressed(CompressionEncoding::Gzip);
-    etcd::routes_with(
+    etcd::routes(
         instance,
         planes,
         version,

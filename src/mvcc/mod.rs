@@ -77,4 +77,4 @@ pub(crate) use resources::Resources;
 pub use tenant::limits::{Overrides, TenantLimits};
 pub(crate) use txn::is_serializable;
 pub use watch::{WatchOutput, WatcherCounts};
-pub use write::queue::{QueueSlots, Queued, Taken};
+pub(crate) use write::queue::{QueueSlots, Queued, Taken};

@@ -10,17 +10,6 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tokio::task::{JoinHandle, JoinSet};
 
-/// Runs `work` in a task of its own. Dropping the returned future aborts the task.
-///
-/// # Errors
-///
-/// Returns the error of `work`, or [`Error::Stopped`] if the task panicked or was aborted.
-pub async fn offload<T: Send + 'static>(
-    work: impl Future<Output = Result<T>> + Send + 'static,
-) -> Result<T> {
-    Threads::default().run(work).await
-}
-
 /// The threads of one runtime, with a semaphore that lets as many further threads read the disk for
 /// its tasks. The default, `None`, stands for the runtime of the caller.
 #[derive(Debug, Clone, Default)]
@@ -52,7 +41,12 @@ impl Threads {
         }
     }
 
-    /// Like [`offload`], but on these threads. The task starts before the future is first polled.
+    /// Runs `work` in a task of its own, which starts before the returned future is first polled.
+    /// Dropping that future aborts the task.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of `work`, or [`Error::Stopped`] if the task panicked or was aborted.
     pub(crate) fn run<T, W>(&self, work: W) -> impl Future<Output = Result<T>> + Send + use<T, W>
     where
         T: Send + 'static,
@@ -85,9 +79,9 @@ mod tests {
 
     #[tokio::test]
     async fn dropping_the_future_aborts_the_task() {
-        assert_eq!(offload(async { Ok(1) }).await, Ok(1));
+        assert_eq!(Threads::default().run(async { Ok(1) }).await, Ok(1));
         let (sender, receiver) = oneshot::channel::<()>();
-        let work = offload(async move {
+        let work = Threads::default().run(async move {
             pending::<()>().await;
             drop(sender);
             Ok(())

@@ -47,13 +47,8 @@ pub use crate::net::limits::REQUEST_OVERHEAD_BYTES;
 /// etcd waits for three election timeouts, and so does this server if that is longer.
 const LEADERLESS_MAX: Duration = Duration::from_secs(3);
 
-/// Returns the KV service.
-pub fn keys(instance: &Instance, max_request_bytes: usize) -> KeyService<kv::Kv> {
-    keys_with(instance, None, max_request_bytes)
-}
-
-/// Like [`keys`], but passes Kamaji's requests on to its control `planes`.
-pub(crate) fn keys_with(
+/// Returns the KV service, which passes Kamaji's requests on to its control `planes`.
+pub(crate) fn keys(
     instance: &Instance,
     planes: Option<Arc<ControlPlanes>>,
     max_request_bytes: usize,
@@ -62,18 +57,8 @@ pub(crate) fn keys_with(
     KeyService::new(kv, max_request_bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
 }
 
-/// Returns all etcd services except KV.
-pub fn routes(
-    instance: &Instance,
-    version: EtcdVersion,
-    max_request_bytes: usize,
-    stopping: &Stopping,
-) -> Routes {
-    routes_with(instance, None, version, max_request_bytes, stopping)
-}
-
-/// Like [`routes`], but lets Kamaji's requests create its control `planes`.
-pub(crate) fn routes_with(
+/// Returns all etcd services except KV. Kamaji's requests may create its control `planes`.
+pub(crate) fn routes(
     instance: &Instance,
     planes: Option<Arc<ControlPlanes>>,
     version: EtcdVersion,

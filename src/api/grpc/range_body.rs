@@ -7,10 +7,9 @@
 
 use super::pairs_body::PairsBody;
 use super::range_stream_body;
-use crate::mvcc::{CHUNK_BYTES, EncodedRange, RangeOutput};
+use crate::mvcc::{CHUNK_BYTES, EncodedRange};
 use crate::net::transport::framing::{PREFIX_BYTES, ok_trailers, trailers};
 use crate::net::transport::unary_body::IncrementalBody;
-use crate::pb::etcdserverpb::RangeResponse;
 use bytes::{BufMut, Bytes, BytesMut};
 use http_body::Frame;
 use std::convert::Infallible;
@@ -21,18 +20,6 @@ use tonic::codegen::http::Response;
 
 /// Buffer size for one chunk, with slack because the last key-value pair overshoots the chunk size.
 const BUFFER_BYTES: usize = CHUNK_BYTES + 16 * 1024;
-
-/// Converts a range result to the response that the service returns.
-pub fn response(output: RangeOutput) -> tonic::Response<RangeResponse> {
-    match output {
-        RangeOutput::Whole(response) => tonic::Response::new(response),
-        RangeOutput::Listing(range) => {
-            let mut response = tonic::Response::new(RangeResponse::default());
-            response.extensions_mut().insert(range);
-            response
-        }
-    }
-}
 
 /// A request extension which promises that the response goes through [`unfold`].
 #[derive(Clone, Copy)]

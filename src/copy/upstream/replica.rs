@@ -8,7 +8,7 @@ use crate::pb::mvccpb::{Event, KeyValue};
 use bytes::Bytes;
 
 /// A copy of the source: the stopped store of a migration, or a running standby.
-pub trait Replica {
+pub(crate) trait Replica {
     /// Returns the last copied revision, at which the other methods read.
     fn revision(&self) -> i64;
     /// Returns the state of the copied users and roles.

@@ -25,7 +25,6 @@ mod options;
 pub(crate) mod standby;
 mod start;
 
-pub use maintenance::{InstanceStatus, SnapshotFile};
 pub(crate) use members::SHARED_NAME;
 pub use observe::Observation;
 pub use options::{Advertised, Options};

@@ -255,13 +255,6 @@ impl<'a> Mirror<'a> {
         self.state.auth
     }
 
-    /// Returns whether authentication is `enabled` in the copy and its users and roles are at the
-    /// auth revision `revision`.
-    pub fn has_rules(&self, enabled: bool, revision: u64) -> bool {
-        let auth = self.state.auth;
-        auth.enabled == enabled && auth.revision == revision
-    }
-
     /// Checks that an event from the source at the copy's latest revision matches the copy.
     ///
     /// # Errors

@@ -348,17 +348,8 @@ impl Raft {
         self.local.limits()
     }
 
-    /// Returns the disk usage of the state.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the store has stopped.
-    pub fn usage(&self) -> Result<Usage, StoreError> {
-        self.local.usage()
-    }
-
-    /// Like [`usage`](Self::usage), but on another thread. If the disk does not respond, this returns
-    /// the previous result, so that the member's status and metrics can still report that disk.
+    /// Reads the disk usage of the state on another thread. If the disk does not respond, this
+    /// returns the previous result, so that the member's status and metrics can still report it.
     pub(super) async fn recent_usage(&self) -> Result<Usage, StoreError> {
         self.announce_applied_deletion();
         let status = &self.driver.status;

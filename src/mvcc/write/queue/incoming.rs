@@ -17,7 +17,7 @@ use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 
 /// A request forwarded by another server. It resolves to the response, or to `None` if the request
 /// was not applied and never will be.
-pub enum Taken {
+pub(crate) enum Taken {
     /// The request is queued. The sequencer usually responds in queue order.
     Queued(Queued),
     /// The request is not queued yet, or was rejected.
@@ -25,7 +25,7 @@ pub enum Taken {
 }
 
 /// A forwarded request that is waiting for the sequencer.
-pub struct Queued {
+pub(crate) struct Queued {
     outcome: oneshot::Receiver<Outcome>,
     deadline: Pin<Box<Sleep>>,
     timeout: Duration,

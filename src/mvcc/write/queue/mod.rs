@@ -22,7 +22,7 @@ mod staging;
 mod tests;
 
 pub use capacity::QueueSlots;
-pub use incoming::{Queued, Taken};
+pub(crate) use incoming::{Queued, Taken};
 pub use pending::{Mode, Pending};
 
 use super::apply::standby::Update;
