@@ -56,7 +56,7 @@ pub(super) enum Phase {
 /// A request to begin a phase.
 struct Change {
     phase: Phase,
-    /// Told when the previous phase has ended.
+    /// Completed when the previous phase has ended.
     done: oneshot::Sender<()>,
 }
 
