@@ -98,7 +98,6 @@ mod support {
     pub mod cluster;
     pub mod history;
     pub mod model;
-    pub mod mount;
     pub mod openssl;
     pub mod port;
     pub mod random;

@@ -320,9 +320,6 @@ pub(crate) enum Error {
     /// rewrites.
     #[error("too many alarms are raised: clear some of them first")]
     TooManyAlarms,
-    /// The limit on open snapshot files is reached. Each one is as large as its keyspace.
-    #[error("too many snapshots are in progress: try again when one has finished")]
-    TooManySnapshots,
     /// A snapshot could not be written to its file or its client. Holds the reason.
     #[error("the server cannot write the snapshot: {0}")]
     SnapshotUnwritten(Arc<str>),

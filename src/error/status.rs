@@ -66,7 +66,6 @@ impl Error {
             // would retry the snapshot forever.
             Self::NoSpace
             | Self::TooManyAlarms
-            | Self::TooManySnapshots
             | Self::SnapshotUnwritten(_)
             | Self::MemoryLimit
             | Self::ReadTooLarge { .. }

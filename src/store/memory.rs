@@ -78,11 +78,13 @@ impl Memory {
     }
 
     /// Creates an empty store with the given batch limits.
+    #[cfg(test)]
     pub fn with_limits(limits: Limits) -> Self {
         Self::with(limits, false)
     }
 
     /// Creates an empty store with FoundationDB's limits, whose clones simulate separate servers.
+    #[cfg(test)]
     pub fn shared() -> Self {
         Self::with(super::fdb::LIMITS, true)
     }

@@ -18,7 +18,7 @@ impl Mount {
         if mount.run("mount", &["-t", "tmpfs", "-o", options, "tmpfs"]) {
             return Some(mount);
         }
-        super::report::skip(test, "no permission to mount a file system");
+        super::skip(test, "no permission to mount a file system");
         None
     }
 

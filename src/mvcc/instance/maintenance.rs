@@ -21,7 +21,6 @@ use crate::pb::etcdserverpb::*;
 use crate::store::{Consistency, Leadership, Progress, Replica, Usage, View};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
-use std::fs::File;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::time::{sleep, timeout};
@@ -52,14 +51,6 @@ pub struct InstanceStatus {
     pub alarms: Vec<AlarmMember>,
     /// Whether a downgrade is enabled, and its target version.
     pub downgrade: DowngradeInfo,
-}
-
-/// A snapshot of a keyspace and its history in etcd's format, held in an unlinked temporary file.
-pub struct SnapshotFile {
-    /// The open file.
-    pub file: File,
-    /// The snapshot permits of the instance and of the server, released on drop.
-    _permits: Vec<OwnedSemaphorePermit>,
 }
 
 /// What a hash covers.
@@ -331,40 +322,13 @@ impl Instance {
         self.inner.sequencer.submit(call).await.map(drop)
     }
 
-    /// Saves a snapshot of the keyspace and its history, marked with the storage version `version`.
-    /// Waits if too many snapshots are open.
+    /// Streams a snapshot of the keyspace and its history, marked with the storage version `version`.
+    /// It waits if too many snapshots are open, and returns once the first part is ready, with a
+    /// warning if the snapshot may lack acknowledged writes.
     ///
     /// # Errors
     ///
-    /// Fails if the caller lacks the root role, the wait times out, or reading the store or writing
-    /// the file fails.
-    pub async fn snapshot(&self, version: String) -> Result<SnapshotFile> {
-        self.check_rate(0)?;
-        self.check_admin().await?;
-
-        let Inner {
-            store,
-            layout,
-            options,
-            ..
-        } = &*self.inner;
-        let permits = timeout(options.request_timeout, self.acquire_snapshot_permits()).await;
-        let permits = permits.unwrap_or(Err(Error::TooManySnapshots))?;
-
-        let meta = self.snapshot_meta(version);
-        let store = store.clone();
-        let layout = layout.clone();
-        let scratch = options.scratch.clone();
-        let task = async move { snapshot::save(&store, &layout, &meta, &scratch).await };
-        Ok(SnapshotFile {
-            file: self.inner.resources.long.run(task).await?,
-            _permits: permits,
-        })
-    }
-
-    /// Like [`snapshot`](Self::snapshot), but needs no disk space, and waits in line for as long as
-    /// the caller does. It returns once the first part is ready, with a warning if the snapshot may
-    /// lack acknowledged writes.
+    /// Fails if the caller lacks the root role, or if the store cannot be read.
     pub(crate) async fn stream_snapshot(
         &self,
         version: String,
@@ -410,6 +374,14 @@ impl Instance {
         let first = receiver.recv().await.unwrap_or(Err(Error::Stopped))?;
         let parts = stream::iter([Ok(first)]).chain(ReceiverStream::new(receiver));
         Ok((parts, warning))
+    }
+
+    /// Collects the parts of a snapshot in a temporary file.
+    #[cfg(test)]
+    pub(crate) async fn snapshot_file(&self) -> Result<std::fs::File> {
+        let (version, credentials) = ("3.7.0".to_owned(), Credentials::default());
+        let (parts, _) = self.stream_snapshot(version, &credentials).await?;
+        snapshot::testing::collect(parts, &self.inner.options.scratch).await
     }
 
     fn snapshot_meta(&self, version: String) -> snapshot::SnapshotMeta {
@@ -610,7 +582,6 @@ mod tests {
     #[tokio::test]
     async fn open_snapshots_are_limited() {
         let options = Options {
-            request_timeout: Duration::from_millis(100),
             snapshots: Arc::new(Semaphore::new(5)),
             ..Options::default()
         };
@@ -620,16 +591,19 @@ mod tests {
             opened.unwrap()
         };
         let (one, other) = (open("one").await, open("other").await);
-        let take = async |instance: &Instance| instance.snapshot("3.7.0".to_owned()).await;
+        let take = async |instance: &Instance| {
+            let permits = instance.acquire_snapshot_permits();
+            timeout(Duration::from_millis(100), permits).await
+        };
         let first = take(&one).await.unwrap();
         let _more = tokio::try_join!(take(&one), take(&one), take(&one)).unwrap();
-        assert_eq!(take(&one).await.err(), Some(Error::TooManySnapshots));
+        assert!(take(&one).await.is_err());
         let _last = take(&other)
             .await
             .expect("one instance should not use up all permits");
-        assert_eq!(take(&other).await.err(), Some(Error::TooManySnapshots));
+        assert!(take(&other).await.is_err());
         drop(first);
-        take(&other)
+        let _next = take(&other)
             .await
             .expect("dropping a snapshot should release its permit");
         one.close().await;
@@ -686,7 +660,7 @@ mod tests {
         let opened = Instance::open(store.clone(), "tenant", options).await;
         let tenant = opened.unwrap();
         let log = store.progress().unwrap().applied;
-        let file = tenant.snapshot("3.7.0".to_owned()).await.unwrap().file;
+        let file = tenant.snapshot_file().await.unwrap();
         let bytes = file.metadata().unwrap().len();
         let database = Database::open(file, bytes).unwrap();
         let mut index = None;

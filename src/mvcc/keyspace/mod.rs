@@ -47,9 +47,11 @@ pub use counts::{CountsChunk, CountsRecord};
 pub(crate) use fence::check_format;
 pub use layout::Layout;
 pub use peer::PeerRecord;
+#[cfg(test)]
+pub use records::INDEX_STRIDE;
 pub use records::{
-    AuthState, BlobRef, Change, Current, INDEX_STRIDE, KeyTransition, LeaseRecord, Replaced,
-    StagedBlob, State, Value, WriterRecord,
+    AuthState, BlobRef, Change, Current, KeyTransition, LeaseRecord, Replaced, StagedBlob, State,
+    Value, WriterRecord,
 };
 
 use crate::error::Error;

@@ -255,33 +255,6 @@ impl<'a> Mirror<'a> {
         self.state.auth
     }
 
-    /// Checks that an event from the source at the copy's latest revision matches the copy.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the key differs, which means that the histories have diverged, or if the store
-    /// cannot be read.
-    pub async fn check(&self, event: Event) -> Result<()> {
-        let Event { r#type, kv, .. } = event;
-        let kv = kv.ok_or(corrupt_file("event without a key"))?;
-        let view = &self.store.view(Consistency::Linearizable).await?;
-        let current = view.get(&self.layout.current(&kv.key)).await?;
-        let actual = match current.map(Current::decode).transpose()? {
-            Some(current) => {
-                let value = lookup::value(view, self.layout, &current.value).await?;
-                Some(current.to_key_value(kv.key.clone(), value))
-            }
-            None => None,
-        };
-
-        let is_deletion = r#type == EventType::Delete as i32;
-        let expected = if is_deletion { None } else { Some(kv) };
-        if actual != expected {
-            return Err(Error::Diverged);
-        }
-        Ok(())
-    }
-
     /// Applies and commits the events of the next revisions. `events` must be in order, start right
     /// after the copy's revision, and hold every event of each revision.
     ///
@@ -703,17 +676,6 @@ mod tests {
         mirror.take(vec![put(2)]).await.unwrap();
         assert!(mirror.take(vec![put(2)]).await.is_err());
         assert!(mirror.take(vec![put(4)]).await.is_err());
-        mirror.check(put(2)).await.unwrap();
-        let mut other = put(2);
-        other.kv.as_mut().unwrap().value = "other".into();
-        let deletion = Event {
-            r#type: EventType::Delete.into(),
-            ..put(2)
-        };
-        for other in [other, deletion] {
-            let refused = mirror.check(other).await.unwrap_err().to_string();
-            assert!(refused.contains("history differs"), "{refused}");
-        }
         assert!(Mirror::open(&store, &layout, SOURCE + 1).await.is_err());
     }
 }

@@ -16,6 +16,8 @@ mod restore;
 mod save;
 mod space;
 pub(crate) mod tenant_restore;
+#[cfg(test)]
+pub(crate) mod testing;
 
 pub(crate) use super::lease::UNKNOWN_LEASE_SECONDS;
 pub use first_open::initialize_restored;
@@ -25,10 +27,10 @@ pub use mirror::{Lease, Mirror, has_copy};
 pub(crate) use mirror::{copied_revision, has_copy_or_reserve};
 pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
 pub use restore::{Bump, Restored, restore};
+pub use save::SnapshotMeta;
 pub(crate) use save::{
     MASTER_KEY, OWN_KEYSPACE_HEADER, Part, UNSENT_PARTS_MAX, WARNING_HEADER, newest_view, send,
 };
-pub use save::{SnapshotMeta, save};
 pub use space::SpaceCheckedFile;
 
 use crate::bolt::BoltError;

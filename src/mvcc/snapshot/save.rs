@@ -15,9 +15,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::store::{Consistency, Direction, PageLimit, Replica, Store, View};
 use bytes::{Bytes, BytesMut};
 use prost::Message;
-use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
-use std::path::Path;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
@@ -64,38 +62,6 @@ pub(crate) struct Part {
     pub(crate) bytes: Bytes,
     /// The total size of the parts after this one. It is 0 only at the end of a complete snapshot.
     pub(crate) remaining_bytes: u64,
-}
-
-/// Writes the current keyspace and its history to an unlinked temporary file in `temp_dir`. A Raft
-/// member without quorum saves its local state.
-///
-/// # Errors
-///
-/// Returns `SnapshotUnwritten` if the file cannot be written, or the error of a failed store read.
-pub async fn save(
-    store: &Store,
-    layout: &Layout,
-    about: &SnapshotMeta,
-    temp_dir: &Path,
-) -> Result<File> {
-    let (view, _) = newest_view(store).await?;
-    let (parts, mut receiver) = mpsc::channel::<Result<Part>>(UNSENT_PARTS_MAX);
-
-    let write_file = async move {
-        let file = tempfile::tempfile_in(temp_dir).map_err(write_error)?;
-        let mut file = SpaceCheckedFile(file);
-        while let Some(part) = receiver.recv().await {
-            file.write_all(&part?.bytes).map_err(write_error)?;
-        }
-        Ok(file.0)
-    };
-    let send_parts = async move {
-        let memory = Reservation::up_to(usize::MAX);
-        send(store, layout, view, about, &parts, memory).await
-    };
-
-    let (file, sent): (Result<File>, _) = tokio::join!(write_file, send_parts);
-    file.and_then(|file| sent.map(|()| file))
 }
 
 /// Opens the view for a snapshot, with a warning if it may lack acknowledged writes.

@@ -12,4 +12,3 @@ mod model;
 mod remote_space;
 mod round_trips;
 pub(crate) mod servers;
-mod snapshot_space;

@@ -55,7 +55,7 @@ async fn history_stops_puts_before_the_store_is_full_and_compaction_ends_that() 
         assert!(server.get("large").await.unwrap().is_some());
     }
     let instance = &servers[1].instance;
-    instance.snapshot("3.7.0".to_owned()).await.unwrap();
+    instance.snapshot_file().await.unwrap();
     let delete = DeleteRangeRequest {
         key: "small".into(),
         ..DeleteRangeRequest::default()
@@ -92,8 +92,8 @@ async fn a_restore_stops_before_the_store_is_full() {
     for _ in 0..24 {
         source.instance.put(large_put()).await.unwrap();
     }
-    let saved = source.instance.snapshot("3.7.0".to_owned()).await;
-    let file = saved.unwrap().file;
+    let saved = source.instance.snapshot_file().await;
+    let file = saved.unwrap();
     let bytes = file.metadata().unwrap().len();
     let database = Arc::new(Database::open(file, bytes).unwrap());
 

@@ -3,14 +3,11 @@
 use crate::error::Error;
 use crate::pb::etcdserverpb::WatchResponse;
 use crate::pb::mvccpb::Event;
-use bytes::{BufMut, Bytes};
+use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt};
 use prost::Message;
-use prost::encoding::{int64, message};
+use prost::encoding::message;
 use std::future::ready;
-
-/// The protobuf field number of `WatchResponse.watch_id`.
-const WATCH_ID: u32 = 2;
 
 /// The protobuf field number of `WatchResponse.events`, its last field.
 const EVENTS: u32 = 11;
@@ -82,33 +79,17 @@ impl WatchOutput {
             }),
         }
     }
-
-    /// Encodes the message as a [`WatchResponse`].
-    ///
-    /// # Errors
-    ///
-    /// Fails if `buffer` is too small for an `Own` response.
-    pub fn encode(&self, buffer: &mut impl BufMut) -> Result<(), prost::EncodeError> {
-        match self {
-            Self::Own(response) => response.encode(buffer),
-            Self::Shared { watch_id, response } => {
-                // Protobuf fields may appear in any order.
-                int64::encode(WATCH_ID, watch_id, buffer);
-                buffer.put_slice(response);
-                Ok(())
-            }
-        }
-    }
 }
 
 #[cfg(test)]
 impl From<WatchOutput> for WatchResponse {
     fn from(output: WatchOutput) -> Self {
-        let mut bytes = Vec::new();
-        let read = output.encode(&mut bytes).map(|()| Self::decode(&*bytes));
-        match read {
-            Ok(Ok(response)) => response,
-            other => panic!("{other:?}"),
+        match output {
+            WatchOutput::Own(response) => response,
+            WatchOutput::Shared { watch_id, response } => Self {
+                watch_id,
+                ..Self::decode(response).expect("an encoded response")
+            },
         }
     }
 }

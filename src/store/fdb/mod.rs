@@ -501,20 +501,16 @@ impl Fdb {
         self.0.note_version(version);
     }
 
-    /// Applies a batch in one transaction.
-    ///
-    /// # Errors
-    ///
-    /// Returns an [`ApplyError`], whose variant says whether the batch may have been applied.
+    #[cfg(test)]
     pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
         self.apply_with(batch, Packing::Plain).await
     }
 
-    /// Like [`apply`](Self::apply), with a choice of how appended keys are stored.
+    /// Applies a batch in one transaction, and stores its appended keys as `packing` says.
     ///
     /// # Errors
     ///
-    /// Fails as [`apply`](Self::apply) does.
+    /// Returns an [`ApplyError`], whose variant says whether the batch may have been applied.
     pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         self.apply_as(Mode::Commit, batch, packing).await
     }

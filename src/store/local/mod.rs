@@ -472,6 +472,7 @@ impl Local {
     }
 
     /// Completes after the next batch, whichever keys it writes.
+    #[cfg(test)]
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.shared.changes.next()
     }

@@ -16,7 +16,7 @@ mod sim;
 pub(crate) mod tests;
 
 pub use self::protocol::entry::{Malformed, decode, encode};
-pub use self::protocol::log::{Fit, Log, LogError, Point};
+pub use self::protocol::log::{Log, Point};
 pub use self::protocol::members::{Member, Members, cluster_id, member_id};
 pub use self::protocol::proposals::NotProposed;
 pub use self::protocol::queue::{MessageReceiver, MessageSender, message_queue};
@@ -29,9 +29,14 @@ pub(crate) use protocol::conf_change::quorum;
 pub use protocol::conf_change::{Change, NotChanged, Policy, Refused};
 pub(crate) use protocol::history::{Abandoned, Generation, History, Relation};
 pub(crate) use protocol::node::LeaderDown;
-pub use protocol::node::{Node, NodeStatus, Role};
+pub use protocol::node::{Node, Role};
 pub use protocol::ready::{Committed, Payload, Write};
 pub use protocol::validate::Refusal;
+#[cfg(test)]
+pub use protocol::{
+    log::{Fit, LogError},
+    node::NodeStatus,
+};
 pub use running::failure::already_started;
 pub(crate) use running::management::{Management, Summary};
 pub(crate) use running::open::Contents;
@@ -39,7 +44,9 @@ pub use running::open::Options;
 pub(crate) use running::remote::{AtIndex, RemoteStore};
 pub use running::snapshot::{Incoming, Outgoing};
 pub use running::stage::Stage;
-pub use running::transport::{NullTransport, RaftTransport};
+#[cfg(test)]
+pub use running::transport::NullTransport;
+pub use running::transport::RaftTransport;
 
 use super::call::call;
 use super::local::{Local, LocalView};
@@ -325,11 +332,13 @@ impl Raft {
     }
 
     /// Completes after the next batch is applied on this member, regardless of its keys and origin.
+    #[cfg(test)]
     pub fn changed(&self) -> BoxFuture<'static, ()> {
         self.local.changed()
     }
 
     /// Completes after this member next applies a batch that another member proposed.
+    #[cfg(test)]
     pub fn changed_elsewhere(&self) -> BoxFuture<'static, ()> {
         self.driver.status.remote_changes.next()
     }

@@ -14,7 +14,6 @@ use crate::support::wait::eventually;
 use kvtool::pb::etcdserverpb::StatusRequest;
 use kvtool::pb::mvccpb::KeyValue;
 use prost::Message;
-use std::fs::File;
 use std::path::Path;
 
 const MIB: u64 = 1 << 20;

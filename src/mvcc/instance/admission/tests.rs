@@ -60,7 +60,7 @@ async fn expensive_requests_are_rate_limited() {
         exhaust().await;
         refused.push(caller.hash_kv(HashKvRequest::default()).await.err());
         exhaust().await;
-        refused.push(caller.snapshot(String::new()).await.err());
+        refused.push(caller.snapshot_file().await.err());
         exhaust().await;
         let request = LeaseTimeToLiveRequest::default();
         refused.push(caller.lease_time_to_live(request).await.err());

@@ -1,5 +1,6 @@
 use super::*;
 use crate::bolt::Database;
+use crate::mvcc::snapshot::testing::save;
 use crate::mvcc::snapshot::{Bump, restore};
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::*;
@@ -8,6 +9,7 @@ use crate::store::testing::faulty::{Faulty, Rates};
 use futures_util::FutureExt;
 use rustix::io::Errno;
 use std::collections::BTreeMap;
+use std::fs::File;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -102,16 +104,6 @@ async fn remaining_lease_ttl_is_not_saved() {
     };
     assert_eq!(leases, [expected]);
     instance.close().await;
-}
-
-#[tokio::test]
-async fn file_write_error_is_not_a_store_error() {
-    let store = Store::Memory(Memory::new());
-    let layout = Layout::new(store.instance_prefix("saved").await.unwrap());
-    let opened = Instance::open(store.clone(), "saved", Options::default()).await;
-    let saved = save(&store, &layout, &about(), Path::new("/nowhere")).await;
-    assert!(matches!(saved, Err(Error::SnapshotUnwritten(_))));
-    opened.unwrap().close().await;
 }
 
 /// Reads from the memory store never suspend, so the copy must yield by itself.

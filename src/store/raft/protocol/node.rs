@@ -57,7 +57,9 @@ use super::fork::{self, Detector, Fork};
 use super::log::{Log, LogStorage, Point};
 use super::proposals::Proposals;
 use super::read_index::Reads;
-use super::ready::{Committed, Effects, Payload, ReadyBatch, Write};
+#[cfg(test)]
+use super::ready::Effects;
+use super::ready::{Committed, Payload, ReadyBatch, Write};
 use super::validate::{self, LocalState, Refusal};
 use crate::store::raft::Token;
 use crate::store::raft::running::logger;
@@ -445,6 +447,7 @@ impl<L: Log> Node<L> {
 
     /// Finishes a `Ready` whose write is complete. Returns the messages to send and the entries to
     /// apply.
+    #[cfg(test)]
     pub fn end(&mut self, batch: ReadyBatch) -> Effects {
         let ReadyBatch {
             write,

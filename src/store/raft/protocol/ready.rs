@@ -56,6 +56,7 @@ pub struct ReadyBatch {
 }
 
 /// The second phase of a `Ready`, after the log write.
+#[cfg(test)]
 #[derive(Debug, Default)]
 pub struct Effects {
     /// Messages to send.

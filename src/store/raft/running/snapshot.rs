@@ -80,15 +80,15 @@ impl Outgoing {
     /// # Errors
     ///
     /// Fails if the state cannot be read, or if this member has found corruption anywhere in it.
-    pub fn after(&self, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
-        page_after(&self.view, key)
-    }
-
-    /// Like [`after`](Self::after), on a thread that may block.
     pub(crate) async fn read_after(&self, key: Bytes) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
         let view = self.view.clone();
         let page = crate::runtime::task::spawn_blocking(move || page_after(&view, &key)).await;
         page.unwrap_or_else(|_| Err(StoreError::Fatal(closed())))
+    }
+
+    #[cfg(test)]
+    pub fn after(&self, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
+        page_after(&self.view, key)
     }
 
     /// Returns whether the local disk has space for further writes during the transfer. The view

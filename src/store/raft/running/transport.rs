@@ -26,10 +26,12 @@ pub trait RaftTransport: Send + Sync {
     }
 }
 
-/// A transport that drops everything, for single-member clusters.
+/// A transport that drops everything.
+#[cfg(test)]
 #[derive(Debug, Clone, Copy)]
 pub struct NullTransport;
 
+#[cfg(test)]
 impl RaftTransport for NullTransport {
     fn send(&self, _: Message) -> bool {
         false
