@@ -31,7 +31,6 @@ pub use save::SnapshotMeta;
 pub(crate) use save::{
     MASTER_KEY, OWN_KEYSPACE_HEADER, Part, UNSENT_PARTS_MAX, WARNING_HEADER, newest_view, send,
 };
-pub use space::SpaceCheckedFile;
 
 use crate::bolt::BoltError;
 use crate::error::Error;

@@ -84,12 +84,6 @@ impl WatchOutput {
 #[cfg(test)]
 impl From<WatchOutput> for WatchResponse {
     fn from(output: WatchOutput) -> Self {
-        match output {
-            WatchOutput::Own(response) => response,
-            WatchOutput::Shared { watch_id, response } => Self {
-                watch_id,
-                ..Self::decode(response).expect("an encoded response")
-            },
-        }
+        output.into_response().expect("an encoded response")
     }
 }

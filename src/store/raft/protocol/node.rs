@@ -1,14 +1,14 @@
 //! A Raft node that performs no I/O.
 //!
 //! The node wraps raft-rs. Inputs change only its memory. What must happen as a result, raft-rs
-//! collects in a `Ready`, which the caller handles in two phases: [`Node::begin`] returns what to
-//! write, and [`Node::end`] returns what had to wait for that write. The methods are called in this
-//! order:
+//! collects in a `Ready`, which `pipeline` handles by calling the methods in this order:
 //!
 //! ```text
 //! tick, step, propose, read ...        inputs
-//! begin  -> ReadyBatch                 send `send`; make `write` durable
-//! end    -> Effects                    send `send`; apply `committed`
+//! begin  -> ReadyBatch                 what to write
+//! submit                               the messages to send now
+//! end_unsynced                         the entries to apply
+//! persisted                            the messages that waited for a write
 //! applied                              report the applied position
 //! lost                                 proposals whose outcome is unknown
 //! safe_reads                           reads that can be served now
@@ -16,12 +16,12 @@
 //!
 //! ### Requirements on the caller
 //!
-//! - Make the entire write durable before calling [`Node::end`], because the messages it returns
+//! - Make the entire write durable before calling `persisted`, because the messages it returns
 //!   acknowledge that write. If the write fails, stop the member and do not retry.
 //! - Make an installed snapshot durable before the log that follows it. See [`Write::install`].
 //! - Apply committed entries in order and exactly once, and store the applied index with them.
 //!   Applying may be deferred, except for a membership change, which the node uses immediately.
-//! - Provide no input between `begin` and `end`.
+//! - Provide no input between `begin` and `end_unsynced`.
 //!
 //! ### Layout
 //!
@@ -35,7 +35,7 @@
 //! - `condition`: judges how fit this member is to lead.
 //! - `leadership`: moves the leadership to a better member.
 //! - `contact`: notices that the member is cut off.
-//! - `unsynced`: replaces `end` for a caller that does not wait for its writes.
+//! - `unsynced`: finishes a `Ready` without waiting for its write.
 //! - `slow_disk`: compares this member's disk with the others.
 
 mod condition;

@@ -16,7 +16,7 @@ pub struct Write {
     pub entries: Vec<Entry>,
     /// The term, the vote and the commit index.
     pub hard_state: Option<HardState>,
-    /// Whether the write must be synced before [`Node::end`](super::node::Node::end). Otherwise it
+    /// Whether the write must be synced before it is reported as durable. Otherwise it
     /// may become durable later.
     pub must_sync: bool,
 }
