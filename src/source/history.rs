@@ -9,7 +9,8 @@ use super::records::{Head, Query, Sink};
 use super::server::{Server, scan_request};
 use crate::client::scan::{KeyRange, Scan, ScanRequest, within_rate};
 use crate::client::watch::{RangeWatch, Step};
-use crate::client::{Client, ConnectError, is_compacted, is_denied, survey};
+use crate::client::{Client, ConnectError, is_compacted, is_denied};
+use crate::copy::upstream::proxy::is_proxy;
 use crate::error::Error;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::event::EventType;
@@ -59,16 +60,6 @@ impl Watched {
 
     fn reports_progress(self) -> bool {
         matches!(self, Self::Kvtool | Self::Etcd)
-    }
-}
-
-/// Returns whether the server is etcd's gRPC proxy, which lists itself as a member without an ID.
-pub(super) async fn is_proxy(client: &Client) -> Result<bool> {
-    match survey::list(client).await {
-        Ok(list) => Ok(list.members.iter().all(|member| member.id == 0)),
-        // The proxy responds by itself, and checks no permission.
-        Err(error) if error.downcast_ref().is_some_and(is_denied) => Ok(false),
-        Err(error) => Err(error),
     }
 }
 

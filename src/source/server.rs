@@ -6,12 +6,11 @@ use super::snapshot::Snapshot;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
-use crate::client::scan::{KeyRange, Scan, ScanRequest};
+use crate::client::scan::{Scan, ScanRequest};
 use crate::client::{Client, Dialer, LEASES_AT_ONCE, ServerKind};
+use crate::copy::upstream::proxy::has_same_keys;
 use crate::error::retry::{Backoff, may_succeed_later};
-use crate::mvcc::keyspace;
 use crate::output::progress;
-use crate::pb::etcdserverpb::RangeRequest;
 use anyhow::{Context, Result, bail};
 use futures_util::future::try_join_all;
 use std::time::Duration;
@@ -136,7 +135,7 @@ impl Server {
 
         let error = match Snapshot::download(&client).await {
             Ok(snapshot) => {
-                if has_same_keys(&client, &snapshot).await? {
+                if has_same_keys(&client, &snapshot.reader).await? {
                     return Ok(Some(snapshot));
                 }
                 let _ = self.lacks_snapshots.set(());
@@ -202,30 +201,4 @@ impl Server {
         }
         Ok(Some(ttls))
     }
-}
-
-/// Returns whether a snapshot has the keys that `client` sees. A gRPC proxy with `--namespace` shows
-/// only the keys under a prefix, and without that prefix, but passes on the whole database.
-pub(crate) async fn has_same_keys(client: &Client, snapshot: &Snapshot) -> Result<bool> {
-    if !history::is_proxy(client).await? {
-        return Ok(true);
-    }
-
-    let all = keyspace::KeyRange::Span(Default::default(), None);
-    let stored = snapshot.reader.index(&all, 0)?;
-    let range = KeyRange::prefix(b"");
-    let request = client.request(RangeRequest {
-        key: range.start,
-        range_end: range.end,
-        revision: stored.revision,
-        limit: 1,
-        keys_only: true,
-        ..RangeRequest::default()
-    });
-    let seen = client.kv.clone().range(request).await?.into_inner();
-
-    // A namespace either has fewer keys, or shortens all of them.
-    let firsts = seen.kvs.first().zip(stored.entries.first());
-    let has_same_first = firsts.is_some_and(|(seen, stored)| seen.key[..] == stored.key[..]);
-    Ok(has_same_first && seen.count == stored.entries.len() as i64)
 }

@@ -6,6 +6,7 @@
 //! - `origin` is the generation of a source.
 //! - `scope` says whether an address stands for a keyspace, for tenants or for a sharded service.
 //! - `coverage` finds data of the source that a copy of its keyspace would leave out.
+//! - `proxy` recognizes etcd's gRPC proxy, whose snapshots can have other keys.
 //! - `tenants` records the instances of a source.
 //! - `continuity` checks that the source is still the same, and `verify` compares the keys.
 //! - `error` has the type of their errors.
@@ -17,6 +18,7 @@ mod error;
 pub(crate) mod feed;
 mod kine;
 pub(crate) mod origin;
+pub(crate) mod proxy;
 pub(crate) mod replica;
 pub(crate) mod scope;
 pub(crate) mod snapshot;

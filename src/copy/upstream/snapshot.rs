@@ -1,8 +1,10 @@
 //! Downloads snapshot files, and handles the hash at their end.
 
+use super::proxy::{has_same_keys, is_proxy};
 use crate::bolt::{Database, open_snapshot};
 use crate::client::{Client, MESSAGE_LIMIT_BYTES};
 use crate::error::{Error, UsageError};
+use crate::mvcc::snapshot::reader::SnapshotReader;
 use crate::mvcc::snapshot::{OWN_KEYSPACE_HEADER, WARNING_HEADER};
 use crate::output::progress;
 use crate::pb::etcdserverpb::{SnapshotRequest, SnapshotResponse};
@@ -30,6 +32,8 @@ pub(crate) async fn download(
     file: File,
     check_room: fn(&StatVfs, u64) -> io::Result<()>,
 ) -> Result<Option<String>> {
+    // The proxy lists its members by itself, so a server that fails to do that is no proxy.
+    let is_proxy = is_proxy(client).await.unwrap_or(false);
     let downloaded = file.try_clone()?;
     let warning = fetch(client, &file, check_room).await?;
 
@@ -42,10 +46,18 @@ pub(crate) async fn download(
         }
         verify_hash(&downloaded)
     });
-    match check.await?.context("cannot write the snapshot")? {
-        Some(true) => Ok(warning),
-        _ => Err(corrupt("the downloaded snapshot does not match its hash").into()),
+    if check.await?.context("cannot write the snapshot")? != Some(true) {
+        bail!(corrupt("the downloaded snapshot does not match its hash"));
     }
+
+    if is_proxy && !has_same_keys(client, &SnapshotReader::new(database(&file)?.0)?).await? {
+        bail!(UsageError::new(format!(
+            "{} is a gRPC proxy that may show only a namespace, but its snapshots have the whole \
+             database: connect to a member, or use `kvtool dump` for the keys of the namespace",
+            client.url()
+        )));
+    }
+    Ok(warning)
 }
 
 /// Like [`download`], but neither syncs the file nor verifies its hash.

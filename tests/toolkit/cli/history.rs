@@ -96,6 +96,32 @@ async fn history_behind_a_proxy_is_that_of_its_namespace() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn copy_through_a_proxy_is_refused_if_it_has_a_namespace() {
+    let Some(etcd) = Etcd::reference("copies of a namespace") else {
+        return;
+    };
+    let mut keyspace = Keyspace::new(&Program::Etcd(etcd.clone())).await;
+    keyspace.put("/app/color", "theirs").await;
+    keyspace.put("/team/app/color", "ours").await;
+    let file = path_in(&keyspace.data, "saved.db");
+    let directory = path_in(&keyspace.data, "copy");
+
+    let team = start_proxy(&etcd, &keyspace, "/team");
+    let url = team.endpoint();
+    for args in [
+        &["snapshot", "save", &file, "--endpoints", &url][..],
+        &["migrate", "--endpoints", &url, "--data-dir", &directory],
+    ] {
+        let (_, _, error) = failed(kvtool(args));
+        assert!(error.contains("connect to a member"), "{args:?}: {error}");
+    }
+    assert!(!Path::new(&file).exists());
+
+    let plain = start_proxy(&etcd, &keyspace, "");
+    run_at(&plain, &["snapshot", "save", &file]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn user_without_the_root_role_gets_the_history_of_a_deleted_key() {
     let names = ["etcd359", "etcd34", "etcd"].into_iter();
     let older = names.filter_map(|name| Etcd::at(Path::new(name)));

@@ -10,12 +10,12 @@ use crate::bolt::Database;
 use crate::cli::commands::inspect::prefixes::{Naming, size};
 use crate::client::scan::KeyRange;
 use crate::client::{Client, ServerKind};
+use crate::copy::upstream::proxy::has_same_keys;
 use crate::error::Error;
 use crate::kubernetes::{self, Decoded};
 use crate::output::encoding::{NAME_CHARS_MAX, printable};
 use crate::output::progress;
 use crate::pb::mvccpb::KeyValue;
-use crate::source::server::has_same_keys;
 use crate::source::snapshot::Snapshot;
 use crate::source::{Query, Source, Values};
 use anyhow::{Result, ensure};
@@ -398,7 +398,7 @@ pub async fn read(source: &Source, client: Option<&Client>, args: &DoctorArgs) -
         (_, Some(client)) if client.lacks_kvtool_services().await => {
             let snapshot = Snapshot::download(client).await?;
             ensure!(
-                has_same_keys(client, &snapshot).await?,
+                has_same_keys(client, &snapshot.reader).await?,
                 "the proxy does not show the keys of the whole database: connect to a member"
             );
             return tally.read_snapshot(&snapshot);
