@@ -8217,7 +8217,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__create)
-            opts="-w -o -h -V --size --requests --write-bytes --if-not-exists --store --output --control-url --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --size --requests --write-bytes --if-not-exists --store --output --control-url --fdb-cluster-file --fdb-connection-string --fdb-client-library --fdb-external-client-dir --fdb-tls-certificate-file --fdb-tls-key-file --fdb-tls-ca-file --fdb-tls-verify-peers --fdb-trace-dir --fdb-transaction-tag --fdb-priority --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8396,10 +8396,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -8423,6 +8419,10 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --command-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 *)
                     COMPREPLY=()
                     ;;
@@ -8431,7 +8431,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__delete)
-            opts="-w -o -h -V --yes --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --yes --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8489,10 +8489,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -8513,6 +8509,10 @@ _kvtool() {
                     return 0
                     ;;
                 --tenant)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8650,7 +8650,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__list)
-            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8708,10 +8708,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -8735,6 +8731,10 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --command-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 *)
                     COMPREPLY=()
                     ;;
@@ -8743,7 +8743,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__quota)
-            opts="-w -o -h -V --size --requests --write-bytes --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --size --requests --write-bytes --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8813,10 +8813,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -8840,6 +8836,10 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
+                --command-timeout)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 *)
                     COMPREPLY=()
                     ;;
@@ -8848,7 +8848,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__restore)
-            opts="-w -o -h -V --snapshot --backup --at --timeline --identity --instance-credentials --skip-hash-check --replace --bump-revision --all-tenants --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --snapshot --backup --at --timeline --identity --instance-credentials --skip-hash-check --replace --bump-revision --all-tenants --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8941,10 +8941,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -8965,6 +8961,10 @@ _kvtool() {
                     return 0
                     ;;
                 --tenant)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -8976,7 +8976,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__resume)
-            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9034,10 +9034,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -9058,6 +9054,10 @@ _kvtool() {
                     return 0
                     ;;
                 --tenant)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -9069,7 +9069,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__instance__subcmd__suspend)
-            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --command-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --output --control-url --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --command-timeout --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -9127,10 +9127,6 @@ _kvtool() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --command-timeout)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --node)
                     COMPREPLY=($(compgen -W "kubeadm k3s rke2" -- "${cur}"))
                     return 0
@@ -9151,6 +9147,10 @@ _kvtool() {
                     return 0
                     ;;
                 --tenant)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --command-timeout)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

@@ -945,12 +945,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -984,12 +984,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l if-not-exists -d 'Succeed and change nothing if the instance exists'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from create" -l etcdctl-env
@@ -1011,12 +1011,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from quota" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1034,12 +1034,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from suspend" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1057,12 +1057,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from resume" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1086,12 +1086,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l skip-hash-check -d 'Accept a snapshot file that has no integrity hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from restore" -l replace -d 'Discard the data of an instance that has been written to'
@@ -1113,12 +1113,12 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l dial-timeout -d 'Timeout for establishing a connection' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l keepalive-time -d 'Interval between keepalive pings' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
 k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l command-timeout -d 'Timeout for short requests' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l yes -d 'Do not ask for confirmation'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and __fish_seen_subcommand_from delete" -l etcdctl-env
