@@ -179,7 +179,7 @@ async fn long_inline_value_is_read_replaced_and_compacted() {
     };
     Store::Memory(memory.clone()).apply(batch).await.unwrap();
 
-    let server = Server::open(&memory, "one", LEADS).await;
+    let server = without_compression(&memory, Options::default()).await;
     let request = PutRequest {
         prev_kv: true,
         ..put("key", value(2))

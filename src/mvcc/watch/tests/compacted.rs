@@ -160,11 +160,12 @@ async fn compaction_cancels_only_watchers_that_lose_a_prev_kv() {
     assert_eq!(prev_kv.map(|kv| kv.mod_revision), Some(2));
 }
 
+/// The watcher from revision 4 could still be served, but a standby may have skipped its revision.
 #[tokio::test(start_paused = true)]
-async fn compaction_cancels_only_watchers_whose_events_are_deleted() {
+async fn compaction_cancels_only_missed_watchers_that_start_before_it() {
     let mut world = World::new(Limits::default(), None);
     let mut client = world.open();
-    for (watch_id, start_revision) in [(0, 0), (1, 4)] {
+    for (watch_id, start_revision) in [(0, 0), (1, 4), (2, 5)] {
         client.create(watch_from("a", start_revision));
         assert_eq!(client.response().await, created(watch_id, 1));
     }
@@ -179,13 +180,18 @@ async fn compaction_cancels_only_watchers_whose_events_are_deleted() {
         .context
         .hub
         .publish(world.state, Vec::new(), Vec::new());
-    let compacted = WatchResponse {
+
+    let mut responses = Vec::new();
+    for _ in 0..3 {
+        responses.push(client.response().await);
+    }
+    responses.sort_by_key(|response| response.watch_id);
+    let compacted = [0, 1].map(|watch_id| WatchResponse {
         compact_revision: 5,
-        ..canceled(0, 0)
-    };
-    assert_eq!(client.response().await, compacted);
-    let rest = client.response().await;
-    assert_eq!((rest.watch_id, revisions(&rest)), (1, vec![4, 5]));
+        ..canceled(watch_id, 0)
+    });
+    assert_eq!(responses[..2], compacted);
+    assert_eq!(revisions(&responses[2]), [5]);
 }
 
 /// The store can be ahead of the hub, and another watcher's catch-up read can reveal its
