@@ -2,12 +2,16 @@
 
 use super::{Keyspace, command, failed, programs, succeeded};
 use crate::support::server::{Program, free_port};
+use kvtool::pb::etcdserverpb::RangeRequest;
+use kvtool::pb::etcdserverpb::kv_client::KvClient;
 use kvtool::pb::etcdserverpb::{
     AlarmRequest, AlarmType, LeaseGrantRequest, LeaseLeasesRequest, alarm_request::AlarmAction,
 };
 use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
+use tonic::transport::Channel;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn compact_is_idempotent_and_reports_its_outcome() {
@@ -71,7 +75,36 @@ async fn compact_is_idempotent_and_reports_its_outcome() {
     }
 }
 
-/// The final size is requested over a separate connection, which fails here.
+/// Passes on the HTTP/2 frames of a client, up to its first request after revision 1 is compacted.
+async fn relay_until_compacted(
+    mut client: impl AsyncRead + Unpin,
+    mut server: impl AsyncWrite + Unpin,
+    mut kv: KvClient<Channel>,
+) -> std::io::Result<()> {
+    const HEADERS: u8 = 1;
+    let mut preface = [0; 24];
+    client.read_exact(&mut preface).await?;
+    server.write_all(&preface).await?;
+
+    let oldest = RangeRequest {
+        key: "a".into(),
+        revision: 1,
+        ..RangeRequest::default()
+    };
+    loop {
+        let mut header = [0; 9];
+        client.read_exact(&mut header).await?;
+        if header[3] == HEADERS && kv.range(oldest.clone()).await.is_err() {
+            return Ok(());
+        }
+
+        let length = u32::from_be_bytes([0, header[0], header[1], header[2]]);
+        let mut payload = vec![0; length as usize];
+        client.read_exact(&mut payload).await?;
+        server.write_all(&[&header[..], &payload].concat()).await?;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn compact_reports_its_outcome_when_the_server_is_lost_afterwards() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
@@ -79,12 +112,16 @@ async fn compact_reports_its_outcome_when_the_server_is_lost_afterwards() {
     let once = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let endpoint = once.local_addr().unwrap().to_string();
     let port = keyspace.server.port();
+    let kv = KvClient::connect(keyspace.server.endpoint()).await.unwrap();
     tokio::spawn(async move {
         let (mut near, _) = once.accept().await.unwrap();
         drop(once);
         let mut far = TcpStream::connect(("127.0.0.1", port)).await.unwrap();
-        // The copy ends when the subcommand exits.
-        let _ = tokio::io::copy_bidirectional(&mut near, &mut far).await;
+        let ((requests, mut to_client), (mut responses, to_server)) = (near.split(), far.split());
+        tokio::select! {
+            _ = relay_until_compacted(requests, to_server, kv) => {}
+            _ = tokio::io::copy(&mut responses, &mut to_client) => {}
+        }
     });
     let endpoint = format!("--endpoints={endpoint}");
     let args = ["compact", "--revision=2", "--output=json", &endpoint];
