@@ -162,7 +162,7 @@ impl Dialer {
     }
 
     /// Sets the source address of outgoing connections.
-    pub fn from_address(self, local: Option<IpAddr>) -> Self {
+    pub fn with_source_address(self, local: Option<IpAddr>) -> Self {
         Self { local, ..self }
     }
 

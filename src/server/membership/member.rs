@@ -206,7 +206,7 @@ fn quiet_dialer(config: &ClusterConfig) -> Dialer {
     let election_timeout = config.heartbeat * config.election_heartbeats as u32;
     let dialer = tls_dialer(config.tls.as_ref(), config.client_identity.clone());
     let dialer = dialer.waiting(Duration::from_secs(1) + election_timeout);
-    dialer.from_address(config.source_address)
+    dialer.with_source_address(config.source_address)
 }
 
 /// Returns a dialer for servers with the same TLS settings as this one. It presents `client_identity` or

@@ -398,7 +398,7 @@ async fn note_other_members(client: &Client, defragmented: usize) {
     let voters = members.iter().filter(|member| !member.is_learner).count();
     let remaining = voters.saturating_sub(defragmented);
     // Servers on FoundationDB share one copy of the data.
-    if remaining > 0 && !foundationdb::is_store_of(&client).await {
+    if remaining > 0 && !foundationdb::is_store_of(client).await {
         progress::note(format_args!(
             "{remaining} of {voters} members were not defragmented: `kvtool defrag <connection \
              flags>` covers them all"

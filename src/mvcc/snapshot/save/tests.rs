@@ -1,5 +1,6 @@
 use super::*;
 use crate::bolt::Database;
+use crate::mvcc::snapshot::space::SpaceCheckedFile;
 use crate::mvcc::snapshot::testing::save;
 use crate::mvcc::snapshot::{Bump, restore};
 use crate::mvcc::{Instance, Options};
