@@ -88,6 +88,10 @@ mod store;
 pub mod testing;
 mod units;
 
+// The helpers below name the library as its users do.
+#[cfg(test)]
+extern crate self as kvtool;
+
 /// The parts of the integration tests' helpers that need no binary.
 #[cfg(test)]
 #[allow(dead_code, clippy::unwrap_used)]
@@ -104,7 +108,3 @@ mod support {
     pub mod report;
     pub mod seed;
 }
-
-// Those helpers name the library as its users do.
-#[cfg(test)]
-extern crate self as kvtool;
