@@ -10,6 +10,7 @@ use crate::net::transport::acceptor::Acceptor;
 use crate::net::transport::dialer::Dialer;
 use crate::net::transport::listener::Listener;
 use crate::pb::kvtool::raft::v1::{Chunk, Frame, Item, Wanted, raft_client::RaftClient};
+use crate::peer::version::{self, VERSION};
 use crate::store::local::BlockCache;
 use crate::store::raft::eraftpb::{Message, MessageType};
 use crate::store::raft::{Change, Member, Members, Options, Point, Policy, Raft, RaftTransport};
@@ -266,7 +267,11 @@ async fn stalling_peer() -> (String, mpsc::Receiver<()>) {
             pending::<()>().await;
         });
         let endless = stream::pending::<Result<Bytes, Status>>();
-        ready(Response::new(Body::from_stream(endless)))
+        let mut response = Response::new(Body::from_stream(endless));
+        response
+            .headers_mut()
+            .insert(version::HEADER, VERSION.into());
+        ready(response)
     };
     let carry = Router::new().route("/kvtool.raft.v1.Raft/Carry", post(take));
     (serve(carry).await, begun)
