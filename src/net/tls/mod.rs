@@ -41,7 +41,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::rustls::pki_types::pem;
 use tokio_rustls::rustls::server::{Acceptor, NoServerSessionStorage, VerifierBuilderError};
-use tokio_rustls::rustls::{self, ServerConfig};
+use tokio_rustls::rustls::{self, NamedGroup, ServerConfig};
 use tokio_rustls::server::TlsStream;
 use trust::Verifier;
 
@@ -190,9 +190,16 @@ pub struct Tls {
 /// The loaded configuration and the versions of the files it came from.
 struct Current {
     files: Vec<Option<FileVersion>>,
-    config: Arc<ServerConfig>,
+    configs: Configs,
     /// What verifies the clients, if they need a certificate.
     verifier: Option<Arc<Verifier>>,
+}
+
+/// Two configurations that differ only in their key exchanges. See [`suites::prefers_p384`].
+#[derive(Clone)]
+struct Configs {
+    usual: Arc<ServerConfig>,
+    with_p384: Arc<ServerConfig>,
 }
 
 /// Identifies a version of a file. It includes the inode and the length, since the ctime alone is
@@ -249,9 +256,15 @@ impl Tls {
             revocation::prefetch(path.clone()).await;
         }
 
-        let (config, verifier) = self.reload_if_changed();
+        let (configs, verifier) = self.reload_if_changed();
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let server_name = hello.client_hello().server_name().map(str::to_owned);
+        let offered = hello.client_hello().named_groups();
+        let config = if offered.is_some_and(suites::prefers_p384) {
+            configs.with_p384
+        } else {
+            configs.usual
+        };
         let stream = match hello.into_stream(config).await {
             Ok(stream) => stream,
             Err(error) => {
@@ -298,7 +311,7 @@ impl Tls {
     }
 
     /// Returns the configuration and its verifier, after reloading them if the files have changed.
-    fn reload_if_changed(&self) -> (Arc<ServerConfig>, Option<Arc<Verifier>>) {
+    fn reload_if_changed(&self) -> (Configs, Option<Arc<Verifier>>) {
         let mut current = self.current.lock();
         let files = file_versions(&self.options);
         if files != current.files {
@@ -314,7 +327,7 @@ impl Tls {
                 }
             }
         }
-        (current.config.clone(), current.verifier.clone())
+        (current.configs.clone(), current.verifier.clone())
     }
 }
 
@@ -393,8 +406,6 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         |path, variant| read_pem(path, Content::Certificates, pem_file::certificates, variant);
 
     let provider = Arc::new(options.ciphers.provider());
-    let builder = ServerConfig::builder_with_provider(provider.clone())
-        .with_protocol_versions(&options.ciphers.versions())?;
     let mut verifier = None;
     if let Some(path) = &options.authorities {
         let (roots, problem) = Roots::new(certificates(path, TlsError::Authority)?);
@@ -402,12 +413,13 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
             return Err(invalid_authority(format!("{}: {problem}", path.display())));
         }
         let revoked = options.revoked.clone();
-        verifier = Some(Verifier::new(roots, options.allowlist(), revoked, provider));
+        verifier = Some(Verifier::new(
+            roots,
+            options.allowlist(),
+            revoked,
+            provider.clone(),
+        ));
     }
-    let builder = match verifier.clone() {
-        Some(verifier) => builder.with_client_cert_verifier(verifier),
-        None => builder.with_no_client_auth(),
-    };
 
     let chain = certificates(&options.certificate, TlsError::Certificate)?;
     let key = read_pem(
@@ -422,16 +434,34 @@ fn read_all(options: &Options) -> Result<Current, TlsError> {
         rustls::Error::General(format!("{certificate} and {key}: {}", errors::of(&error)))
     })?;
 
-    let mut config = builder.with_cert_resolver(pair);
-    config.alpn_protocols = PROTOCOLS.iter().map(|name| name.to_vec()).collect();
-    if options.authorities.is_some() {
-        // Disable session resumption, which would skip verifying a certificate that may have
-        // expired since.
-        config.session_storage = Arc::new(NoServerSessionStorage {});
-    }
+    let configure = |provider| -> Result<_, TlsError> {
+        let builder = ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&options.ciphers.versions())?;
+        let builder = match verifier.clone() {
+            Some(verifier) => builder.with_client_cert_verifier(verifier),
+            None => builder.with_no_client_auth(),
+        };
+        let mut config = builder.with_cert_resolver(pair.clone());
+        config.alpn_protocols = PROTOCOLS.iter().map(|name| name.to_vec()).collect();
+        if options.authorities.is_some() {
+            // Disable session resumption, which would skip verifying a certificate that may have
+            // expired since.
+            config.session_storage = Arc::new(NoServerSessionStorage {});
+        }
+        Ok(Arc::new(config))
+    };
+
+    let mut usual = options.ciphers.provider();
+    usual
+        .kx_groups
+        .retain(|group| group.name() != NamedGroup::secp384r1);
+    let configs = Configs {
+        usual: configure(Arc::new(usual))?,
+        with_p384: configure(provider)?,
+    };
     Ok(Current {
         files,
-        config: Arc::new(config),
+        configs,
         verifier,
     })
 }

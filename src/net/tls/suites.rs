@@ -1,6 +1,9 @@
 //! TLS version and cipher suite settings.
 
 use std::fmt;
+use tokio_rustls::rustls::crypto::aws_lc_rs::kx_group::{
+    SECP256R1, SECP384R1, X25519, X25519MLKEM768,
+};
 use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::version::{TLS12, TLS13};
 use tokio_rustls::rustls::{NamedGroup, SupportedCipherSuite, SupportedProtocolVersion};
@@ -100,12 +103,9 @@ impl Ciphers {
         let mut provider = aws_lc_rs::default_provider();
         provider.cipher_suites.retain(|suite| self.has(suite));
 
-        // Prefer the post-quantum key exchange, as etcd does. A client also offers its X25519 half
-        // separately, so a server without it needs no extra round trip.
-        let is_classic = |name| name != NamedGroup::X25519MLKEM768;
-        provider
-            .kx_groups
-            .sort_by_key(|group| is_classic(group.name()));
+        // A client prefers the post-quantum key exchange, as etcd does. It also offers the X25519
+        // half separately, so a server without it needs no extra round trip.
+        provider.kx_groups = vec![X25519MLKEM768, X25519, SECP256R1, SECP384R1];
         provider
     }
 
@@ -119,6 +119,16 @@ impl Ciphers {
         }
         versions
     }
+}
+
+/// Returns whether a client lists P-384 before the other curves, and so has sent its key for it.
+///
+/// A server of rustls takes P-384 from any client that supports it and has no post-quantum key
+/// exchange, whatever the order on either side. The other clients would need a second round trip for
+/// that, so they must meet a server without P-384.
+pub(super) fn prefers_p384(offered: &[NamedGroup]) -> bool {
+    let curves = [X25519, SECP256R1, SECP384R1].map(|curve| curve.name());
+    offered.iter().find(|group| curves.contains(group)) == Some(&NamedGroup::secp384r1)
 }
 
 fn is_tls13(version: &str) -> Result<bool, NoCipher> {

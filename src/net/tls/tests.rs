@@ -2,7 +2,13 @@ use super::*;
 use std::fs::File;
 use std::time::SystemTime;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
-use tokio_rustls::rustls::HandshakeKind;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::CryptoProvider;
+use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
+use tokio_rustls::rustls::crypto::aws_lc_rs::kx_group::{
+    SECP256R1, SECP384R1, X25519, X25519MLKEM768,
+};
+use tokio_rustls::rustls::{ClientConfig, HandshakeKind, RootCertStore};
 
 #[test]
 fn valid_key_pair_loads_and_invalid_files_get_specific_errors() {
@@ -63,6 +69,56 @@ fn unusable_certificate_is_replaced_by_self_signed() {
     let made = open();
     assert_ne!(made, "damaged");
     assert_eq!(open(), made);
+}
+
+#[tokio::test]
+async fn first_hello_suffices_whichever_key_exchange_a_client_prefers() {
+    let directory = tempfile::tempdir().unwrap();
+    let path = |name: &str| directory.path().join(name);
+    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
+    std::fs::write(path("certificate"), made.cert.pem()).unwrap();
+    std::fs::write(path("key"), made.signing_key.serialize_pem()).unwrap();
+    let tls = Tls::open(Options {
+        certificate: path("certificate"),
+        key: path("key"),
+        ..Options::default()
+    });
+    let tls = tls.unwrap();
+    let mut roots = RootCertStore::empty();
+    roots.add(made.cert.der().clone()).unwrap();
+
+    for kx_groups in [
+        vec![X25519, SECP256R1, SECP384R1],
+        vec![SECP256R1, SECP384R1, X25519],
+        vec![SECP384R1, X25519],
+        vec![SECP384R1],
+        vec![X25519MLKEM768, X25519, SECP384R1],
+    ] {
+        let preferred = kx_groups[0].name();
+        let provider = CryptoProvider {
+            kx_groups,
+            ..default_provider()
+        };
+        let config = ClientConfig::builder_with_provider(Arc::new(provider))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(roots.clone())
+            .with_no_client_auth();
+        let (near, far) = duplex(1 << 16);
+        let called =
+            TlsConnector::from(Arc::new(config)).connect("localhost".try_into().unwrap(), near);
+        let (accepted, _called) = tokio::join!(tls.accept(far, None), called);
+        let (_, session) = accepted.unwrap().0.into_inner();
+        assert_eq!(
+            session.handshake_kind(),
+            Some(HandshakeKind::Full),
+            "{preferred:?}"
+        );
+        assert_eq!(
+            session.negotiated_key_exchange_group().unwrap().name(),
+            preferred
+        );
+    }
 }
 
 #[tokio::test]
