@@ -386,6 +386,9 @@ fn move_leader_skips_a_failing_endpoint() {
     let status = json(&["status"], &server.endpoint());
     let id = status[0]["member_id"].as_str().unwrap();
     assert_eq!(json(&["move-leader", id], &both)["to"], id);
+    let list = json(&["member", "list"], &server.endpoint());
+    let name = list["members"][0]["name"].as_str().unwrap();
+    assert_eq!(json(&["move-leader", name], &both)["to"], id);
 }
 
 /// Two of three members are lost permanently, and the third continues with its own data.

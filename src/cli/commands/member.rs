@@ -23,7 +23,7 @@ use serde::Serialize;
 Examples:
   kvtool member list
   kvtool member add d --peer-urls http://10.0.0.4:2380 --learner
-  kvtool member promote 8211f1d0f64f3269
+  kvtool member promote d
   kvtool member remove 8211f1d0f64f3269
   kvtool member list -o json | jq -r '.members[].client_urls[]'
 
@@ -65,22 +65,22 @@ Examples:
         common: Common,
     },
     /// Remove a member permanently; its server exits
-    #[command(after_help = "Examples:\n  kvtool member remove 8211f1d0f64f3269")]
+    #[command(
+        after_help = "Examples:\n  kvtool member remove d\n  kvtool member remove 8211f1d0f64f3269"
+    )]
     Remove {
-        /// Member ID in hexadecimal
-        #[arg(value_name = "ID", value_parser = id)]
-        id: u64,
+        /// Name of the member, or its ID in hexadecimal
+        member: String,
         #[command(flatten)]
         common: Common,
     },
     /// Change the peer URLs of a member
     #[command(after_help = "\
 Examples:
-  kvtool member update 8211f1d0f64f3269 --peer-urls http://10.0.0.9:2380")]
+  kvtool member update d --peer-urls http://10.0.0.9:2380")]
     Update {
-        /// Member ID in hexadecimal
-        #[arg(value_name = "ID", value_parser = id)]
-        id: u64,
+        /// Name of the member, or its ID in hexadecimal
+        member: String,
         /// New peer URLs, which replace the old ones
         #[arg(long, value_name = "URL,...", value_delimiter = ',', required = true)]
         peer_urls: Vec<String>,
@@ -90,11 +90,10 @@ Examples:
     /// Promote a caught-up learner to a voting member
     ///
     /// To make a standby cluster writable, use `kvtool promote` instead.
-    #[command(after_help = "Examples:\n  kvtool member promote 8211f1d0f64f3269")]
+    #[command(after_help = "Examples:\n  kvtool member promote d")]
     Promote {
-        /// Learner ID in hexadecimal
-        #[arg(value_name = "ID", value_parser = id)]
-        id: u64,
+        /// Name of the learner, or its ID in hexadecimal
+        member: String,
         #[command(flatten)]
         common: Common,
     },
@@ -115,15 +114,14 @@ pub(crate) struct Common {
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kvtool move-leader 8211f1d0f64f3269
+  kvtool move-leader b
   kvtool move-leader 8211f1d0f64f3269 --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379
 
 JSON and YAML fields:
   from, to (member IDs as hexadecimal strings)")]
 pub struct MoveLeaderArgs {
-    /// ID of the new leader, in hexadecimal
-    #[arg(value_name = "ID", value_parser = id)]
-    to: u64,
+    /// Name of the new leader, or its ID in hexadecimal
+    member: String,
     #[command(flatten)]
     common: Common,
 }
@@ -151,11 +149,39 @@ struct Moved {
     to: String,
 }
 
-/// Parses a hexadecimal member ID.
-fn id(text: &str) -> Result<u64, String> {
-    let digits = text.trim_start_matches("0x");
-    u64::from_str_radix(digits, 16)
-        .map_err(|_| "a member ID must be a hexadecimal number".to_owned())
+/// Asks the cluster for the ID of the member that `text` stands for. This needs no leader.
+async fn look_up(client: &mut Client, text: &str) -> Result<u64> {
+    let request = client.request(MemberListRequest::default());
+    let members = client
+        .cluster
+        .member_list(request)
+        .await?
+        .into_inner()
+        .members;
+    Ok(id_among(&members, text)?)
+}
+
+/// Returns the ID for a name or a hexadecimal ID. The server is left to reject an unknown ID.
+fn id_among(members: &[Member], text: &str) -> Result<u64, UsageError> {
+    let as_id = u64::from_str_radix(text.trim_start_matches("0x"), 16).ok();
+    // A member has no name until it has started.
+    let is_meant =
+        |member: &&Member| Some(member.id) == as_id || (member.name == text && !text.is_empty());
+    match Vec::from_iter(members.iter().filter(is_meant))[..] {
+        [member] => Ok(member.id),
+        [] => as_id.ok_or_else(|| {
+            UsageError::new(format!(
+                "no member is named {text:?}: see `kvtool member list`"
+            ))
+        }),
+        ref several => {
+            let ids = Vec::from_iter(several.iter().map(|member| format!("{:#x}", member.id)));
+            Err(UsageError::new(format!(
+                "{text:?} stands for several members: give one of the IDs {}",
+                ids.join(", ")
+            )))
+        }
+    }
 }
 
 /// Checks that a name can appear in `--initial-cluster`.
@@ -203,18 +229,20 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
             let added = response.member.map(|member| member.id);
             (common, response.header, added, response.members)
         }
-        Action::Remove { id, common } => {
+        Action::Remove { member, common } => {
             let mut client = Client::connect(&common.client).await?;
+            let id = look_up(&mut client, &member).await?;
             let request = client.request(MemberRemoveRequest { id });
             let response = client.cluster.member_remove(request).await?.into_inner();
             (common, response.header, Some(id), response.members)
         }
         Action::Update {
-            id,
+            member,
             peer_urls,
             common,
         } => {
             let mut client = Client::connect(&common.client).await?;
+            let id = look_up(&mut client, &member).await?;
             let request = client.request(MemberUpdateRequest {
                 id,
                 peer_ur_ls: peer_urls,
@@ -222,8 +250,9 @@ pub(crate) async fn run(args: MemberArgs) -> Result<()> {
             let response = client.cluster.member_update(request).await?.into_inner();
             (common, response.header, Some(id), response.members)
         }
-        Action::Promote { id, common } => {
+        Action::Promote { member, common } => {
             let mut client = Client::connect(&common.client).await?;
+            let id = look_up(&mut client, &member).await?;
             let request = client.request(MemberPromoteRequest { id });
             let response = client.cluster.member_promote(request).await?.into_inner();
             (common, response.header, Some(id), response.members)
@@ -311,7 +340,7 @@ fn draw(report: &Report) -> String {
 /// Runs `kvtool move-leader`. Only the leader accepts the request, so the endpoints are tried in
 /// turn until one reports that it is the leader.
 pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
-    let MoveLeaderArgs { to, common } = args;
+    let MoveLeaderArgs { member, common } = args;
     let dialer = Dialer::new(&common.client)?;
     let mut last_error = None;
     for endpoint in dialer.endpoints() {
@@ -332,6 +361,7 @@ pub(crate) async fn move_leader(args: MoveLeaderArgs) -> Result<()> {
             continue;
         }
 
+        let to = look_up(&mut client, &member).await?;
         let request = client.request(MoveLeaderRequest { target_id: to });
         client.maintenance.move_leader(request).await?;
         let moved = Moved {
@@ -358,6 +388,29 @@ async fn fetch_status(dialer: &Dialer, endpoint: &Endpoint) -> Result<(Client, S
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn member_is_found_by_name_or_id_unless_that_is_ambiguous() {
+        let named = [
+            (1, "a"),
+            (2, "west"),
+            (3, "2"),
+            (4, "twin"),
+            (5, "twin"),
+            (6, ""),
+        ];
+        let members = named.map(|(id, name)| Member {
+            id,
+            name: name.to_owned(),
+            ..Member::default()
+        });
+        let find = |text| id_among(&members, text).ok();
+        assert_eq!(
+            ["a", "west", "0x2", "6", "ff"].map(find),
+            [1, 2, 2, 6, 0xff].map(Some)
+        );
+        assert_eq!(["2", "twin", "east", ""].map(find), [None; 4]);
+    }
 
     #[test]
     fn control_characters_in_names_are_escaped() {
