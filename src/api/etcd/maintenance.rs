@@ -201,7 +201,10 @@ impl maintenance_server::Maintenance for Maintenance {
 
         let lacks_vote_or_leader = leader == 0 || status.progress.is_learner;
         let mut errors = Vec::from_iter(no_leader);
-        let mut details = Details::default();
+        let mut details = Details {
+            release: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            ..Details::default()
+        };
         if lacks_vote_or_leader && let Some(problem) = problem {
             errors.push(problem.to_string());
             details.advice.extend(problem.advice().cloned());

@@ -361,6 +361,7 @@ mod tests {
                 size_bytes: live_bytes + history_bytes + free_bytes,
                 free_bytes,
                 quota_bytes: Some(2 << 30),
+                is_size_in_use: false,
             }),
             space: Some(Space {
                 live_bytes,

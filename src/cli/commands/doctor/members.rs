@@ -460,6 +460,7 @@ impl Report {
         let is_quota_unknown = if member.probes.server_kind == Some(ServerKind::Kvtool) {
             // kvtool returns free space by itself, and does not count it against its quota.
             database.size_bytes = used;
+            database.is_size_in_use = true;
             // Only the status has the quota of a tenant. But it also shows the default if there is
             // no quota, so the metrics or an alarm must confirm that value.
             let is_confirmed = reported != Some(DEFAULT_QUOTA_BYTES)
@@ -481,8 +482,9 @@ impl Report {
 
         if is_quota_unknown {
             let name = &member.name;
+            let size = database.size_column();
             self.not_checked.push(format!(
-                "the quota of {name}: compare DB SIZE with its --quota-backend-bytes"
+                "the quota of {name}: compare {size} with its --quota-backend-bytes"
             ));
         }
 

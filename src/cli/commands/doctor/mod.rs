@@ -119,9 +119,21 @@ struct Database {
     size_bytes: u64,
     free_bytes: u64,
     quota_bytes: Option<u64>,
+    /// Whether `size_bytes` is only what is in use, because the quota does not count free space.
+    #[serde(skip)]
+    is_size_in_use: bool,
 }
 
 impl Database {
+    /// Returns the column under which `kvtool status` shows the same size.
+    fn size_column(self) -> &'static str {
+        if self.is_size_in_use {
+            "IN USE"
+        } else {
+            "DB SIZE"
+        }
+    }
+
     fn quota_percent(&self) -> Option<u64> {
         self.size_bytes
             .saturating_mul(100)

@@ -87,7 +87,8 @@ fn draw_members(report: &Report) -> String {
 fn draw_sizes(report: &Report) -> String {
     let database = report.database;
     let space = report.space.as_ref();
-    let columns = ["QUOTA", "DB SIZE", "LIVE", "HISTORY", "FREE", "OVERHEAD"];
+    let size = database.unwrap_or_default().size_column();
+    let columns = ["QUOTA", size, "LIVE", "HISTORY", "FREE", "OVERHEAD"];
     let sizes = [
         database.and_then(|database| database.quota_bytes),
         database.map(|database| database.size_bytes),

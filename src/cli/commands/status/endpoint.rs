@@ -148,6 +148,7 @@ async fn fetch_status(
     };
 
     Ok(EndpointStatus {
+        release: metadata.details.release.clone(),
         server: Reached {
             id: Identity::of(status.header),
             client,

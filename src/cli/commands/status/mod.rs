@@ -54,6 +54,7 @@ JSON and YAML fields:
   endpoint, error (null on success), and on success: member_id and
   cluster_id (hexadecimal strings), version, db_size_bytes, db_size_in_use_bytes, leader,
   learner, raft_term, raft_index, raft_applied_index, revision, alarms, errors, latency_ms
+  Only for kvtool: release (version is that of the etcd which it reports to clients)
   Only for a Raft member of kvtool: generation (a hexadecimal string) and warnings
   Only for an operator of tenants: tenant_warnings (alarms and missing restores; errors with --check)
   Only for a standby: standby, with lag_revisions, lag_seconds, proxy, switching and stopped

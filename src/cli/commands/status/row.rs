@@ -34,6 +34,8 @@ pub(super) struct EndpointStatus {
     pub(super) member_id: String,
     pub(super) cluster_id: String,
     pub(super) version: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) release: Option<String>,
     pub(super) db_size_bytes: u64,
     pub(super) db_size_in_use_bytes: u64,
     pub(super) leader: bool,

@@ -10,7 +10,7 @@ pub(super) fn draw(rows: &[Row], flags: Option<&[String]>) -> String {
     let mut table = table(
         &[
             "ENDPOINT", "ID", "VERSION", "DB SIZE", "IN USE", "LEADER", "TERM", "REVISION",
-            "INDEX", "ALARMS", "LATENCY",
+            "INDEX", "ALARMS", "LATENCY", "KVTOOL",
         ],
         &["DB SIZE", "IN USE", "TERM", "REVISION", "INDEX", "LATENCY"],
     );
@@ -31,6 +31,14 @@ pub(super) fn draw(rows: &[Row], flags: Option<&[String]>) -> String {
             column(|status| status.raft_index.to_string()),
             column(|status| join_or_dash(&status.alarms)),
             column(|status| format!("{:.1} ms", status.latency_ms)),
+            column(|status| {
+                or_dash(
+                    status
+                        .release
+                        .as_ref()
+                        .map(|it| it.escape_debug().to_string()),
+                )
+            }),
         ]);
         // An error about two endpoints is in the rows of both, but is shown once.
         for note in notes_of(row, &mut received).lines() {

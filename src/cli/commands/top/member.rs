@@ -47,6 +47,9 @@ pub struct Member {
     pub standby_lag_seconds: Option<f64>,
     #[serde(skip)]
     cluster: u64,
+    /// The size that counts against the quota. kvtool does not count free space.
+    #[serde(skip)]
+    pub counted_bytes: Option<u64>,
 }
 
 /// The result of one poll.
@@ -342,6 +345,10 @@ impl Member {
         self.revision = Some(header.revision);
         self.db_size_bytes = u64::try_from(status.db_size).ok();
         self.db_size_in_use_bytes = u64::try_from(status.db_size_in_use).ok();
+        self.counted_bytes = match server.details.release {
+            Some(_) => self.db_size_in_use_bytes,
+            None => self.db_size_bytes,
+        };
         self.quota_bytes = u64::try_from(status.db_size_quota)
             .ok()
             .filter(|quota| *quota > 0);

@@ -151,7 +151,7 @@ fn draw_size(frame: &mut Frame<'_>, area: Rect, sample: &Sample) {
     let sizes = sample
         .members
         .iter()
-        .filter_map(|member| member.db_size_bytes.zip(member.quota_bytes));
+        .filter_map(|member| member.counted_bytes.zip(member.quota_bytes));
     let Some(fullest) = sizes.max_by(|a, b| share(*a).total_cmp(&share(*b))) else {
         return;
     };

@@ -42,7 +42,7 @@ pub fn rate(per_second: f64) -> String {
 pub fn members(sample: &Sample) -> Grid {
     let rows = sample.members.iter().map(|member| {
         let standby = member.standby_lag_revisions.zip(member.standby_lag_seconds);
-        let quota = member.db_size_bytes.zip(member.quota_bytes);
+        let quota = member.counted_bytes.zip(member.quota_bytes);
         let role = match standby {
             Some(_) => format!("standby {}", member.role),
             None => member.role.to_owned(),
