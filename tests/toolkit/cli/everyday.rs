@@ -76,6 +76,23 @@ async fn output_equals_that_of_etcdctl() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn one_level_lists_each_deeper_prefix_once() {
+    for program in programs("one level") {
+        let mut keyspace = Keyspace::new(&program).await;
+        fill(&keyspace, 250);
+        for key in ["k-", "l/", "l/a", "l/a/b/c", "l/a/d", "l/b"] {
+            keyspace.put(key, "value").await;
+        }
+        let list = |prefix| keyspace.run(&["get", prefix, "--one-level"]);
+        assert_eq!(list(""), "k\nk-\nk/\nk0\nl/\n");
+        assert_eq!(list("l/"), "l/\nl/a\nl/a/\nl/b\n");
+        let listed = keyspace.json(&["get", "l", "--one-level", "-o=json"]);
+        assert_eq!(listed["kvs"], json!([{"key": "bC8="}]));
+        assert_eq!(listed["count"], 5);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_paced_delete_takes_several_revisions_and_keeps_to_its_range() {
     for program in programs("paced delete") {
         let mut keyspace = Keyspace::new(&program).await;

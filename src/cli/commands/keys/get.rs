@@ -16,9 +16,10 @@ use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::{Result, bail};
+use bytes::Bytes;
 use clap::Args;
 use serde_json::{Value, json};
-use std::io::Write;
+use std::io::{self, Write};
 
 /// The keys of the first request, and of each page of a serializable read.
 const PAGE_KEYS: i64 = 100;
@@ -36,12 +37,14 @@ const SORTED_KEYS_MAX: i64 = 10_000;
 #[command(after_help = "\
 Examples:
   kvtool get greeting --print-value-only
+  kvtool get /registry/ --one-level
   kvtool get /registry/events/ --prefix --count-only
   kvtool get /registry/deployments/shop/web --decode kubernetes
 
 JSON fields, omitted if they are zero or empty:
   header, count, more, kvs (key and value in base64, create_revision, mod_revision, version, lease)
   With --decode, one of object, encrypted and envelope replaces value.
+  With --one-level, kvs have only key, and count includes the keys of deeper levels.
   A sharded service has no header, only key and value in kvs, and no count if more is set.")]
 pub(crate) struct GetArgs {
     #[command(flatten)]
@@ -61,6 +64,9 @@ pub(crate) struct GetArgs {
     /// Print only the number of keys
     #[arg(long, group = "only")]
     count_only: bool,
+    /// List one level of the prefix KEY, as ls does: the keys up to their next slash
+    #[arg(long, group = "only", conflicts_with_all = ["range_end", "from_key", "limit", "sort_by", "order"])]
+    one_level: bool,
     /// Linearizable, or serializable, which needs no quorum
     #[arg(long, value_name = "LEVEL", default_value = "l", value_parser = ["l", "s"])]
     consistency: String,
@@ -78,7 +84,9 @@ pub(crate) struct GetArgs {
     client: ClientArgs,
 }
 
-pub(crate) async fn run(args: GetArgs) -> Result<()> {
+pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
+    args.range.prefix |= args.one_level;
+    args.keys_only |= args.one_level;
     let limit = args.limit.filter(|limit| *limit > 0).unwrap_or(i64::MAX);
     let mut request = RangeRequest {
         revision: args.rev.unwrap_or_default(),
@@ -92,7 +100,11 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
     let mut list = List {
         printer: Printer::new(&args.print)?,
         omits_keys: args.print_value_only,
-        printed: 0,
+        level: args.one_level.then(|| Level {
+            prefix_length: args.range.start.len(),
+            last: None,
+        }),
+        pushed: 0,
     };
     let dialer = Dialer::new(&args.client)?;
     let client = dialer.connect().await?;
@@ -141,7 +153,7 @@ pub(crate) async fn run(args: GetArgs) -> Result<()> {
             list.push(kv)?;
         }
 
-        let remaining = limit - list.printed;
+        let remaining = limit - list.pushed;
         if !page.more || remaining <= 0 {
             break;
         }
@@ -177,8 +189,8 @@ async fn print_from_service(
     }
 
     let mut scanner = scanner.keys_only(args.keys_only);
-    while list.printed < limit {
-        let pairs = scanner.next((limit - list.printed) as usize).await;
+    while list.pushed < limit {
+        let pairs = scanner.next((limit - list.pushed) as usize).await;
         let pairs = pairs.map_err(Error::from)?;
         if pairs.is_empty() {
             break;
@@ -189,7 +201,7 @@ async fn print_from_service(
     }
 
     // Only JSON says whether keys follow. Their number stays unknown.
-    let mut head = json!({"count": list.printed});
+    let mut head = json!({"count": list.pushed});
     if list.printer.is_json && !scanner.next(1).await.map_err(Error::from)?.is_empty() {
         head = json!({"more": true});
     }
@@ -200,22 +212,48 @@ async fn print_from_service(
 struct List {
     printer: Printer,
     omits_keys: bool,
-    printed: i64,
+    level: Option<Level>,
+    pushed: i64,
+}
+
+/// Cuts sorted keys off after the first slash behind their prefix.
+struct Level {
+    prefix_length: usize,
+    last: Option<Bytes>,
+}
+
+impl Level {
+    /// Returns the entry under which a key is listed, unless the previous key had the same.
+    fn new_entry(&mut self, key: &Bytes) -> Option<Bytes> {
+        let slash = (self.prefix_length..key.len()).find(|index| key[*index] == b'/');
+        let entry = key.slice(..slash.map_or(key.len(), |index| index + 1));
+        (self.last.replace(entry.clone()).as_ref() != Some(&entry)).then_some(entry)
+    }
 }
 
 impl List {
     fn push(&mut self, kv: &KeyValue) -> Result<()> {
-        if self.printer.is_json {
-            let before = if self.printed == 0 { "{\"kvs\":[" } else { "," };
-            let record = one_line(self.printer.json(kv));
-            write!(self.printer.out, "{before}{record}")?;
-        } else if self.omits_keys {
-            self.printer.value(kv)?;
-        } else {
-            self.printer.pair(kv)?;
+        match self.level.as_mut().map(|level| level.new_entry(&kv.key)) {
+            None => self.print(kv)?,
+            Some(Some(entry)) => self.print(&pair(entry, Bytes::new()))?,
+            Some(None) => {}
         }
-        self.printed += 1;
+        self.pushed += 1;
         Ok(())
+    }
+
+    fn print(&mut self, kv: &KeyValue) -> io::Result<()> {
+        if self.printer.is_json {
+            let before = if self.pushed == 0 { "{\"kvs\":[" } else { "," };
+            let record = one_line(self.printer.json(kv));
+            write!(self.printer.out, "{before}{record}")
+        } else if self.level.is_some() {
+            self.printer.data(&kv.key)
+        } else if self.omits_keys {
+            self.printer.value(kv)
+        } else {
+            self.printer.pair(kv)
+        }
     }
 
     /// Ends the output. `head` has the JSON fields other than the keys.
@@ -224,7 +262,7 @@ impl List {
             let mut rest = one_line(without_defaults(head));
             // So far, the output is `{"kvs":[A,B`. The other fields belong to the same object, so
             // `{"count":2}` is printed as `],"count":2}`.
-            if self.printed > 0 {
+            if self.pushed > 0 {
                 rest = rest.replacen('{', "],", 1);
             }
             self.printer.line(rest)?;

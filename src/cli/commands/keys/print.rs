@@ -72,7 +72,7 @@ impl Printer {
     }
 
     /// Writes a key or a value.
-    fn data(&mut self, bytes: &[u8]) -> io::Result<()> {
+    pub(super) fn data(&mut self, bytes: &[u8]) -> io::Result<()> {
         if !self.is_hex {
             return self.line(bytes);
         }
