@@ -103,7 +103,7 @@ pub enum Target {
 #[command(next_help_heading = "Servers")]
 pub struct ServerArgs {
     /// Measure a built-in baseline instead of --endpoints
-    #[arg(long, value_enum, value_name = "TARGET")]
+    #[arg(long, value_enum, value_name = "TARGET", hide_possible_values = true)]
     pub target: Option<Target>,
     /// Server name in the report [default: its address]
     #[arg(long, value_name = "NAME")]

@@ -85,13 +85,10 @@ Examples:
   kvtool bench get --prefill --endpoints http://10.0.0.1:2379 -o json
   kvtool bench put --value-size 4KiB --cleanup
   kvtool bench put --fail-below-rate 2000 --fail-above-p99 50ms
-  kvtool bench put --target noop
   kvtool bench kubernetes --nodes 5000
   kvtool bench put --name kvtool --compare 127.0.0.1:12379,etcd --html put.html
-  kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd --compare noop
+  kvtool bench txn-put --name kvtool --compare 127.0.0.1:12379,etcd
   kvtool bench put --endpoints a:2379,b:2379 --name kvtool --compare c:2379+d:2379,etcd --rounds 20
-  kvtool bench put --clients 1000 --name kvtool --compare fdb-per-put \\
-      --compare fdb-first-in-batch --fdb-cluster-file fdb.cluster --watch-pid fdbserver=4242
 
 Fields of -o json and yaml, for one server:
   server, workload, settings, interrupted, seconds, operations, operations_per_second,

@@ -8,6 +8,8 @@ use clap::{Arg, Command};
 
 const ARGUMENTS: &str = "Arguments";
 const OPTIONS: &str = "Options";
+/// The commands that only kvtool's own developers need, which the short help leaves out.
+const FOR_DEVELOPERS: [&str; 2] = ["kvtool bench all", "kvtool bench memory"];
 
 /// How much a page says.
 #[derive(Clone, Copy, PartialEq)]
@@ -47,7 +49,8 @@ pub(super) fn write(page: &mut Page, command: &Command, detail: Detail) {
 
     let subcommands = command
         .get_subcommands()
-        .filter(|inner| !inner.is_hide_set());
+        .filter(|inner| !inner.is_hide_set())
+        .filter(|inner| detail == Detail::Full || !FOR_DEVELOPERS.contains(&full_name(inner)));
     page.list("Commands", &Vec::from_iter(subcommands.map(command_row)));
 
     let mut pointers = Vec::new();
