@@ -12,7 +12,8 @@ const EXPECTED: [&str; 3] = [
     "but the existing tree is of type",
     // The server shuts down during a compaction.
     "the compaction was cancelled",
-    // A tree is opened on a machine with many cores, where the cache has many shards.
+    // On a machine with many cores, a whole filter may not fit in a shard of the block cache. The
+    // trees pin those filters, so that only partitions of 4 KiB are cached.
     "Cache shard capacity is less than 1 MB",
 ];
 

@@ -510,6 +510,28 @@ fn long_lived_tables_pin_little_memory() {
     }
 }
 
+/// A whole filter or index that is not pinned may be too large for the block cache, and each get
+/// would then read it again.
+#[test]
+fn whole_filters_and_indexes_stay_pinned_in_lower_levels() {
+    let root = tempfile::tempdir().unwrap();
+    let open = || unjournaled::Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    let tree = open();
+    tree.write(changes(10_000, "value"));
+    tree.flush().unwrap();
+    let pinned = tree.pinned_bytes();
+    assert!(pinned > 10_000, "{pinned}");
+
+    // The engine moves an only table to the last level without rewriting it.
+    let deadline = Instant::now() + COMPACTION_TIMEOUT;
+    while tree.l0_runs() > 0 {
+        assert!(Instant::now() < deadline);
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    drop(tree);
+    assert_eq!(open().pinned_bytes(), pinned);
+}
+
 /// Keys that are deleted late are in the last level by then, where a regular compaction never meets
 /// their tombstones.
 #[test]

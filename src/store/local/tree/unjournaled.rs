@@ -43,7 +43,7 @@ use crate::store::local::integrity::current_number;
 use bytes::Bytes;
 use fjall::config::{
     BlockSizePolicy, BloomConstructionPolicy, CompressionPolicy, FilterPolicy, FilterPolicyEntry,
-    PartitioningPolicy, RestartIntervalPolicy,
+    PartitioningPolicy, PinningPolicy, RestartIntervalPolicy,
 };
 use fjall::{AbstractTree, AnyTree, CompressionType, KvSeparationOptions, SeqNo};
 use lsm_tree::file::BLOBS_FOLDER;
@@ -246,12 +246,9 @@ fn open_lsm_tree(
 ) -> fjall::Result<AnyTree> {
     let bits_per_key = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
     let rare_false_positives = BloomConstructionPolicy::FalsePositiveRate(0.0001);
-    // The engine pins a new table's filter and index in memory unless they are partitioned.
-    // Unpartitioned ones are faster, so use them for tables that will soon be compacted.
-    let in_upper_levels = is_ordered || is_memory_low();
-    // The policy has one entry for each level, and the last entry also covers the deeper ones.
-    let partitioning =
-        PartitioningPolicy::new([in_upper_levels, in_upper_levels, in_upper_levels, true]);
+    // Only level 0 has whole filters and indexes, which are faster than partitioned ones. Its tables
+    // are few and soon merged, unless their keys are in order.
+    let partitioning = PartitioningPolicy::new([is_ordered || is_memory_low(), true]);
 
     let folder = data.join(BLOBS_FOLDER);
     // If an existing tree has lost its folder of blob files, the engine assumes that there never
@@ -281,6 +278,11 @@ fn open_lsm_tree(
             ]))
             .filter_block_partitioning_policy(partitioning.clone())
             .index_block_partitioning_policy(partitioning.clone())
+            // A whole filter or index can exceed a shard of the block cache, and each get would then
+            // read it again. Such tables reach any level, because the engine moves some unchanged.
+            // Of a partitioned filter or index, only the list of partitions is pinned.
+            .filter_block_pinning_policy(PinningPolicy::all(true))
+            .index_block_pinning_policy(PinningPolicy::all(true))
             .data_block_compression_policy(CompressionPolicy::new([
                 CompressionType::None,
                 CompressionType::None,
@@ -509,6 +511,11 @@ impl Tree {
     pub(in super::super) fn pinned_bytes(&self) -> u64 {
         let pinned = |tree: &AnyTree| tree.pinned_filter_size() + tree.pinned_block_index_size();
         self.shared.trees.sum(|tree| pinned(tree) as u64)
+    }
+
+    #[cfg(test)]
+    pub(in super::super) fn l0_runs(&self) -> usize {
+        self.shared.trees.l0_runs()
     }
 
     /// Returns whether the files `current` name earlier table lists than the ones in use. The
