@@ -89,6 +89,12 @@ impl Source {
         }
     }
 
+    /// Returns the key of the first item, unless that is an error.
+    fn key(&self) -> Option<&Bytes> {
+        let (key, _) = self.first.as_ref()?.as_ref().ok()?;
+        Some(key)
+    }
+
     fn next(&mut self) -> Option<Item> {
         std::mem::replace(&mut self.first, self.others.next())
     }
@@ -103,31 +109,28 @@ struct Merged {
 impl Merged {
     /// Returns the source with the next item, and skips the items that it shadows in other sources.
     fn next_source(&mut self) -> Option<&mut Source> {
-        let mut best: Option<(usize, Bytes)> = None;
-        for (index, source) in self.sources.iter_mut().enumerate() {
+        let mut best: Option<&mut Source> = None;
+        for source in &mut self.sources {
             let key = match &source.first {
                 None => continue,
                 // Return errors before any further items.
-                Some(Err(_)) => {
-                    best = Some((index, Bytes::new()));
-                    break;
-                }
-                Some(Ok((key, _))) => key.clone(),
+                Some(Err(_)) => return Some(source),
+                Some(Ok((key, _))) => key,
             };
 
-            let order = best.as_ref().map(|(_, best_key)| match self.direction {
+            let best_key = best.as_ref().and_then(|best| best.key());
+            let order = best_key.map(|best_key| match self.direction {
                 Direction::Forward => key.cmp(best_key),
-                Direction::Backward => best_key.cmp(&key),
+                Direction::Backward => best_key.cmp(key),
             });
             match order {
-                None | Some(Ordering::Less) => best = Some((index, key)),
+                None | Some(Ordering::Less) => best = Some(source),
                 // An earlier source has a newer version of this key, so skip this one.
                 Some(Ordering::Equal) => drop(source.next()),
                 Some(Ordering::Greater) => {}
             }
         }
-        let (index, _) = best?;
-        self.sources.get_mut(index)
+        best
     }
 }
 

@@ -57,12 +57,13 @@ fn get(tree: &AnyTree, key: &[u8], seqno: SeqNo) -> fjall::Result<Option<Bytes>>
     Ok(Some(value.into()))
 }
 
-/// Returns the value of an item of pinned tables.
-fn value_of(tree: &AnyTree, item: &InternalValue, seqno: SeqNo) -> fjall::Result<Option<Bytes>> {
-    match item.key.value_type {
-        ValueType::Indirection => get(tree, &item.key.user_key, seqno),
-        _ => Ok(Some(item.value.clone().into())),
-    }
+/// Returns the key and the value of an item of pinned tables.
+fn resolve(tree: &AnyTree, item: InternalValue, seqno: SeqNo) -> Item {
+    let value = match item.key.value_type {
+        ValueType::Indirection => get(tree, &item.key.user_key, seqno)?,
+        _ => Some(item.value.into()),
+    };
+    Ok((item.key.user_key.into(), value))
 }
 
 /// Returns whether a key is in the subspace of large values: `b`, after the four bytes of an
@@ -207,7 +208,7 @@ impl Trees {
         };
 
         match (tables.get)(key, seqno)? {
-            Some(item) => value_of(tree, &item, seqno),
+            Some(item) => resolve(tree, item, seqno).map(|(_, value)| value),
             None => Ok(None),
         }
     }
@@ -230,13 +231,9 @@ impl Trees {
             let tree = tree.clone();
             // Pinned tables can be read without the engine's lock.
             if let Some(tables) = tables {
-                let items = (tables.range)(range, seqno).map(move |item| {
-                    let item = item?;
-                    let value = match read {
-                        Read::KeyAndValue => value_of(&tree, &item, seqno)?,
-                        Read::KeyOnly => Some(Bytes::new()),
-                    };
-                    Ok((item.key.user_key.into(), value))
+                let items = (tables.range)(range, seqno).map(move |item| match read {
+                    Read::KeyAndValue => resolve(&tree, item?, seqno),
+                    Read::KeyOnly => Ok((item?.key.user_key.into(), Some(Bytes::new()))),
                 });
                 return directed(items, direction);
             }
