@@ -133,7 +133,8 @@ impl Page {
 }
 
 fn header(id: u64, flags: u16, count: usize, overflow: usize) -> Vec<u8> {
-    let mut page = id.to_le_bytes().to_vec();
+    let mut page = Vec::with_capacity((1 + overflow) * PAGE_BYTES);
+    page.extend(id.to_le_bytes());
     page.extend(flags.to_le_bytes());
     page.extend((count as u16).to_le_bytes());
     page.extend((overflow as u32).to_le_bytes());

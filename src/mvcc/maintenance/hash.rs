@@ -2,11 +2,10 @@
 
 use crate::error::Result;
 use crate::memory::Reservation;
-use crate::mvcc::keyspace::{Change, Layout, Revision, changes, lookup, successor};
-use crate::pb::mvccpb::KeyValue;
+use crate::mvcc::keyspace::{Change, Layout, Revision, changes, successor};
+use crate::mvcc::read::etcd_record;
 use crate::store::{Direction, PageLimit, View};
-use bytes::{BufMut, Bytes, BytesMut};
-use prost::Message;
+use bytes::{Bytes, BytesMut};
 use std::collections::{HashMap, VecDeque};
 
 /// The leases read per page.
@@ -71,8 +70,8 @@ enum Replacement {
 ///
 /// Suppose that a key is put at revisions 2, 4 and 8, and the keyspace is compacted to 5. The hash
 /// at revision 9 covers only the put at 8. If the key was deleted at 9 and there is no other, it
-/// covers the puts at 4 and 8 and the deletion. Which case applies is known only at the end, so
-/// both hashes are computed.
+/// covers the puts at 4 and 8 and the deletion. Which case applies is known only at the end, so the
+/// second pass is repeated if it has found no live key and has left out a change like the put at 4.
 pub struct KvHasher {
     revision: i64,
     compacted: i64,
@@ -80,32 +79,41 @@ pub struct KvHasher {
     first_pass: Option<Bytes>,
     /// The changes up to `compacted` that a change up to `revision` replaces.
     replaced: HashMap<Revision, Replacement>,
-    /// The number of live keys at the revision, once hashing is complete. The second pass adds one
-    /// for each put that is not in `replaced`. That includes replaced puts after `compacted`, so
-    /// the first pass subtracts one for each of those.
-    live: i64,
-    /// Where the second pass resumes. It hashes the changes.
-    second_pass: Option<Bytes>,
-    /// The normal hash.
+    second_pass: SecondPass,
+}
+
+/// The progress of the pass that hashes the changes.
+struct SecondPass {
+    /// The next change, or `None` at the end.
+    next: Option<Revision>,
     hash: u32,
-    /// The hash to use if no key is live.
-    hash_if_empty: u32,
+    /// The number of live keys at the revision, once the pass has ended. Each put adds one unless
+    /// it is in [`KvHasher::replaced`]. That includes the replaced puts after the compacted
+    /// revision, so the change that replaces one of those subtracts it again.
+    live: i64,
+}
+
+impl SecondPass {
+    fn new() -> Self {
+        Self {
+            next: Some(Revision::first_of(0)),
+            hash: crc32c::crc32c(b"key"),
+            live: 0,
+        }
+    }
 }
 
 impl KvHasher {
     /// Starts hashing at `revision`. `next` is the first change that the compaction to `compacted`
     /// has not yet examined.
     pub fn new(layout: &Layout, revision: i64, compacted: i64, next: Revision) -> Self {
-        let initial = crc32c::crc32c(b"key");
         Self {
             revision,
             compacted,
-            first_pass: Some(layout.history(next)),
+            // Before the first compaction, the hash covers every change.
+            first_pass: (compacted > 0).then(|| layout.history(next)),
             replaced: HashMap::new(),
-            live: 0,
-            second_pass: Some(layout.history(Revision::first_of(0))),
-            hash: initial,
-            hash_if_empty: initial,
+            second_pass: SecondPass::new(),
         }
     }
 
@@ -122,102 +130,103 @@ impl KvHasher {
         layout: &Layout,
         memory: &mut Reservation,
     ) -> Result<KvHash> {
-        // A negative revision covers no changes.
-        let until = self.revision.max(-1);
+        self.find_replaced(view, layout, memory).await?;
+        loop {
+            self.hash_changes(view, layout).await?;
+            if self.second_pass.live != 0 || !self.include_kept_changes() {
+                break;
+            }
+            self.second_pass = SecondPass::new();
+        }
 
+        Ok(KvHash {
+            revision: self.revision,
+            compacted: self.compacted,
+            hash: self.second_pass.hash,
+        })
+    }
+
+    /// Returns the last revision to read. A negative revision covers no changes.
+    fn until(&self) -> i64 {
+        self.revision.max(-1)
+    }
+
+    /// Makes the first pass.
+    async fn find_replaced(
+        &mut self,
+        view: &View,
+        layout: &Layout,
+        memory: &mut Reservation,
+    ) -> Result<()> {
         while let Some(start) = &self.first_pass {
-            let (page, next) = changes::page(view, layout, start, until).await?;
+            let (page, next) = changes::page(view, layout, start, self.until()).await?;
             for (at, change) in page {
-                let Some(replaced) = change.replaced.map(|replaced| replaced.revision) else {
-                    continue;
-                };
-                if replaced.main <= self.compacted {
+                if let Some(replaced) = change.replaced
+                    && replaced.revision.main <= self.compacted
+                {
                     memory.add(REPLACED_BYTES)?;
                     let replacement = if at.main <= self.compacted {
                         Replacement::UpToCompacted
                     } else {
                         Replacement::AfterCompacted
                     };
-                    self.replaced.insert(replaced, replacement);
-                } else {
-                    self.live -= 1;
+                    self.replaced.insert(replaced.revision, replacement);
                 }
             }
             self.first_pass = next;
             // Give priority to other tasks on this thread.
             tokio::task::yield_now().await;
         }
-
-        while let Some(start) = &self.second_pass {
-            let (page, next) = changes::page_with_values(view, layout, start, until).await?;
-            for (at, change) in page {
-                self.add(view, layout, at, change).await?;
-                self.second_pass = Some(layout.history(at.next()));
-            }
-            self.second_pass = next;
-            tokio::task::yield_now().await;
-        }
-
-        let hash = if self.live == 0 {
-            self.hash_if_empty
-        } else {
-            self.hash
-        };
-        Ok(KvHash {
-            revision: self.revision,
-            compacted: self.compacted,
-            hash,
-        })
+        Ok(())
     }
 
-    /// Adds the change at `at` to the hashes that cover it.
-    async fn add(
-        &mut self,
-        view: &View,
-        layout: &Layout,
-        at: Revision,
-        change: Change,
-    ) -> Result<()> {
-        // A deletion at the compacted revision is not part of etcd's hash.
-        let is_old_deletion = at.main <= self.compacted && change.put.is_none();
-        let replacement = self.replaced.get(&at).copied();
-        let is_in_normal_hash = replacement.is_none();
-        let is_compacted_away = replacement == Some(Replacement::UpToCompacted);
-        if is_old_deletion || is_compacted_away {
-            return Ok(());
-        }
+    /// Makes the hash cover the replaced changes that the compaction has kept. Returns whether
+    /// there are any that it did not cover.
+    fn include_kept_changes(&mut self) -> bool {
+        let count = self.replaced.len();
+        self.replaced
+            .retain(|_, replacement| *replacement == Replacement::UpToCompacted);
+        self.replaced.len() < count
+    }
 
-        // etcd stores a change under the key `<main>_<sub>`, followed by `t` for a tombstone.
-        let mut key = BytesMut::with_capacity(18);
-        key.put_i64(at.main);
-        key.put_u8(b'_');
-        key.put_i64(i64::from(at.sub));
-        let is_live = change.put.is_some() && is_in_normal_hash;
-        let stored = match change.put {
-            Some(put) => {
-                if put.value.held().is_none() {
-                    // Yield here too, because one page can refer to gigabytes of blobs.
-                    tokio::task::yield_now().await;
+    /// Makes the second pass.
+    async fn hash_changes(&mut self, view: &View, layout: &Layout) -> Result<()> {
+        let mut buffer = BytesMut::new();
+        while let Some(start) = self.second_pass.next {
+            let start = layout.history(start);
+            let (page, next) =
+                changes::page_with_values(view, layout, &start, self.until()).await?;
+            for (at, mut change) in page {
+                // A deletion at the compacted revision is not part of etcd's hash.
+                let is_old_deletion = at.main <= self.compacted && change.put.is_none();
+                if !is_old_deletion && !self.replaced.contains_key(&at) {
+                    etcd_record::load(view, layout, &mut change).await?;
+                    self.add(at, &change, &mut buffer)?;
                 }
-                let value = lookup::value(view, layout, &put.value).await?;
-                put.to_key_value(change.key, value)
+                self.second_pass.next = Some(at.next());
             }
-            None => {
-                key.put_u8(b't');
-                KeyValue {
-                    key: change.key,
-                    ..Default::default()
-                }
-            }
-        };
 
-        let stored = stored.encode_to_vec();
-        let append = |hash| crc32c::crc32c_append(crc32c::crc32c_append(hash, &key), &stored);
-        if is_in_normal_hash {
-            self.hash = append(self.hash);
+            if next.is_none() {
+                self.second_pass.next = None;
+            }
+            tokio::task::yield_now().await;
         }
-        self.hash_if_empty = append(self.hash_if_empty);
-        self.live += i64::from(is_live);
+        Ok(())
+    }
+
+    /// Adds the change at `at` to the hash.
+    fn add(&mut self, at: Revision, change: &Change, buffer: &mut BytesMut) -> Result<()> {
+        let key = etcd_record::revision_key(at.main, at.sub, change.put.is_none());
+        buffer.clear();
+        buffer.extend_from_slice(&key);
+        etcd_record::encode(change, buffer)?;
+
+        let replaces_counted_put = change
+            .replaced
+            .is_some_and(|replaced| replaced.revision.main > self.compacted);
+        let pass = &mut self.second_pass;
+        pass.hash = crc32c::crc32c_append(pass.hash, buffer);
+        pass.live += i64::from(change.put.is_some()) - i64::from(replaces_counted_put);
         Ok(())
     }
 }

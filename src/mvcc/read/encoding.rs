@@ -1,4 +1,5 @@
-//! Encodes items as the field `kvs` of a `RangeResponse`, without building a `KeyValue` for each.
+//! Encodes items as `KeyValue` messages without building one for each, alone or as the field `kvs`
+//! of a `RangeResponse`.
 
 use crate::error::Result;
 use crate::mvcc::keyspace::lookup::Item;
@@ -27,7 +28,7 @@ fn field_len(tag: u32, length: usize) -> usize {
 }
 
 /// Returns the encoded length of a `KeyValue`. Empty and zero fields are omitted.
-fn key_value_len(key: &Bytes, current: &Current) -> usize {
+pub(super) fn key_value_len(key: &[u8], current: &Current) -> usize {
     let bytes_field_len = |tag, length| match length {
         0 => 0,
         length => field_len(tag, length),
@@ -61,8 +62,15 @@ pub(super) fn encode(items: &[Item], mut response: RangeResponse) -> Result<Byte
     Ok(out.freeze())
 }
 
-/// Appends an item whose value is in memory. A compressed value is expanded directly into `out`.
+/// Appends an item whose value is in memory, as a field of the response.
 pub(super) fn encode_item((key, current): &Item, out: &mut BytesMut) -> Result<()> {
+    encode_key(KVS, WireType::LengthDelimited, out);
+    encode_varint(key_value_len(key, current) as u64, out);
+    encode_key_value(key, current, out)
+}
+
+/// Appends a `KeyValue` whose value is in memory. A compressed value is expanded directly into `out`.
+pub(super) fn encode_key_value(key: &[u8], current: &Current, out: &mut BytesMut) -> Result<()> {
     // prost's encoder would update the `Bytes` reference count, which is usually a CPU cache miss.
     let put_length = |tag, length: usize, out: &mut BytesMut| {
         if length > 0 {
@@ -78,8 +86,6 @@ pub(super) fn encode_item((key, current): &Item, out: &mut BytesMut) -> Result<(
 
     let stored = current.value.held().expect("the value has been loaded");
     let value_bytes = current.value.len_bytes() as usize;
-    encode_key(KVS, WireType::LengthDelimited, out);
-    encode_varint(key_value_len(key, current) as u64, out);
     put_length(KEY, key.len(), out);
     out.put_slice(key);
     put_number(CREATE_REVISION, current.create_revision, out);

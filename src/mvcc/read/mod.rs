@@ -6,6 +6,7 @@ mod cursor;
 pub(crate) mod deferred;
 pub(crate) mod encoded_range;
 mod encoding;
+pub(crate) mod etcd_record;
 pub(crate) mod pinned;
 pub(crate) mod range_stream;
 pub(crate) mod read_index;

@@ -10,7 +10,6 @@
 use super::listing::{buffered, put_leases, unbuffered};
 use super::reader::SnapshotReader;
 use super::restore::revision;
-use super::save::revision_key;
 use super::space::SpaceCheckedFile;
 use super::{
     AUTH_ENABLED, AUTH_REVISION, SCHEDULED_COMPACTION, UNKNOWN_LEASE_SECONDS, bucket, corrupt_file,
@@ -19,6 +18,7 @@ use super::{
 use crate::bolt::{Database, Writer};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::Revision;
+use crate::mvcc::read::etcd_record::revision_key;
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use prost::Message;

@@ -1,9 +1,9 @@
 //! Builds a snapshot file from the live keys of a server that cannot send a snapshot.
 
-use super::save::revision_key;
 use super::space::SpaceCheckedFile;
 use super::{SCHEDULED_COMPACTION, StoredLease, bucket};
 use crate::bolt::Writer;
+use crate::mvcc::read::etcd_record::revision_key;
 use crate::pb::mvccpb::KeyValue;
 use prost::Message;
 use std::collections::BTreeSet;

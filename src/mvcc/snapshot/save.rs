@@ -7,8 +7,9 @@ use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
 use crate::memory::Reservation;
-use crate::mvcc::keyspace::{Layout, Revision, State, changes, lookup, prefix_end, successor};
+use crate::mvcc::keyspace::{Layout, Revision, State, changes, prefix_end, successor};
 use crate::mvcc::lease;
+use crate::mvcc::read::etcd_record::{self, revision_key};
 use crate::mvcc::read::pinned::Views;
 use crate::mvcc::write::apply::alarm;
 use crate::pb::mvccpb::KeyValue;
@@ -24,10 +25,10 @@ const PAGE: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 1000 },
     bytes: 1 << 20,
 };
-/// The size of one part, as in etcd.
-const PART_BYTES: usize = 32 << 10;
+/// The size of one part. Each costs a hand-over between threads, so it is four times etcd's.
+const PART_BYTES: usize = 128 << 10;
 /// The number of parts that may wait for their receiver.
-pub(crate) const UNSENT_PARTS_MAX: usize = 16;
+pub(crate) const UNSENT_PARTS_MAX: usize = 4;
 /// How long a snapshot waits for a stalled receiver. It keeps old data from being freed meanwhile.
 const SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -130,7 +131,7 @@ async fn measure(
     about: &SnapshotMeta,
     memory: &mut Reservation,
 ) -> Result<(Outline, OtherBuckets)> {
-    let mut changes = Changes::begin(layout)?;
+    let mut changes = Changes::begin()?;
     loop {
         let Views { view, state, .. } = &*views;
         let attempt = async {
@@ -153,7 +154,7 @@ async fn measure(
                 // the changes measured so far no longer match the store, so start again.
                 let is_history_intact = views.renew(error).await?;
                 if !is_history_intact {
-                    changes = Changes::begin(layout)?;
+                    changes = Changes::begin()?;
                 }
             }
         }
@@ -172,7 +173,7 @@ async fn send_measured(
         bytes,
         meta_pages,
     } = &outlet.outline;
-    let mut changes = Changes::begin(layout)?;
+    let mut changes = Changes::begin()?;
     // The writer fills in the meta pages last, but they must be sent first.
     changes.out.file_mut().unsent[..meta_pages.len()].copy_from_slice(meta_pages);
 
@@ -266,20 +267,19 @@ impl Seek for Pages {
 /// A snapshot whose `key` bucket is being written in revision order.
 struct Changes {
     out: Writer<Pages>,
-    /// The history key of the next change to copy.
-    from: Bytes,
+    /// The next change to copy.
+    next: Revision,
     /// The revision of the last change that was copied, or that of an empty keyspace.
     newest: i64,
 }
 
 impl Changes {
-    fn begin(layout: &Layout) -> Result<Self> {
+    fn begin() -> Result<Self> {
         let mut out = Writer::new(Pages::default()).map_err(write_error)?;
         out.bucket(bucket::KEY).map_err(write_error)?;
-        let from = layout.history(Revision::first_of(0));
         Ok(Self {
             out,
-            from,
+            next: Revision::first_of(0),
             newest: 1,
         })
     }
@@ -288,7 +288,7 @@ impl Changes {
     /// copy.
     ///
     /// The second pass sends the pages to `outlet`. The first pass has none, and drops them. It
-    /// needs only their sizes, so it reads no blobs and encodes zeros in place of each value.
+    /// needs only their sizes, so it reads no blobs and encodes zeros in place of each record.
     async fn copy(
         &mut self,
         view: &View,
@@ -296,33 +296,28 @@ impl Changes {
         until: i64,
         outlet: Option<&Outlet<'_>>,
     ) -> Result<()> {
-        let end = changes::after(layout, until);
-        while self.from < end {
+        let end = Revision::first_of(until + 1);
+        while self.next < end {
+            let start = layout.history(self.next);
             let (page, next) = match outlet {
-                Some(_) => changes::page_with_values(view, layout, &self.from, until).await?,
-                None => changes::page(view, layout, &self.from, until).await?,
+                Some(_) => changes::page_with_values(view, layout, &start, until).await?,
+                None => changes::page(view, layout, &start, until).await?,
             };
 
-            for (at, change) in page {
-                let key = revision_key(at.main, at.sub, change.put.is_none());
-                let stored = match change.put {
-                    Some(put) => {
-                        let value = match outlet {
-                            Some(_) => lookup::value(view, layout, &put.value).await?,
-                            None => vec![0; put.value.len_bytes() as usize].into(),
-                        };
-                        put.to_key_value(change.key, value)
-                    }
-                    None => KeyValue {
-                        key: change.key,
-                        ..KeyValue::default()
-                    },
+            for (at, mut change) in page {
+                let record_bytes = etcd_record::len(&change);
+                let record = if outlet.is_some() {
+                    etcd_record::load(view, layout, &mut change).await?;
+                    let mut record = BytesMut::with_capacity(record_bytes);
+                    etcd_record::encode(&change, &mut record)?;
+                    record.into()
+                } else {
+                    vec![0; record_bytes]
                 };
 
-                self.out
-                    .put(key, stored.encode_to_vec())
-                    .map_err(write_error)?;
-                self.from = layout.history(at.next());
+                let key = revision_key(at.main, at.sub, change.put.is_none());
+                self.out.put(key, record).map_err(write_error)?;
+                self.next = at.next();
                 self.newest = at.main;
                 match outlet {
                     Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
@@ -332,7 +327,9 @@ impl Changes {
                 // pages would keep other tasks off this thread for too long.
                 tokio::task::consume_budget().await;
             }
-            self.from = next.unwrap_or_else(|| end.clone());
+            if next.is_none() {
+                self.next = end;
+            }
             tokio::task::yield_now().await;
         }
         Ok(())
@@ -455,17 +452,6 @@ async fn scan_prefix(view: &View, prefix: &Bytes) -> Result<Vec<Record>> {
 /// Wraps a file error. It is not a store failure, because the store may be on another disk.
 fn write_error(error: io::Error) -> Error {
     Error::SnapshotUnwritten(error.to_string().into())
-}
-
-/// Encodes a revision as an etcd revision key.
-pub(super) fn revision_key(main: i64, sub: u32, is_deletion: bool) -> Vec<u8> {
-    let mut key = main.to_be_bytes().to_vec();
-    key.push(b'_');
-    key.extend(i64::from(sub).to_be_bytes());
-    if is_deletion {
-        key.push(b't');
-    }
-    key
 }
 
 #[cfg(test)]

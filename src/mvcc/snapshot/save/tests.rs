@@ -113,7 +113,7 @@ async fn copy_yields_to_other_tasks() {
     let store = Store::Memory(Memory::new());
     let view = store.view(Consistency::Linearizable).await.unwrap();
     let layout = Layout::new(Bytes::from_static(b"i"));
-    let mut changes = Changes::begin(&layout).unwrap();
+    let mut changes = Changes::begin().unwrap();
     let copied = changes.copy(&view, &layout, 0, None).now_or_never();
     assert!(copied.is_none());
 }
