@@ -478,7 +478,7 @@ impl Tree {
             return Ok(None);
         }
 
-        let number = self.seal()?;
+        let number = crate::runtime::task::blocking(|| self.seal())?;
         self.shared.work.lock().sealed_bytes = 0;
         Ok(Some(number))
     }

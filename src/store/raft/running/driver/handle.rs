@@ -55,6 +55,13 @@ pub(in crate::store::raft) struct Inbox {
     pub(super) reports: mpsc::UnboundedReceiver<Report>,
 }
 
+impl Inbox {
+    /// Returns whether a request or a message waits.
+    pub(super) fn has_input(&self) -> bool {
+        !self.requests.is_empty() || !self.messages.is_empty()
+    }
+}
+
 /// The sending ends of the driver's queues, and what the driver publishes.
 #[derive(Clone)]
 pub(in crate::store::raft) struct DriverHandle {
