@@ -74,6 +74,15 @@ pub(super) fn connection_flags(matches: &ArgMatches) -> Vec<String> {
     flags
 }
 
+/// Points [`connection_flags`] to the server that is named as the source, unless `name` is empty.
+pub(super) fn with_endpoints(mut flags: Vec<String>, name: &str) -> Vec<String> {
+    if !name.is_empty() {
+        flags.retain(|flag| !flag.starts_with("--endpoints="));
+        flags.insert(0, format!("--endpoints={}", shell_word(name)));
+    }
+    flags
+}
+
 /// Moves the connection and output flags that precede a subcommand of `command` behind it. The
 /// first argument is the program name.
 ///
@@ -264,7 +273,15 @@ pub(super) fn check_default_endpoint(matches: &ArgMatches) -> Result<(), UsageEr
         "ETCDCTL_DISCOVERY_SRV",
     ];
     // With one of these flags, a command may need no endpoint.
-    const OTHER_SOURCES: [&str; 5] = ["snapshot", "data_dir", "store", "backup", "control_url"];
+    const OTHER_SOURCES: [&str; 7] = [
+        "source",
+        "operand",
+        "snapshot",
+        "data_dir",
+        "store",
+        "backup",
+        "control_url",
+    ];
 
     let is_given = |id| source(matches, id).is_some_and(|from| from != ValueSource::DefaultValue);
     let has_default = source(matches, "endpoints") == Some(ValueSource::DefaultValue);

@@ -3,6 +3,8 @@
 use super::help;
 use super::typed::Typed;
 use crate::error::UsageError;
+use crate::source::Operand;
+use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// The commands of etcdctl and of other tools that have another name here. The first match counts.
@@ -56,6 +58,22 @@ pub(super) fn explain(typed: &Typed<'_>, error: &clap::Error) -> Option<UsageErr
     Some(UsageError::new(message))
 }
 
+/// Fails for etcdctl's `check perf` and the like, whose second word would be taken for a source.
+pub(super) fn refuse_command_as_source(matches: &ArgMatches) -> Result<(), UsageError> {
+    if let Some((command, inner)) = matches.subcommand()
+        && let Ok(Some(source)) = inner.try_get_one::<Operand>("operand")
+        && let Some(message) = equivalent(|name| name == format!("{command} {}", source.name))
+    {
+        return Err(UsageError::new(message));
+    }
+    Ok(())
+}
+
+fn equivalent(is_typed: impl Fn(&str) -> bool) -> Option<String> {
+    let (name, ours) = EQUIVALENTS.into_iter().find(|(name, _)| is_typed(name))?;
+    Some(format!("there is no command `{name}`: use {ours}"))
+}
+
 /// Names the command to use for one that kvtool lacks.
 fn other_command(typed: &Typed<'_>) -> Option<String> {
     let words = [typed.path.clone(), typed.leading_words()].concat();
@@ -69,8 +87,8 @@ fn other_command(typed: &Typed<'_>) -> Option<String> {
         return None;
     }
 
-    if let Some((name, equivalent)) = EQUIVALENTS.into_iter().find(|(name, _)| is_typed(name)) {
-        return Some(format!("there is no command `{name}`: use {equivalent}"));
+    if let Some(message) = equivalent(is_typed) {
+        return Some(message);
     }
     let name = ONLY_IN_ETCDCTL.into_iter().find(|name| is_typed(name))?;
     Some(format!(

@@ -155,6 +155,7 @@ fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError>
     let (command, mut args) = prepare(command(), args)?;
     let mut matches = matches_or_help(&command, &args)?;
     pipes::check(&command, &matches)?;
+    mistakes::refuse_command_as_source(&matches)?;
 
     if habits::expand_node(&matches, &mut args)? {
         matches = command.clone().get_matches_from(&args);

@@ -3,17 +3,26 @@
 #[cfg(feature = "backup")]
 use super::backup::{Archived, BackupArgs};
 use super::dump::Format;
+use super::login::LoginArgs;
+use super::operand::{Operand, Point};
 use crate::client::endpoint::ClientArgs;
 #[cfg(feature = "backup")]
 use crate::copy::backup::{Archive, Target};
 use crate::error::UsageError;
 use crate::files::input::{self, STDIN};
+use crate::output::encoding::shell_bytes;
+use crate::output::progress;
 use crate::server::settings::{Backend, FdbArgs};
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueHint};
+use std::ffi::OsStr;
 use std::fmt;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
+
+const TENANT_OF_STORE: &str =
+    "--tenant applies to a server or an archive: in a store, use --instance";
 
 /// Where a source is.
 pub(crate) enum Location {
@@ -57,24 +66,63 @@ impl Location {
         }
     }
 
-    /// Selects the state of an archive by its time.
-    pub(crate) fn at_time(self, time: &str) -> Result<Self, UsageError> {
+    /// Like [`at_revision`](Self::at_revision), but also for a time, which only an archive has.
+    fn at(self, point: Option<&Point>) -> Result<Self, UsageError> {
+        let Some(Point::Time(time)) = point else {
+            return Ok(self.at_revision(point.and_then(Point::revision)));
+        };
+
         #[cfg(feature = "backup")]
         if let Self::Backup(mut archived) = self {
-            let invalid = |cause| UsageError::new(format!("@{time} is invalid: {cause}"));
+            let invalid = |cause| UsageError::new(format!("{time:?} is invalid: {cause}"));
             archived.target = time.parse().map_err(invalid)?;
             return Ok(Self::Backup(archived));
         }
         Err(UsageError::new(format!(
-            "@{time} is not a revision, and only a backup archive has times"
+            "{time:?} is not a revision, and only a backup archive has times"
         )))
     }
 }
+
+/// The source of a command that has no other argument. Flatten this struct last.
+#[derive(Debug, Args)]
+pub(crate) struct OperandArgs {
+    /// What to read, as with --source [default: the server at --endpoints]
+    #[arg(value_name = "SOURCE", conflicts_with = "source", help_heading = None::<&str>)]
+    operand: Option<Operand>,
+    #[command(flatten)]
+    pub(crate) flags: SourceArgs,
+}
+
+impl OperandArgs {
+    /// Returns the source, and the revision to read in it. `rev` is the command's `--rev`.
+    pub(crate) fn state(&mut self, rev: Option<i64>) -> Result<State, UsageError> {
+        if self.operand.is_some() {
+            self.flags.source = self.operand.take();
+        }
+        self.flags.state(rev)
+    }
+}
+
+/// A source, and the revision to read in it unless that is its latest.
+type State = (Location, Option<i64>);
 
 /// The flags that select a source. Flatten this struct last, because of its help headings.
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Source (default: the server at --endpoints)")]
 pub(crate) struct SourceArgs {
+    /// Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE
+    ///
+    /// The kind is detected, and - is standard input. Append @REVISION, or @TIME for an archive, to
+    /// read an earlier state.
+    #[arg(long, value_name = "SOURCE")]
+    source: Option<Operand>,
+    /// Revision to read, or a time in an archive [default: the latest]
+    ///
+    /// Times have the forms '2026-12-26 14:03', RFC 3339, 14:03, 'yesterday 14:03' and '10m ago'.
+    /// A time without an offset is in the local zone.
+    #[arg(long, value_name = "REVISION|TIME")]
+    at: Option<Point>,
     /// Read a snapshot file
     ///
     /// The file may be etcd's or kvtool's, compressed or not, or a copy of etcd's member/snap/db.
@@ -104,9 +152,23 @@ pub(crate) struct SourceArgs {
 }
 
 impl SourceArgs {
+    /// Returns the source, and the revision to read in it. `rev` is the command's `--rev`.
+    pub(crate) fn state(&self, rev: Option<i64>) -> Result<State, UsageError> {
+        let location = self.location()?.at_revision(rev);
+        // The state of an archive that `--at` selects is read at its end.
+        if self.has_backup() && self.at.is_some() && rev.is_none() {
+            return Ok((location, None));
+        }
+        Ok((
+            location,
+            self.point(rev)?.and_then(|point| point.revision()),
+        ))
+    }
+
     /// Returns the source that the flags select. Fails if some of them do not apply to it.
     pub(crate) fn location(&self) -> Result<Location, UsageError> {
-        let is_store = self.store.is_some() || self.data_dir.is_some();
+        let location = self.selected(None)?;
+        let is_store = matches!(location, Location::Store(..) | Location::EtcdDirectory(_));
         if !is_store && self.fdb != FdbArgs::default() {
             return Err(UsageError::new(
                 "the FoundationDB flags require --store fdb",
@@ -115,23 +177,120 @@ impl SourceArgs {
         if !is_store && self.instance.is_some() {
             return Err(UsageError::new("--instance requires --data-dir or --store"));
         }
-        self.selected()
+        if is_store && self.client.tenant.is_some() {
+            return Err(UsageError::new(TENANT_OF_STORE));
+        }
+        location.at(self.point(None)?.as_ref())
     }
 
-    /// Returns the source, and the server to which a command writes what it reads there.
-    pub(crate) fn location_and_target(&mut self) -> Result<(Location, ClientArgs), UsageError> {
-        // Here `--endpoints` names the target, so it does not conflict with another source.
+    /// Returns the one state that `@`, `--at` or `--rev` names.
+    fn point(&self, rev: Option<i64>) -> Result<Option<Point>, UsageError> {
+        let in_name = self.source.as_ref().and_then(|source| source.point.clone());
+        let points = [in_name, self.at.clone(), rev.map(Point::Revision)];
+        let mut given = points.into_iter().flatten();
+        match (given.next(), given.next()) {
+            (point, None) => Ok(point),
+            _ => Err(UsageError::new(
+                "give the revision or the time only once: with --rev, with --at or after an @",
+            )),
+        }
+    }
+
+    /// Returns the state to read, and the server to which a command writes what it reads there.
+    pub(crate) fn state_and_target(
+        &mut self,
+        rev: Option<i64>,
+        login: &LoginArgs,
+    ) -> Result<(State, ClientArgs), UsageError> {
+        if login.is_given() && self.name().is_empty() {
+            return Err(UsageError::new("the --source-* flags require --source"));
+        }
+
+        // Here `--endpoints` names the target, so it does not conflict with another source. Nor
+        // does `--tenant` with a snapshot.
+        let target = self.client.clone();
         self.endpoints_flag.0 = false;
-        let location = match &self.snapshot {
-            Some(path) => Location::Snapshot(path.clone()),
-            None => self.location()?,
+        if self.snapshot.is_some() {
+            self.client.tenant = None;
+        }
+        let (location, revision) = self.state(rev)?;
+        Ok(((login.apply(location)?, revision), target))
+    }
+
+    /// Returns the state that one side of a comparison names.
+    pub(crate) fn side(
+        &self,
+        operand: &Operand,
+        rev: Option<i64>,
+        format: Option<Format>,
+    ) -> Result<State, UsageError> {
+        let mut point = self.point(rev)?;
+        let location = if operand.name.is_empty() {
+            self.selected(format)?
+        } else {
+            let location = self.named(&operand.name, format)?;
+            // Beside `--backup`, `--at` is meant only for archives.
+            let at = self.at.clone();
+            let at = at.filter(|_| location.is_archive() || !self.has_backup());
+            point = at.or(rev.map(Point::Revision));
+            location
         };
-        Ok((location, self.client.clone()))
+
+        let point = operand.point.clone().or(point);
+        let revision = point.as_ref().and_then(Point::revision);
+        Ok((location.at(point.as_ref())?, revision))
+    }
+
+    /// Returns the name in `--source`, which is empty without that flag.
+    pub(crate) fn name(&self) -> &str {
+        self.source.as_ref().map_or("", |source| &source.name)
+    }
+
+    /// Returns whether a flag names the source, in place of the server at `--endpoints`.
+    fn is_named(&self) -> bool {
+        !self.name().is_empty() || self.has_flag_for_kind()
+    }
+
+    fn has_flag_for_kind(&self) -> bool {
+        let is_store = self.store.is_some() || self.data_dir.is_some();
+        is_store || self.snapshot.is_some() || self.has_backup()
+    }
+
+    fn has_backup(&self) -> bool {
+        #[cfg(feature = "backup")]
+        if self.backup.backup.is_some() {
+            return true;
+        }
+        false
+    }
+
+    /// Warns if an argument that is taken for a key may have been meant as the source.
+    pub(crate) fn warn_if_file(&self, key: &OsStr) {
+        if !key.is_empty() && !self.is_named() && has_data(Path::new(key)) {
+            let word = shell_bytes(key.as_bytes());
+            progress::warn(format_args!(
+                "{word} is taken for a key: to read the data at that path, use --source {word}"
+            ));
+        }
     }
 
     /// Like [`location`](Self::location), but allows the flags of a store together with another
     /// source, because they may belong to an operand.
-    fn selected(&self) -> Result<Location, UsageError> {
+    fn selected(&self, format: Option<Format>) -> Result<Location, UsageError> {
+        // An unset variable in a script must not lead to the default server.
+        if self.source.as_ref().is_some_and(Operand::is_empty) {
+            return Err(UsageError::new("the name of the source is empty"));
+        }
+        if !self.name().is_empty() {
+            if self.endpoints_flag.0 || self.has_flag_for_kind() {
+                return Err(UsageError::new(
+                    "a named source conflicts with --endpoints, --snapshot, --data-dir, --store \
+                     and --backup: give one source",
+                ));
+            }
+            return self.named(self.name(), format);
+        }
+
         let is_store = self.store.is_some() || self.data_dir.is_some();
         let is_offline = is_store || self.snapshot.is_some();
         if self.endpoints_flag.0 && is_offline {
@@ -140,9 +299,7 @@ impl SourceArgs {
             ));
         }
         if self.client.tenant.is_some() && is_offline {
-            return Err(UsageError::new(
-                "--tenant applies to a server or an archive: in a store, use --instance",
-            ));
+            return Err(UsageError::new(TENANT_OF_STORE));
         }
 
         #[cfg(feature = "backup")]
@@ -189,13 +346,8 @@ impl SourceArgs {
         Location::Store(Backend::Raft(path.to_owned()), self.instance.clone())
     }
 
-    /// Returns the source that an operand names: a path, endpoints or `fdb:INSTANCE`. An empty
-    /// operand names the source that the flags select.
-    pub(crate) fn named(
-        &self,
-        operand: &str,
-        format: Option<Format>,
-    ) -> Result<Location, UsageError> {
+    /// Returns the source that an operand names: a path, a URL, endpoints or `fdb:INSTANCE`.
+    fn named(&self, operand: &str, format: Option<Format>) -> Result<Location, UsageError> {
         #[cfg(feature = "backup")]
         if Archive::is_named_by(operand) {
             return Ok(Location::Backup(Archived::new(
@@ -209,9 +361,7 @@ impl SourceArgs {
         let has_port = operand
             .rsplit_once(':')
             .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        if operand.is_empty() {
-            self.selected()
-        } else if path.is_dir() {
+        if path.is_dir() {
             Ok(self.directory(path))
         } else if path.exists() || operand == STDIN {
             Ok(Location::File {
@@ -233,6 +383,19 @@ impl SourceArgs {
             )))
         }
     }
+}
+
+/// Returns whether a path is that of a file, a data directory or an archive.
+fn has_data(path: &Path) -> bool {
+    #[cfg(feature = "backup")]
+    if path.to_str().is_some_and(Archive::is_named_by) {
+        return true;
+    }
+
+    // In `get NAME >NAME`, the shell has just created an empty file.
+    let files = [path.to_owned(), path.join(FORMAT), path.join(ETCD_DATABASE)];
+    let mut found = files.iter().filter_map(|file| file.metadata().ok());
+    found.any(|file| file.is_file() && file.len() > 0)
 }
 
 impl fmt::Display for Location {

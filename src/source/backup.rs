@@ -18,12 +18,6 @@ pub(super) struct BackupArgs {
     /// The selected state is restored to an unnamed file in TMPDIR.
     #[arg(long, value_name = "URL", value_hint = ValueHint::DirPath, conflicts_with_all = ["snapshot", "data_dir", "store"])]
     pub(super) backup: Option<String>,
-    /// Time or revision to read in the archive [default: latest]
-    ///
-    /// Times have the forms '2026-12-26 14:03', RFC 3339, 14:03, 'yesterday 14:03' and '10m ago'.
-    /// A time without an offset is in the local zone.
-    #[arg(long, value_name = "TIME", requires = "backup", conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
-    at: Option<Target>,
     /// Use only this timeline of the archive
     #[arg(long, value_name = "NUMBER")]
     timeline: Option<u64>,
@@ -45,7 +39,7 @@ impl Archived {
     pub(super) fn new(url: &str, tenant: Option<String>, args: &BackupArgs) -> Box<Self> {
         Box::new(Self {
             url: url.to_owned(),
-            target: args.at.unwrap_or_default(),
+            target: Target::default(),
             tenant,
             args: args.clone(),
         })

@@ -1,7 +1,8 @@
 //! The sources that the toolkit reads: a server, a snapshot, a data directory, an instance in
 //! FoundationDB, a backup archive or a dump. All yield the same [`Records`], and none is modified.
 //!
-//! - `args`: the flags and operands that name a source.
+//! - `args`: the flags that name a source, `operand` its name in one word, and `login` its own
+//!   credentials.
 //! - `records`: the stream of records.
 //! - `history`: reads the history of a server through a watch.
 //! - `server`, `service`, `snapshot`, `store`, `backup`, `dump`: the ways of reading.
@@ -11,18 +12,23 @@ mod args;
 mod backup;
 pub(crate) mod dump;
 pub(crate) mod history;
+mod login;
+mod operand;
 mod records;
 pub(crate) mod server;
 pub(crate) mod service;
 pub(crate) mod snapshot;
 pub(crate) mod store;
 
-pub(crate) use args::{EndpointsFlag, Location, SourceArgs};
+pub(crate) use args::{EndpointsFlag, Location, OperandArgs, SourceArgs};
+pub(crate) use login::LoginArgs;
+pub(crate) use operand::Operand;
 pub(crate) use records::{Head, Query, Records, Values};
 
 use crate::client::ServerKind;
 use crate::error::UsageError;
 use crate::files::input::{self, Input, forms};
+use crate::pb::mvccpb::KeyValue;
 use crate::store::local::scratch::Scratch;
 use anyhow::{Context, Result, bail};
 use dump::{Dump, Format};
@@ -174,6 +180,17 @@ impl Source {
     /// Reads the keys that are live at the query's revision, in key order.
     pub(crate) async fn keys(&self, query: Query) -> Result<Records> {
         self.read(query, Versions::Live).await
+    }
+
+    /// Returns one key as it is at a revision or else at the latest, and that revision.
+    pub(crate) async fn get(
+        &self,
+        key: &[u8],
+        revision: Option<i64>,
+    ) -> Result<(Option<KeyValue>, i64)> {
+        let mut records = self.keys(Query::of_key(key, revision)).await?;
+        let found = records.next().await?.and_then(|mut batch| batch.pop());
+        Ok((found, records.head.revision))
     }
 
     /// Reads every retained version up to the query's revision: first the keys that were live at

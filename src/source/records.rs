@@ -53,6 +53,12 @@ impl Query {
         }
     }
 
+    /// Returns the query for one key.
+    pub(crate) fn of_key(key: &[u8], revision: Option<i64>) -> Self {
+        let range = KeyRange::between(key, &keyspace::successor(key));
+        Self::new(range, revision, Values::Whole)
+    }
+
     /// Returns the range as the type that the `mvcc` layer uses.
     pub(super) fn span(&self) -> keyspace::KeyRange {
         keyspace::KeyRange::new(self.range.start.clone(), self.range.end.clone())

@@ -3,7 +3,9 @@
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::copy::upstream::scope::Scope;
-use anyhow::Result;
+use crate::error::UsageError;
+use crate::source::{HashCheck, Location, Source};
+use anyhow::{Result, bail};
 use clap::Args;
 
 #[derive(Debug, Clone, Copy, Args)]
@@ -41,5 +43,29 @@ impl ScopeArgs {
         }
         let dialer = Dialer::new(client)?;
         Scope::of(&dialer, &dialer.connect().await?).await
+    }
+}
+
+/// Opens the one keyspace or the sharded service that a location stands for.
+pub(super) async fn open_one(
+    location: &Location,
+    is_own_keyspace: bool,
+    hash: HashCheck,
+) -> Result<Source> {
+    let mut scope = Scope::Keyspace;
+    if let Location::Server(client) = location
+        && !is_own_keyspace
+    {
+        let dialer = Dialer::new(client)?;
+        scope = Scope::of(&dialer, &dialer.connect().await?).await?;
+    }
+
+    match scope {
+        Scope::Keyspace | Scope::Group(_) => Source::open(location, hash).await,
+        Scope::Service => Source::open_groups(location).await,
+        Scope::Tenants => bail!(UsageError::new(format!(
+            "{location} has tenants, and this command reads one keyspace: choose one with --tenant \
+             or --own-keyspace"
+        ))),
     }
 }

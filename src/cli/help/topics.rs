@@ -31,7 +31,7 @@ pub(super) const TOPICS: [Topic; 4] = [
     },
     Topic {
         name: "sources",
-        summary: "Read a --snapshot, a --data-dir or a --backup",
+        summary: "Read a file, a directory or an archive",
         heading: Some("Source"),
         texts: &[SOURCES],
     },
@@ -61,13 +61,18 @@ Examples:
   sudo kvtool status --node";
 
 const SOURCES: &str = "\
-Commands such as dump, diff, check and inspect-keyspace read the server at --endpoints. With these
-flags they read a file, a directory or an archive instead, and never modify it.
+Commands that read use the server at --endpoints, unless they get another source, which they never
+modify. SOURCE is a snapshot, a dump, a data directory, a backup archive, the endpoints of a server,
+or fdb:INSTANCE. Append @REVISION, or @TIME for an archive, to read an earlier state.
+
+diff, check, doctor and inspect-keyspace take SOURCE as an argument. Where the argument is a key, as
+in get and dump, use --source.
 
 Examples:
-  kvtool dump --snapshot backup.db.gz
-  kvtool inspect-keyspace --data-dir /var/lib/etcd
-  kvtool dump --backup s3://backups/prod --at '10m ago'";
+  kvtool inspect-keyspace /var/lib/etcd
+  kvtool get /app/color --source backup.db.gz
+  kvtool dump --source s3://backups/prod --at '10m ago'
+  kvtool diff s3://backups/prod@14:00 --prefix /app/";
 
 const FOUNDATIONDB: &str = "\
 With --store fdb, a command opens FoundationDB itself, and needs no server. A server has a few more

@@ -25,7 +25,7 @@ use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress};
 use crate::shard::clusters::Service;
 use crate::source::store::Stored;
-use crate::source::{HashCheck, Location, Source, SourceArgs};
+use crate::source::{HashCheck, Location, OperandArgs, Source};
 use crate::store::{Store, StoreError};
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -50,8 +50,8 @@ const OTHER_MEMBERS: &str = "whether other members have the same data: check the
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kvtool check --snapshot backup.db.gz
-  kvtool check --data-dir /var/lib/kvtool
+  kvtool check backup.db.gz
+  kvtool check /var/lib/kvtool
   kvtool check --store fdb --instance prod
   kvtool check --endpoints 10.0.0.5:2379 -o json
 
@@ -79,7 +79,7 @@ pub struct CheckArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    source: SourceArgs,
+    source: OperandArgs,
 }
 
 #[derive(Default, Serialize)]
@@ -91,8 +91,9 @@ struct Report {
     not_verified: Vec<&'static str>,
 }
 
-pub(crate) async fn run(args: CheckArgs) -> Result<()> {
-    let location = args.source.location()?.at_revision(args.rev);
+pub(crate) async fn run(mut args: CheckArgs) -> Result<()> {
+    let (location, revision) = args.source.state(args.rev)?;
+    args.rev = revision;
     let scope = match &location {
         Location::Server(client) => args.scope.resolve(client).await?,
         _ => args.scope.requested().unwrap_or(Scope::Keyspace),

@@ -10,11 +10,11 @@ mod report;
 
 use super::decryption::{Decryption, DecryptionArgs};
 use super::namespace::{NamespaceArgs, NamespaceFilter};
+use super::scope::open_one;
 use crate::cli::exit::exit_code;
 use crate::client::errors::error_message;
 use crate::client::scan::KeyRange;
-use crate::client::{Dialer, ServerKind, kine};
-use crate::copy::upstream::scope::Scope;
+use crate::client::{ServerKind, kine};
 use crate::error::{EXIT_FAILURE, UsageError};
 use crate::files::input::STDIN;
 use crate::mvcc::check::quoted;
@@ -22,7 +22,7 @@ use crate::output::objects::ObjectArgs;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::Format;
-use crate::source::{HashCheck, Location, Query, Records, Source, SourceArgs, Values};
+use crate::source::{HashCheck, LoginArgs, Operand, Query, Records, SourceArgs, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::Args;
@@ -31,7 +31,6 @@ use std::cmp::Ordering;
 use std::collections::VecDeque;
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
 
 /// Show the keys that differ between two sources or revisions
 ///
@@ -47,11 +46,14 @@ Examples:
   kvtool diff @4711 @4800 --data-dir /var/lib/etcd
   kvtool diff @14:00 @14:05 --backup s3://backups/prod
   kvtool diff 10.0.0.5:2379 fdb:prod --keys-only -o json
+  kvtool diff prod:2379 staging:2379 --source-user reader --source-password-file prod.txt --user me
 
 A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
 on standard input, a data directory, a backup archive, the endpoints of a server, or fdb:INSTANCE.
 A dump is any file that `kvtool load` reads. Without SOURCE, the source flags apply. An archive
 also takes @TIME. The master of a sharded service stands for the keys of that service.
+
+The connection flags apply to both sides, unless the --source-* flags give A its own credentials.
 
 The exit code is 0 if there is no difference, 1 if there is one, and higher after an error. It is
 an error if --prefix or --namespace selects no key on either side.
@@ -63,9 +65,9 @@ JSON and YAML fields:
     lines (the changed lines of a long text without fields)")]
 pub struct DiffArgs {
     /// The old side
-    a: String,
+    a: Operand,
     /// The new side [default: the source that the flags select]
-    b: Option<String>,
+    b: Option<Operand>,
     /// Compare only keys with this prefix [default: all keys]
     #[arg(
         long,
@@ -98,6 +100,8 @@ pub struct DiffArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
+    login: LoginArgs,
+    #[command(flatten)]
     source: SourceArgs,
 }
 
@@ -120,74 +124,31 @@ pub(crate) async fn run(args: DiffArgs) -> Result<()> {
     Ok(())
 }
 
-impl DiffArgs {
-    /// Opens everything that a location stands for.
-    async fn open(&self, location: &Location) -> Result<Source> {
-        let mut scope = Scope::Keyspace;
-        if let Location::Server(client) = location
-            && !self.own_keyspace
-        {
-            let dialer = Dialer::new(client)?;
-            scope = Scope::of(&dialer, &dialer.connect().await?).await?;
-        }
-
-        match scope {
-            Scope::Keyspace | Scope::Group(_) => {
-                Source::open(location, HashCheck::unless(self.skip_hash_check)).await
-            }
-            Scope::Service => Source::open_groups(location).await,
-            Scope::Tenants => bail!(UsageError::new(format!(
-                "{location} has tenants, and each side is one keyspace: choose one with --tenant \
-                 or --own-keyspace"
-            ))),
-        }
-    }
-
-    /// Returns the name of an operand's source, that source, and the revision to read in it.
-    fn parse_operand<'a>(
-        &self,
-        operand: &'a str,
-    ) -> Result<(&'a str, Location, Option<i64>), UsageError> {
-        // The name of an existing file may contain an @.
-        let parts = match operand.rsplit_once('@') {
-            Some(parts) if !Path::new(operand).exists() => Some(parts),
-            _ => None,
-        };
-        let name = parts.map_or(operand, |(name, _)| name);
-        let location = self.source.named(name, self.input_format)?;
-
-        // What follows the @ is a revision if it is a positive number, and otherwise a time.
-        let revision = match parts.map(|(_, point)| (point, point.parse())) {
-            Some((_, Ok(revision @ 1..))) => Some(revision),
-            Some((time, _)) => return Ok((name, location.at_time(time)?, None)),
-            None => self.rev,
-        };
-        Ok((name, location.at_revision(revision), revision))
-    }
-}
-
 async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
-    let (name_a, location_a, revision_a) = args.parse_operand(&args.a)?;
-    let (name_b, location_b, revision_b) =
-        args.parse_operand(args.b.as_deref().unwrap_or_default())?;
+    let a = &args.a;
+    let b = &args.b.clone().unwrap_or_default();
+    let (location_a, revision_a) = args.source.side(a, args.rev, args.input_format)?;
+    let (location_b, revision_b) = args.source.side(b, args.rev, args.input_format)?;
+    let location_a = args.login.apply(location_a)?;
     // An unset variable in a script would otherwise compare the source of the flags with itself.
-    if args.a.is_empty() && args.b.as_deref().unwrap_or_default().is_empty() {
+    if a.is_empty() && b.is_empty() {
         bail!(UsageError::new(
             "A is empty, so both sides are the same: give a source or @REVISION"
         ));
     }
-    if args.a == STDIN && args.b.as_deref() == Some(STDIN) {
+    if a.name == STDIN && b.name == STDIN {
         bail!(UsageError::new("only one side can be standard input"));
     }
 
     let decryption = args.decryption.open()?;
     let namespace = NamespaceFilter::new(&args.namespace);
-    let is_same_source = name_a == name_b && !location_a.is_archive();
-    let source_a = args.open(&location_a).await?;
+    let is_same_source = a.name == b.name && !location_a.is_archive() && !args.login.is_given();
+    let hash = HashCheck::unless(args.skip_hash_check);
+    let source_a = open_one(&location_a, args.own_keyspace, hash).await?;
     let source_b = if is_same_source {
         None
     } else {
-        Some(args.open(&location_b).await?)
+        Some(open_one(&location_b, args.own_keyspace, hash).await?)
     };
     let source_b = source_b.as_ref().unwrap_or(&source_a);
 

@@ -22,6 +22,7 @@ mod usage;
 
 use super::top;
 use crate::advice::{Explanation, OWN_FLAGS};
+use crate::cli::habits;
 use crate::client::errors::error_message;
 use crate::client::split::Split;
 use crate::client::{Client, ConnectError, Dialer};
@@ -30,7 +31,7 @@ use crate::copy::upstream::snapshot::matches_hash;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
 use crate::shard::ServiceHealth;
-use crate::source::{HashCheck, Source, SourceArgs};
+use crate::source::{HashCheck, OperandArgs, Source};
 use anyhow::{Result, ensure};
 use clap::Args;
 use serde::Serialize;
@@ -51,7 +52,7 @@ use std::time::Duration;
 Examples:
   kvtool doctor --endpoints http://10.0.0.1:2379
   kvtool doctor --no-keys --interval 1m
-  kvtool doctor --snapshot backup.db.gz
+  kvtool doctor backup.db.gz
   kvtool doctor -o json | jq -r '.findings[].kind'
 
 The exit code is 0 without findings, 1 with findings, and 3 if no member responds. If anything
@@ -88,7 +89,7 @@ pub struct DoctorArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
-    source: SourceArgs,
+    source: OperandArgs,
 }
 
 #[derive(Default, Serialize)]
@@ -141,8 +142,9 @@ impl Database {
     }
 }
 
-pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Result<()> {
-    let location = args.source.location()?.at_revision(args.rev);
+pub(crate) async fn run(mut args: DoctorArgs, connection_flags: Vec<String>) -> Result<()> {
+    let (location, revision) = args.source.state(args.rev)?;
+    args.rev = revision;
     let source = Source::open(&location, HashCheck::Skip).await?;
     let mut report = Report {
         source: location.to_string(),
@@ -203,7 +205,7 @@ pub(crate) async fn run(args: DoctorArgs, connection_flags: Vec<String>) -> Resu
     // A pasted command must not compact whichever server has the default endpoint. A file does not
     // say where its cluster is, so its commands get a placeholder that a shell rejects.
     let flags = if is_running {
-        connection_flags
+        habits::with_endpoints(connection_flags, args.source.flags.name())
     } else {
         vec![OWN_FLAGS.to_owned()]
     };

@@ -177,9 +177,13 @@ impl DumpArgs {
     }
 }
 
-pub(crate) async fn run(args: DumpArgs) -> Result<()> {
+pub(crate) async fn run(mut args: DumpArgs) -> Result<()> {
+    if let Some(key) = &args.single_key {
+        args.source.warn_if_file(key);
+    }
     let range = args.range()?;
-    let location = args.source.location()?.at_revision(args.rev);
+    let (location, revision) = args.source.state(args.rev)?;
+    args.rev = revision;
     if args.decryption.encryption_config.is_some() && args.decode.is_none() {
         bail!(UsageError::new(
             "--encryption-config requires --decode kubernetes: other dumps keep values as stored"

@@ -17,7 +17,7 @@ use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::{Name, printable_key};
 use crate::output::{OutputArgs, bytes, or_dash, progress, table};
 use crate::pb::mvccpb::KeyValue;
-use crate::source::{HashCheck, Head, Location, Query, Source, SourceArgs, Values};
+use crate::source::{HashCheck, Head, Location, OperandArgs, Query, Source, Values};
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
 use prefixes::{Group, Groups, Largest, Naming, Rank};
@@ -40,7 +40,7 @@ Examples:
   kvtool inspect-keyspace --prefix /registry/ --depth 1 --top 20
   kvtool inspect-keyspace --versions --sort versions
   kvtool inspect-keyspace --growth 1m --sort writes -o json
-  kvtool inspect-keyspace --snapshot backup.db.gz --kubernetes
+  kvtool inspect-keyspace backup.db.gz --kubernetes
   kvtool inspect-keyspace --html keyspace.html
   kvtool inspect-keyspace --raw --store fdb --fdb-cluster-file fdb.cluster
   kvtool inspect-keyspace --raw --data-dir /var/lib/kvtool --instance default
@@ -129,7 +129,7 @@ pub struct InspectArgs {
     #[command(flatten)]
     raw: raw::RawArgs,
     #[command(flatten)]
-    source: SourceArgs,
+    source: OperandArgs,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -225,11 +225,15 @@ impl Inspected {
 
 pub(crate) async fn run(mut args: InspectArgs) -> Result<()> {
     if args.raw.raw {
-        return raw::run(&args.raw, &args.source, &args.output).await;
+        return raw::run(&args.raw, &args.source.flags, &args.output).await;
     }
     args.versions |= args.sort == Sort::Versions;
 
-    let location = args.source.location()?.at_revision(args.rev);
+    let (location, revision) = args.source.state(args.rev)?;
+    args.rev = revision;
+    if args.growth.is_some() && !matches!(location, Location::Server(_)) {
+        bail!(UsageError::new("--growth needs a running server"));
+    }
     let scope = match &location {
         Location::Server(client) => args.scope.resolve(client).await?,
         _ => args.scope.requested().unwrap_or(Scope::Keyspace),

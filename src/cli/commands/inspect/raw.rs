@@ -27,8 +27,8 @@ pub struct RawArgs {
     /// Show the size of each subspace of the store
     ///
     /// The default is the data directory ./kvtool.data, with all of its instances.
-    #[arg(long, conflicts_with_all = ["prefix", "versions", "growth", "kubernetes", "rev", "snapshot", "own_keyspace", "all_groups", "all_tenants"])]
-    #[cfg_attr(feature = "backup", arg(conflicts_with_all = ["backup", "at"]))]
+    #[arg(long, conflicts_with_all = ["prefix", "versions", "growth", "kubernetes", "rev", "at", "source", "operand", "snapshot", "own_keyspace", "all_groups", "all_tenants"])]
+    #[cfg_attr(feature = "backup", arg(conflicts_with = "backup"))]
     pub raw: bool,
     /// Show all instances (the default)
     #[arg(long, requires = "raw", conflicts_with = "instance")]

@@ -8,13 +8,14 @@ use super::print::{PrintArgs, Printer, header, without_defaults};
 use super::service::{KeyspaceArgs, Service, pair, reject};
 use super::{RangeArgs, count, read, scan};
 use crate::client::Dialer;
-use crate::client::endpoint::ClientArgs;
+use crate::client::scan::KeyRange;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::successor;
 use crate::output::one_line;
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::etcdserverpb::range_request::{SortOrder, SortTarget};
 use crate::pb::mvccpb::KeyValue;
+use crate::source::{HashCheck, Location, Query, Source, SourceArgs, Values};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::Args;
@@ -37,6 +38,7 @@ const SORTED_KEYS_MAX: i64 = 10_000;
 #[command(after_help = "\
 Examples:
   kvtool get greeting --print-value-only
+  kvtool get greeting --source backup.db.gz
   kvtool get /registry/ --one-level
   kvtool get /registry/events/ --prefix --count-only
   kvtool get /registry/deployments/shop/web --decode kubernetes
@@ -81,15 +83,17 @@ pub(crate) struct GetArgs {
     #[command(flatten)]
     print: PrintArgs,
     #[command(flatten)]
-    client: ClientArgs,
+    source: SourceArgs,
 }
 
 pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
     args.range.prefix |= args.one_level;
     args.keys_only |= args.one_level;
+    args.source.warn_if_file(&args.range.start);
+    let (location, revision) = args.source.state(args.rev.filter(|rev| *rev > 0))?;
     let limit = args.limit.filter(|limit| *limit > 0).unwrap_or(i64::MAX);
     let mut request = RangeRequest {
-        revision: args.rev.unwrap_or_default(),
+        revision: revision.unwrap_or_default(),
         limit: limit.min(PAGE_KEYS),
         keys_only: args.keys_only,
         count_only: args.count_only,
@@ -106,12 +110,22 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
         }),
         pushed: 0,
     };
-    let dialer = Dialer::new(&args.client)?;
-    let client = dialer.connect().await?;
 
     // Only MODIFY has another name in the API.
     let target = SortTarget::from_str_name(&args.sort_by.to_uppercase()).unwrap_or(SortTarget::Mod);
     let order = SortOrder::from_str_name(&args.order.to_uppercase()).unwrap_or_default();
+    let is_sorted = (target, order) != (SortTarget::Key, SortOrder::Ascend);
+    let Location::Server(connection) = &location else {
+        if is_sorted {
+            bail!(UsageError::new(
+                "only a server sorts keys: omit --sort-by and --order"
+            ));
+        }
+        return print_from_stored(&location, &request, limit, list).await;
+    };
+
+    let dialer = Dialer::new(connection)?;
+    let client = dialer.connect().await?;
     if let Some(service) = args.keyspace.service(&dialer, &client).await? {
         reject(&[
             ("--rev", request.revision != 0),
@@ -121,7 +135,7 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
         return print_from_service(&service, &args, limit, list).await;
     }
 
-    if (target, order) != (SortTarget::Key, SortOrder::Ascend) {
+    if is_sorted {
         if count(&client, request.clone()).await?.count > SORTED_KEYS_MAX {
             bail!(UsageError::new(format!(
                 "the server would hold over {SORTED_KEYS_MAX} keys in memory to sort them: narrow \
@@ -171,6 +185,43 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
             none => none.insert(scan(&dialer, &request).await?),
         };
         page.kvs = key_scan.next().await?.unwrap_or_default();
+    }
+    list.finish(head)
+}
+
+/// Serves a request from a source that is no server.
+async fn print_from_stored(
+    location: &Location,
+    request: &RangeRequest,
+    limit: i64,
+    mut list: List,
+) -> Result<()> {
+    let range = if request.range_end.is_empty() {
+        KeyRange::between(&request.key, &successor(&request.key))
+    } else {
+        KeyRange::between(&request.key, &request.range_end)
+    };
+    let source = Source::open(location, HashCheck::Verify).await?;
+    let query = Query::new(range, Some(request.revision), Values::Whole);
+    let mut records = source.keys(query).await?;
+
+    let mut count: i64 = 0;
+    while let Some(batch) = records.next().await? {
+        for mut kv in batch {
+            count += 1;
+            if request.keys_only {
+                kv.value.clear();
+            }
+            if count <= limit && !request.count_only {
+                list.push(&kv)?;
+            }
+        }
+    }
+
+    let more = count > limit && !request.count_only;
+    let head = json!({"header": {"revision": records.head.revision}, "count": count, "more": more});
+    if request.count_only {
+        return list.printer.response(head, &count.to_string(), &[]);
     }
     list.finish(head)
 }

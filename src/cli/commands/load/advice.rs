@@ -3,7 +3,7 @@
 use crate::client::ServerKind;
 use crate::client::endpoint::ClientArgs;
 use crate::output::encoding::{shell_bytes, shell_word};
-use crate::source::SourceArgs;
+use crate::source::{Operand, SourceArgs};
 use bytes::Bytes;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command};
@@ -65,9 +65,9 @@ pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
             matches.value_source(id),
             None | Some(ValueSource::DefaultValue)
         );
-        // The proposed command has `--rev` in place of `--at`. It reads no server, so it needs no
-        // connection flags either.
-        if is_unset || id == "at" || client.get_arguments().any(is_same) {
+        // The proposed command has `--rev` in place of `--at` and of an @. It reads no server, so it
+        // needs no connection flags either.
+        if is_unset || matches!(id, "at" | "source") || client.get_arguments().any(is_same) {
             continue;
         }
 
@@ -80,8 +80,14 @@ pub(super) fn source_flags(matches: &ArgMatches) -> Vec<String> {
             flags.push(format!("--{long}={}", shell_word(&value.to_string_lossy())));
         }
     }
-    // Of these sources, only an archive has tenants.
-    if let Ok(Some(_)) = matches.try_get_raw("backup")
+    let named = matches.get_one::<Operand>("source");
+    let name = named.map(|source| source.name.as_str()).unwrap_or_default();
+    if !name.is_empty() {
+        flags.push(format!("--source={}", shell_word(name)));
+    }
+    // An archive and a dump may have tenants.
+    let has_backup = matches!(matches.try_get_raw("backup"), Ok(Some(_)));
+    if (has_backup || !name.is_empty())
         && let Some(tenant) = matches.get_one::<String>("tenant")
     {
         flags.push(format!("--tenant={}", shell_word(tenant)));

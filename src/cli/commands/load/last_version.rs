@@ -6,16 +6,14 @@
 //! update is called intact.
 
 use crate::cli::commands::refusal;
-use crate::client::scan::KeyRange;
 use crate::client::{Client, ServerKind, header};
 use crate::error::Error;
-use crate::mvcc::keyspace::successor;
 use crate::output::progress;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::response_op::Response;
 use crate::pb::etcdserverpb::{RangeRequest, RequestOp, TxnRequest};
 use crate::pb::mvccpb::KeyValue;
-use crate::source::{Query, Source, Values};
+use crate::source::{Query, Source};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 
@@ -61,6 +59,13 @@ pub(super) async fn find(
             };
             search_backwards(client, key, revision, batch, is_intact).await
         }
+        // A dump has one state, and no history.
+        Source::Dump(_) => {
+            let (found, revision) = source.get(key, revision).await?;
+            Ok(found
+                .filter(is_intact)
+                .map(|kv| Version::new(kv, revision, revision)))
+        }
         _ => search_history(source, key, revision, is_intact).await,
     }
 }
@@ -72,9 +77,7 @@ async fn search_history(
     revision: Option<i64>,
     mut is_intact: impl FnMut(&KeyValue) -> bool,
 ) -> Result<Option<Version>> {
-    let range = KeyRange::between(key, &successor(key));
-    let query = Query::new(range, revision, Values::Whole);
-    let mut records = source.history(query).await?;
+    let mut records = source.history(Query::of_key(key, revision)).await?;
 
     // The newest intact version so far, and the last revision that has it. The first later record
     // that is a deletion (version 0) or is not intact ends it. If it was written at revision 10,

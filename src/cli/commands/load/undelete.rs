@@ -7,6 +7,8 @@ use super::writer::{Existing, TargetArgs, Writer};
 use super::{advice, hazards, left_out, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::cli::commands::refusal;
+use crate::cli::commands::scope::open_one;
+use crate::cli::habits;
 use crate::client::Dialer;
 use crate::error::UsageError;
 use crate::kubernetes::key::{self, DEFAULT_PREFIX, Parts};
@@ -16,7 +18,7 @@ use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::Record;
-use crate::source::{HashCheck, Location, Source, SourceArgs};
+use crate::source::{HashCheck, Location, LoginArgs, Source, SourceArgs};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use clap::{ArgMatches, Args};
@@ -40,7 +42,7 @@ use std::path::Path;
 Examples:
   kvtool undelete /app/config
   kvtool undelete deployment/web -n shop
-  kvtool undelete clusterrole/reader --snapshot backup.db.gz --dry-run
+  kvtool undelete clusterrole/reader --source backup.db.gz --dry-run
   kvtool undelete carts.example.com/mine -n shop --backup s3://backups/prod --at '1h ago'
 
 JSON and YAML fields:
@@ -73,6 +75,8 @@ pub(crate) struct UndeleteArgs {
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]
+    login: LoginArgs,
+    #[command(flatten)]
     source: SourceArgs,
 }
 
@@ -87,7 +91,8 @@ pub(crate) async fn run(
     connection: Vec<String>,
     matches: &ArgMatches,
 ) -> Result<()> {
-    let (location, client) = args.source.location_and_target()?;
+    args.source.warn_if_file(args.object.as_ref());
+    let ((location, revision), client) = args.source.state_and_target(args.rev, &args.login)?;
     let mut decryption = args.decryption.open_for_writing()?;
     let dialer = Dialer::new(&client)?;
     let writer = Writer::connect(dialer, args.target, Existing::Refuse, args.dry_run).await?;
@@ -103,12 +108,15 @@ pub(crate) async fn run(
     refuse_existing(&key, &cluster).await?;
     cluster.adopt_prefix_of(&key).await?;
 
-    let location = location.at_revision(args.rev);
-    let source = Source::open(&location, HashCheck::Verify).await?;
-    let version = find_version(&source, &location, &key, args.rev, &mut decryption).await?;
+    let source = open_one(&location, args.target.own_keyspace, HashCheck::Verify).await?;
+    let version = find_version(&source, &location, &key, revision, &mut decryption).await?;
     let reload = Reload {
         source_flags: match source {
-            Source::Server(_) => connection.clone(),
+            // The user has to add the flags of another cluster, which may include a password.
+            Source::Server(_) if args.login.is_given() => {
+                habits::with_endpoints(Vec::new(), args.source.name())
+            }
+            Source::Server(_) => habits::with_endpoints(connection.clone(), args.source.name()),
             _ => advice::source_flags(matches),
         },
         connection: &connection,
