@@ -84,6 +84,12 @@ pub struct DiffArgs {
     /// List the keys that differ, without their values
     #[arg(long)]
     keys_only: bool,
+    /// Do not compare leases
+    #[arg(long, conflicts_with = "ignore_lease_ids")]
+    ignore_leases: bool,
+    /// Compare only whether a key has a lease, as a golden file needs
+    #[arg(long)]
+    ignore_lease_ids: bool,
     /// What a file of keys contains [default: detected]
     #[arg(long, value_enum, value_name = "FORMAT")]
     input_format: Option<Format>,
@@ -178,6 +184,8 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
         report: Report::begin(args.output.format, objects, &origins)?,
         has_kine: source_a.known_kind().await? == Some(ServerKind::Kine)
             || source_b.known_kind().await? == Some(ServerKind::Kine),
+        ignores_leases: args.ignore_leases,
+        ignores_lease_ids: args.ignore_lease_ids,
         namespace,
         decryption,
         is_empty: true,
@@ -201,6 +209,8 @@ async fn compare(args: &DiffArgs, is_different: &mut bool) -> Result<()> {
 struct Comparison<'a> {
     report: Report,
     has_kine: bool,
+    ignores_leases: bool,
+    ignores_lease_ids: bool,
     namespace: NamespaceFilter<'a>,
     decryption: Decryption,
     /// Whether no key has been selected so far.
@@ -238,7 +248,9 @@ impl Comparison<'_> {
 
     /// kine replaces the ID of a lease with its TTL, so only the presence of one can be compared.
     fn is_same_lease(&self, old: i64, new: i64) -> bool {
-        if self.has_kine {
+        if self.ignores_leases {
+            true
+        } else if self.has_kine || self.ignores_lease_ids {
             (old == 0) == (new == 0)
         } else {
             old == new
