@@ -41,7 +41,7 @@ const EQUIVALENTS: [(&str, &str); 20] = [
 ];
 
 /// The commands that kvtool leaves to etcdctl.
-const ONLY_IN_ETCDCTL: [&str; 7] = ["user", "role", "auth", "lease", "txn", "lock", "elect"];
+const ONLY_IN_ETCDCTL: [&str; 4] = ["user", "role", "auth", "lease"];
 
 /// The number of examples that follow a message about a missing argument.
 const EXAMPLES_MAX: usize = 2;

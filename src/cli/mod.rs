@@ -34,7 +34,7 @@ use crate::server::process::signals::{Signals, ctrl_c, exit_interrupted, hangup}
 use anyhow::{Context, Result};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches, Parser, Subcommand};
-use commands::keys::{del, get, put, watch};
+use commands::keys::{del, get, lock, put, txn, watch};
 use commands::{
     check, compact, completions, diff, dump, force_new_cluster, inspect, instance, load, member,
     migrate, promote, serve, shard, snapshot, status, top,
@@ -82,6 +82,9 @@ enum CliCommand {
     Put(Box<put::PutArgs>),
     Del(Box<del::DelArgs>),
     Watch(Box<watch::WatchArgs>),
+    Txn(Box<txn::TxnArgs>),
+    Lock(Box<lock::LockArgs>),
+    Elect(Box<lock::elect::ElectArgs>),
     Dump(Box<dump::DumpArgs>),
     Load(Box<load::LoadArgs>),
     Undelete(Box<load::undelete::UndeleteArgs>),
@@ -305,6 +308,9 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Put(args) => interruptible(put::run(*args)).await,
             CliCommand::Del(args) => interruptible(del::run(*args)).await,
             CliCommand::Watch(args) => interruptible(watch::run(*args)).await,
+            CliCommand::Txn(args) => interruptible(Box::pin(txn::run(*args))).await,
+            CliCommand::Lock(args) => Box::pin(lock::run(*args, inherited)).await,
+            CliCommand::Elect(args) => Box::pin(lock::elect::run(*args)).await,
             CliCommand::Defrag(args) => interruptible(commands::defrag::run(*args)).await,
             CliCommand::Alarm(args) => interruptible(commands::alarm::run(*args)).await,
             CliCommand::Diff(args) => interruptible(diff::run(*args)).await,

@@ -6,6 +6,7 @@ mod all_tenants;
 #[cfg(feature = "backup")]
 pub(crate) mod backup;
 pub(crate) mod check;
+mod child;
 pub(crate) mod compact;
 pub mod completions;
 mod confirm;

@@ -27,9 +27,10 @@ use topics::TOPICS;
 
 /// The heading of each job, and its subcommands.
 #[rustfmt::skip]
-const JOBS: [(&str, &str); 7] = [
+const JOBS: [(&str, &str); 8] = [
     ("Diagnose (kvtool or any etcd)", "status top doctor check inspect-keyspace bench"),
     ("Read and write keys (kvtool or any etcd)", "get put del watch dump load diff"),
+    ("Coordinate scripts (kvtool or any etcd)", "txn lock elect"),
     ("Maintain and scale (kvtool or any etcd)", "compact defrag alarm member move-leader shard"),
     ("Back up and bring back (kvtool or any etcd)", "snapshot backup undelete"),
     ("Move or fail over (from kvtool or any etcd, to kvtool)", "migrate promote resync"),

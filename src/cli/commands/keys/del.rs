@@ -1,6 +1,6 @@
 //! `kvtool del`: deletes a key or a range, at once or at a limited rate.
 
-use super::print::{PrintArgs, Printer, header};
+use super::print::{PrintArgs, Printer};
 use super::service::{KeyspaceArgs, Service, pair};
 use super::{RangeArgs, count, scan};
 use crate::client::endpoint::ClientArgs;
@@ -14,7 +14,6 @@ use crate::shard::batches;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use clap::Args;
-use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 use tonic::Code;
@@ -47,25 +46,16 @@ JSON fields, omitted if they are zero or empty:
   header, deleted, prev_kvs (as in `kvtool get`), dry_run")]
 pub(crate) struct DelArgs {
     #[command(flatten)]
-    range: RangeArgs,
-    /// Confirm that all keys from KEY up to RANGE_END are meant
-    #[arg(long = "range")]
-    is_range_meant: bool,
+    delete: DeleteArgs,
     /// Count the keys, and delete nothing
-    #[arg(long)]
+    #[arg(long, conflicts_with = "prev_kv")]
     dry_run: bool,
     /// Delete at most this many keys per second
     ///
     /// Small batches let other writes pass, but the delete is not atomic. Keys that are written
     /// concurrently may be deleted or stay. The same command finishes an interrupted delete.
-    #[arg(long, value_name = "KEYS", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "KEYS", conflicts_with = "prev_kv", value_parser = clap::value_parser!(u32).range(1..))]
     rate: Option<u32>,
-    /// Also print the deleted keys and values
-    #[arg(long, conflicts_with_all = ["rate", "dry_run"])]
-    prev_kv: bool,
-    /// Allow an empty KEY, or over 100000 keys without --rate
-    #[arg(long)]
-    force: bool,
     #[command(flatten)]
     keyspace: KeyspaceArgs,
     #[command(flatten)]
@@ -74,22 +64,51 @@ pub(crate) struct DelArgs {
     client: ClientArgs,
 }
 
-pub(crate) async fn run(args: DelArgs) -> Result<()> {
-    // A wrong range is reported before the command connects.
-    args.range.request()?;
-    if args.range.start.is_empty() && !args.force && !args.dry_run {
-        bail!(UsageError::new(
-            "KEY is empty, so the delete would start at the very first key: if that is meant, save \
-             a snapshot and confirm with --force"
-        ));
-    }
+/// What to delete, here and in a transaction.
+#[derive(Debug, Args)]
+pub(super) struct DeleteArgs {
+    #[command(flatten)]
+    range: RangeArgs,
+    /// Confirm that all keys from KEY up to RANGE_END are meant
+    #[arg(long = "range")]
+    is_range_meant: bool,
+    /// Also print the deleted keys and values
+    #[arg(long)]
+    prev_kv: bool,
+    /// Allow an empty KEY, or over 100000 keys without --rate
+    #[arg(long)]
+    force: bool,
+}
 
-    if args.range.range_end.is_some() && !args.is_range_meant {
-        bail!(UsageError::new(
-            "two arguments select all keys between them: add --range if that is meant, or delete \
-             one key at a time"
-        ));
+impl DeleteArgs {
+    /// Returns the request that deletes everything at once, unless the range may be a mistake.
+    pub(super) fn request(&self) -> Result<DeleteRangeRequest, UsageError> {
+        let range = self.range.request()?;
+        if self.range.start.is_empty() && !self.force {
+            return Err(UsageError::new(
+                "KEY is empty, so the delete would start at the very first key: if that is meant, \
+                 save a snapshot and confirm with --force",
+            ));
+        }
+
+        if self.range.range_end.is_some() && !self.is_range_meant {
+            return Err(UsageError::new(
+                "two arguments select all keys between them: add --range if that is meant, or \
+                 delete one key at a time",
+            ));
+        }
+        Ok(DeleteRangeRequest {
+            key: range.key,
+            range_end: range.range_end,
+            prev_kv: self.prev_kv,
+        })
     }
+}
+
+pub(crate) async fn run(mut args: DelArgs) -> Result<()> {
+    // A dry run needs no confirmation, and a wrong range is reported before the command connects.
+    args.delete.force |= args.dry_run;
+    args.delete.request()?;
 
     let mut printer = Printer::new(&args.print)?;
     let dialer = Dialer::new(&args.client)?;
@@ -102,11 +121,8 @@ pub(crate) async fn run(args: DelArgs) -> Result<()> {
         progress::note("dry run: nothing was deleted");
     }
 
-    let previous = Vec::from_iter(done.prev_kvs.iter().map(|kv| printer.json(kv)));
-    let json = json!({
-        "header": header(done.header), "deleted": done.deleted,
-        "prev_kvs": previous, "dry_run": args.dry_run,
-    });
+    let mut json = printer.delete_json(&done);
+    json["dry_run"] = args.dry_run.into();
     printer.response(json, &done.deleted.to_string(), &done.prev_kvs)
 }
 
@@ -115,12 +131,12 @@ async fn in_keyspace(
     dialer: &Dialer,
     mut client: Client,
 ) -> Result<DeleteRangeResponse> {
-    let range = args.range.request()?;
+    let range = args.delete.range.request()?;
     let counted = match count(&client, range.clone()).await {
         // A user may be allowed to delete keys but not to count them. The count is then taken as 0,
         // so the limit on the size of a delete does not apply.
         Err(status) if status.code() == Code::PermissionDenied && !args.dry_run => {
-            if !range.range_end.is_empty() && !args.force && args.rate.is_none() {
+            if !range.range_end.is_empty() && !args.delete.force && args.rate.is_none() {
                 progress::warn(format_args!(
                     "this user may not count the keys, so the limit of {AT_ONCE_KEYS_MAX} keys for \
                      one delete is not checked: add --force to accept that"
@@ -143,16 +159,12 @@ async fn in_keyspace(
     {
         let outcome = in_batches(dialer, client, range, rate, total, &mut done).await;
         outcome.with_context(|| format!("stopped after {} of {total} keys", done.deleted))?;
-    } else if total > AT_ONCE_KEYS_MAX && !args.force {
+    } else if total > AT_ONCE_KEYS_MAX && !args.delete.force {
         bail!(UsageError::new(format!(
             "deleting {total} keys at once would stall all other writes: add --rate 5000, or --force"
         )));
     } else {
-        let request = client.request(DeleteRangeRequest {
-            key: range.key,
-            range_end: range.range_end,
-            prev_kv: args.prev_kv,
-        });
+        let request = client.request(args.delete.request()?);
         done = client.kv.delete_range(request).await?.into_inner();
     }
     Ok(done)
@@ -160,24 +172,24 @@ async fn in_keyspace(
 
 async fn in_service(args: &DelArgs, service: &Service) -> Result<DeleteRangeResponse> {
     // Counting also shows that all groups respond, before any key is deleted.
-    let counting = args.range.scanner(service, false)?.count();
+    let counting = args.delete.range.scanner(service, false)?.count();
     let total = counting.await.map_err(Error::from)?;
     let mut done = DeleteRangeResponse::default();
     if args.dry_run {
         done.deleted = total;
         return Ok(done);
     }
-    if args.prev_kv && total > AT_ONCE_KEYS_MAX && !args.force {
+    if args.delete.prev_kv && total > AT_ONCE_KEYS_MAX && !args.delete.force {
         bail!(UsageError::new(format!(
             "--prev-kv would hold {total} values in memory: omit it, or add --force"
         )));
     }
 
-    let mut scanner = args.range.scanner(service, false)?.keys_only(true);
+    let mut scanner = args.delete.range.scanner(service, false)?.keys_only(true);
     let batch_keys = args.rate.unwrap_or(u32::MAX).min(BATCH_KEYS_MAX) as usize;
     // Only a delete of one key tells what it has removed. Of two clients that delete the same key,
     // only one must print 1.
-    let is_one_by_one = args.prev_kv || total == 1;
+    let is_one_by_one = args.delete.prev_kv || total == 1;
     let bar = progress::counted("deleting", "keys");
     let deleting = service.write(async |router| {
         loop {
@@ -193,7 +205,7 @@ async fn in_service(args: &DelArgs, service: &Service) -> Result<DeleteRangeResp
                 for key in keys {
                     let previous = router.replace(key.clone(), None).await?;
                     done.deleted += i64::from(previous.is_some());
-                    let shown = previous.filter(|_| args.prev_kv);
+                    let shown = previous.filter(|_| args.delete.prev_kv);
                     done.prev_kvs.extend(shown.map(|value| pair(key, value)));
                 }
             } else {

@@ -50,6 +50,22 @@ JSON fields, omitted if they are zero or empty:
   A sharded service has no header, only key and value in kvs, and no count if more is set.")]
 pub(crate) struct GetArgs {
     #[command(flatten)]
+    read: ReadArgs,
+    /// List one level of the prefix KEY, as ls does: the keys up to their next slash
+    #[arg(long, group = "only", conflicts_with_all = ["range_end", "from_key", "limit", "sort_by", "order"])]
+    one_level: bool,
+    #[command(flatten)]
+    keyspace: KeyspaceArgs,
+    #[command(flatten)]
+    print: PrintArgs,
+    #[command(flatten)]
+    source: SourceArgs,
+}
+
+/// What to read, here and in a transaction.
+#[derive(Debug, Args)]
+pub(super) struct ReadArgs {
+    #[command(flatten)]
     range: RangeArgs,
     /// Revision to read [default: the current revision]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(0..))]
@@ -62,13 +78,10 @@ pub(crate) struct GetArgs {
     keys_only: bool,
     /// Omit keys
     #[arg(long, group = "only")]
-    print_value_only: bool,
+    pub(super) print_value_only: bool,
     /// Print only the number of keys
     #[arg(long, group = "only")]
-    count_only: bool,
-    /// List one level of the prefix KEY, as ls does: the keys up to their next slash
-    #[arg(long, group = "only", conflicts_with_all = ["range_end", "from_key", "limit", "sort_by", "order"])]
-    one_level: bool,
+    pub(super) count_only: bool,
     /// Linearizable, or serializable, which needs no quorum
     #[arg(long, value_name = "LEVEL", default_value = "l", value_parser = ["l", "s"])]
     consistency: String,
@@ -78,43 +91,56 @@ pub(crate) struct GetArgs {
     /// Direction of the sort
     #[arg(long, default_value = "ASCEND", ignore_case = true, value_parser = ["ASCEND", "DESCEND"])]
     order: String,
-    #[command(flatten)]
-    keyspace: KeyspaceArgs,
-    #[command(flatten)]
-    print: PrintArgs,
-    #[command(flatten)]
-    source: SourceArgs,
+}
+
+impl ReadArgs {
+    /// Returns the request that reads everything at once.
+    pub(super) fn request(&self) -> Result<RangeRequest, UsageError> {
+        let mut request = RangeRequest {
+            revision: self.rev.unwrap_or_default(),
+            limit: self.limit.unwrap_or_default(),
+            keys_only: self.keys_only,
+            count_only: self.count_only,
+            serializable: self.consistency == "s",
+            ..self.range.request()?
+        };
+
+        // Only MODIFY has another name in the API.
+        let target =
+            SortTarget::from_str_name(&self.sort_by.to_uppercase()).unwrap_or(SortTarget::Mod);
+        let order = SortOrder::from_str_name(&self.order.to_uppercase()).unwrap_or_default();
+        if (target, order) != (SortTarget::Key, SortOrder::Ascend) {
+            request.sort_target = target.into();
+            request.sort_order = order.into();
+        }
+        Ok(request)
+    }
 }
 
 pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
-    args.range.prefix |= args.one_level;
-    args.keys_only |= args.one_level;
-    args.source.warn_if_file(&args.range.start);
-    let (location, revision) = args.source.state(args.rev.filter(|rev| *rev > 0))?;
-    let limit = args.limit.filter(|limit| *limit > 0).unwrap_or(i64::MAX);
-    let mut request = RangeRequest {
-        revision: revision.unwrap_or_default(),
-        limit: limit.min(PAGE_KEYS),
-        keys_only: args.keys_only,
-        count_only: args.count_only,
-        serializable: args.consistency == "s",
-        ..args.range.request()?
+    args.read.range.prefix |= args.one_level;
+    args.read.keys_only |= args.one_level;
+    args.source.warn_if_file(&args.read.range.start);
+    let (location, revision) = args.source.state(args.read.rev.filter(|rev| *rev > 0))?;
+    let mut request = args.read.request()?;
+    request.revision = revision.unwrap_or_default();
+    let limit = if request.limit > 0 {
+        request.limit
+    } else {
+        i64::MAX
     };
 
     let mut list = List {
         printer: Printer::new(&args.print)?,
-        omits_keys: args.print_value_only,
+        omits_keys: args.read.print_value_only,
         level: args.one_level.then(|| Level {
-            prefix_length: args.range.start.len(),
+            prefix_length: args.read.range.start.len(),
             last: None,
         }),
         pushed: 0,
     };
 
-    // Only MODIFY has another name in the API.
-    let target = SortTarget::from_str_name(&args.sort_by.to_uppercase()).unwrap_or(SortTarget::Mod);
-    let order = SortOrder::from_str_name(&args.order.to_uppercase()).unwrap_or_default();
-    let is_sorted = (target, order) != (SortTarget::Key, SortOrder::Ascend);
+    let is_sorted = request.sort_order() != SortOrder::None;
     let Location::Server(connection) = &location else {
         if is_sorted {
             bail!(UsageError::new(
@@ -129,22 +155,19 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
     if let Some(service) = args.keyspace.service(&dialer, &client).await? {
         reject(&[
             ("--rev", request.revision != 0),
-            ("--sort-by", target != SortTarget::Key),
-            ("--order", order != SortOrder::Ascend),
+            ("--sort-by", request.sort_target() != SortTarget::Key),
+            ("--order", request.sort_order() == SortOrder::Descend),
         ])?;
-        return print_from_service(&service, &args, limit, list).await;
+        return print_from_service(&service, &args.read, limit, list).await;
     }
 
-    if is_sorted {
-        if count(&client, request.clone()).await?.count > SORTED_KEYS_MAX {
-            bail!(UsageError::new(format!(
-                "the server would hold over {SORTED_KEYS_MAX} keys in memory to sort them: narrow \
-                 the range, or sort the output of `kvtool dump`"
-            )));
-        }
-        request.sort_target = target.into();
-        request.sort_order = order.into();
-        request.limit = args.limit.unwrap_or_default();
+    if !is_sorted {
+        request.limit = limit.min(PAGE_KEYS);
+    } else if count(&client, request.clone()).await?.count > SORTED_KEYS_MAX {
+        bail!(UsageError::new(format!(
+            "the server would hold over {SORTED_KEYS_MAX} keys in memory to sort them: narrow the \
+             range, or sort the output of `kvtool dump`"
+        )));
     }
 
     let mut page = read(&client, request.clone()).await?;
@@ -153,7 +176,7 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
     // not.
     let is_cut_by_limit = page.more && page.count > limit;
     let head = json!({"header": header(page.header), "count": page.count, "more": is_cut_by_limit});
-    if args.count_only {
+    if request.count_only {
         return list.printer.response(head, &page.count.to_string(), &[]);
     }
 
@@ -228,7 +251,7 @@ async fn print_from_stored(
 
 async fn print_from_service(
     service: &Service,
-    args: &GetArgs,
+    args: &ReadArgs,
     limit: i64,
     mut list: List,
 ) -> Result<()> {

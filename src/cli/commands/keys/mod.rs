@@ -1,17 +1,20 @@
-//! `kvtool get`, `put`, `del` and `watch`, which have etcdctl's flags and output.
+//! `kvtool get`, `put`, `del`, `watch`, `txn`, `lock` and `elect`, which have etcdctl's flags and output.
 
 pub(crate) mod del;
 pub(crate) mod get;
+pub(crate) mod lock;
 mod print;
 pub(crate) mod put;
 pub(super) mod service;
+pub(crate) mod txn;
 pub(crate) mod watch;
 
 use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
 use crate::mvcc::keyspace::successor;
-use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
+use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
+use crate::pb::etcdserverpb::{Compare, RangeRequest, RangeResponse, RequestOp, request_op};
 use crate::shard::Scanner;
 use crate::shard::remote::Remote;
 use bytes::Bytes;
@@ -94,4 +97,42 @@ async fn scan<'a>(dialer: &'a Dialer, request: &RangeRequest) -> anyhow::Result<
         page_keys: PAGE_KEYS_MAX as usize,
     };
     Scan::open(dialer, request).await
+}
+
+/// Returns the condition that a field of `key` is in `relation` to `operand`, which names the field.
+fn condition(key: Bytes, relation: CompareResult, operand: TargetUnion) -> Compare {
+    let target = match operand {
+        TargetUnion::Version(_) => CompareTarget::Version,
+        TargetUnion::CreateRevision(_) => CompareTarget::Create,
+        TargetUnion::ModRevision(_) => CompareTarget::Mod,
+        TargetUnion::Value(_) => CompareTarget::Value,
+        TargetUnion::Lease(_) => CompareTarget::Lease,
+    };
+    Compare {
+        key,
+        result: relation.into(),
+        target: target.into(),
+        target_union: Some(operand),
+        range_end: Bytes::new(),
+    }
+}
+
+fn operation(request: request_op::Request) -> RequestOp {
+    RequestOp {
+        request: Some(request),
+    }
+}
+
+/// Parses the TTL of a lease, in seconds or with a unit.
+fn parse_ttl(text: &str) -> Result<i64, String> {
+    let ttl = crate::units::duration::parse_with_default_unit(text, "s")?;
+    match i64::try_from(ttl.as_secs()) {
+        Ok(seconds @ 1..) if ttl.subsec_nanos() == 0 => Ok(seconds),
+        _ => Err("a TTL is 1 or more whole seconds, as in 30, 90s or 1h".to_owned()),
+    }
+}
+
+/// Parses the ID of a lease, which is hexadecimal.
+fn parse_lease(id: &str) -> Result<i64, std::num::ParseIntError> {
+    u64::from_str_radix(id, 16).map(u64::cast_signed)
 }

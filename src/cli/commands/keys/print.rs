@@ -4,7 +4,7 @@ use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
 use crate::kubernetes::Decoded;
 use crate::output::objects::ObjectArgs;
 use crate::output::{manifest, one_line};
-use crate::pb::etcdserverpb::ResponseHeader;
+use crate::pb::etcdserverpb::{DeleteRangeResponse, PutResponse, RangeResponse, ResponseHeader};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use base64::Engine;
@@ -122,6 +122,34 @@ impl Printer {
             "key": STANDARD.encode(&kv.key), name: value, "lease": kv.lease, "version": kv.version,
             "create_revision": kv.create_revision, "mod_revision": kv.mod_revision,
         }))
+    }
+
+    pub(super) fn range_json(&mut self, range: &RangeResponse) -> Value {
+        let kvs = Vec::from_iter(range.kvs.iter().map(|kv| self.json(kv)));
+        json!({"header": header(range.header), "kvs": kvs, "more": range.more, "count": range.count})
+    }
+
+    pub(super) fn put_json(&mut self, put: &PutResponse) -> Value {
+        let previous = put.prev_kv.as_ref().map(|kv| self.json(kv));
+        json!({"header": header(put.header), "prev_kv": previous})
+    }
+
+    pub(super) fn delete_json(&mut self, delete: &DeleteRangeResponse) -> Value {
+        let previous = Vec::from_iter(delete.prev_kvs.iter().map(|kv| self.json(kv)));
+        json!({"header": header(delete.header), "deleted": delete.deleted, "prev_kvs": previous})
+    }
+
+    /// Prints the response to a read at once.
+    pub(super) fn range(&mut self, range: &RangeResponse) -> io::Result<()> {
+        if self.is_json {
+            let json = without_defaults(self.range_json(range));
+            self.line(one_line(json))?;
+        } else {
+            for kv in &range.kvs {
+                self.pair(kv)?;
+            }
+        }
+        self.out.flush()
     }
 
     /// Prints the response to a write: either `json`, or `summary` and the previous versions.

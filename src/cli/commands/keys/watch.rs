@@ -128,7 +128,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
     }
 }
 
-async fn open(
+pub(super) async fn open(
     client: &mut Client,
     watch: &WatchCreateRequest,
 ) -> Result<Streaming<WatchResponse>, Status> {

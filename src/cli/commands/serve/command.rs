@@ -4,29 +4,19 @@
 //! but goes to the command, which may need the server to clean up.
 
 use super::Inherited;
-use crate::error::{EXIT_FAILURE, Interrupted};
-use crate::output::encoding::shell_word;
+use crate::cli::commands::child::{EndSignals, exit_code, report_not_started};
+use crate::error::Interrupted;
 use crate::output::progress;
-use crate::server::process::signals::{ctrl_c, hangup};
+use crate::server::process::signals::ctrl_c;
 use crate::server::settings::Layers;
 use crate::server::temporary;
 use anyhow::{Context, Result, bail};
-use futures_util::future::OptionFuture;
 use rustix::process::{Pid, Signal, kill_process};
 use std::ffi::{OsStr, OsString};
-use std::io;
-use std::os::unix::process::ExitStatusExt;
 use std::pin::pin;
-use std::process::ExitStatus;
 use std::time::Duration;
 use tokio::process::{Child, Command};
-use tokio::signal::unix::{self, SignalKind};
 use tokio::sync::{oneshot, watch};
-
-// These exit codes are those of a shell.
-const EXIT_NOT_EXECUTABLE: i32 = 126;
-const EXIT_NOT_FOUND: i32 = 127;
-const EXIT_SIGNAL_BASE: i32 = 128;
 
 /// The user gets a hint if the server is not ready after this time, because its log is hidden.
 const SLOW_START: Duration = Duration::from_secs(30);
@@ -82,14 +72,7 @@ async fn run_when_ready(
         .spawn();
     match started {
         Ok(child) => supervise(child, endpoint, signals).await,
-        Err(error) => {
-            let name = program.to_string_lossy();
-            progress::note(format!("cannot run {}: {error}", shell_word(&name)));
-            if error.kind() == io::ErrorKind::NotFound {
-                return Ok(EXIT_NOT_FOUND);
-            }
-            Ok(EXIT_NOT_EXECUTABLE)
-        }
+        Err(error) => Ok(report_not_started(program, &error)),
     }
 }
 
@@ -136,54 +119,12 @@ async fn supervise(
     if !is_serving {
         bail!("the server stopped before the command had ended");
     }
-    // If Ctrl-C has killed the command, the shell's loop around this process must stop too.
-    if ctrl_c::was_typed() && status.signal() == Some(Signal::INT.as_raw()) {
-        return Err(Interrupted.into());
-    }
-    Ok(exit_code(status))
+    exit_code(status)
 }
 
 fn send(child: &Child, signal: Signal) {
     if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
         // This fails if the command has changed its user. It then runs until it ends by itself.
         let _ = kill_process(pid, signal);
-    }
-}
-
-fn exit_code(status: ExitStatus) -> i32 {
-    match status.signal() {
-        Some(signal) => EXIT_SIGNAL_BASE + signal,
-        None => status.code().unwrap_or(EXIT_FAILURE.into()),
-    }
-}
-
-/// Listeners for the signals that ask a process to end.
-struct EndSignals {
-    interrupt: unix::Signal,
-    quit: unix::Signal,
-    terminate: unix::Signal,
-    hangup: Option<unix::Signal>,
-}
-
-impl EndSignals {
-    fn listen() -> Result<Self> {
-        let listen = |kind| unix::signal(kind).context("cannot listen for signals");
-        ctrl_c::record_sender();
-        Ok(Self {
-            interrupt: listen(SignalKind::interrupt())?,
-            quit: listen(SignalKind::quit())?,
-            terminate: listen(SignalKind::terminate())?,
-            hangup: hangup()?,
-        })
-    }
-
-    async fn next(&mut self) -> Signal {
-        let hangup = OptionFuture::from(self.hangup.as_mut().map(unix::Signal::recv));
-        tokio::select! {
-            _ = self.interrupt.recv() => Signal::INT,
-            _ = self.quit.recv() => Signal::QUIT,
-            _ = self.terminate.recv() => Signal::TERM,
-            Some(_) = hangup => Signal::HUP,
-        }
     }
 }

@@ -38,7 +38,7 @@ impl Inherited {
     }
 
     /// Makes `command` start in this state. Call it right before the command is spawned.
-    pub(super) fn pass_on(self, command: &mut Command) {
+    pub(crate) fn pass_on(self, command: &mut Command) {
         let bound = descriptor_bound();
         // SAFETY: The closure only makes system calls, and neither allocates nor takes a lock.
         unsafe { command.pre_exec(move || self.restore(bound)) };

@@ -1,0 +1,130 @@
+//! Runs the command of a lock, and makes sure that none of its processes outlasts the lock.
+//!
+//! The command leads a session of its own, so one signal reaches its children too. A mere process
+//! group would do for that, but the terminal would stop it when it reads its input. Signals for
+//! kvtool's group, such as Ctrl-C, do not reach the session, so kvtool passes them on.
+
+#![allow(unsafe_code)]
+
+use crate::cli::commands::child::EndSignals;
+use rustix::process::{Pid, Signal, kill_process_group, setsid, test_kill_process_group};
+use std::io;
+use std::process::{ExitStatus, Stdio};
+use std::time::Duration;
+use tokio::io::AsyncWriteExt;
+use tokio::process::{Child, Command};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// How long the children of a command may outlive it after a signal.
+const CHILDREN_GRACE: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A process that kills the command if kvtool dies, even by SIGKILL. It reads the command's process
+/// group from a pipe, and then waits until the end of kvtool closes that pipe.
+pub(super) struct Guard(Child);
+
+impl Guard {
+    const SCRIPT: &str =
+        r#"trap '' HUP INT QUIT TERM; read -r group || exit; read -r _; kill -s KILL -- "-$group""#;
+
+    pub(super) fn start() -> io::Result<Self> {
+        // Ctrl-Z would stop the renewals but not the command. A handler, which stays installed after
+        // the listener is dropped, keeps it from stopping kvtool.
+        drop(signal(SignalKind::from_raw(libc::SIGTSTP))?);
+
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", Self::SCRIPT]).stdin(Stdio::piped());
+        shell.stdout(Stdio::null()).stderr(Stdio::null());
+        // In a group of its own, it survives a SIGKILL for kvtool's group.
+        shell.process_group(0).spawn().map(Self)
+    }
+
+    async fn watch(&mut self, group: Pid) -> io::Result<()> {
+        let pipe = self.0.stdin.as_mut().ok_or(io::ErrorKind::BrokenPipe)?;
+        let line = format!("{}\n", group.as_raw_nonzero());
+        pipe.write_all(line.as_bytes()).await
+    }
+
+    /// Ends the guard without letting it kill anything.
+    async fn dismiss(&mut self) {
+        // This fails only if the guard has ended already.
+        let _ = self.0.kill().await;
+    }
+}
+
+pub(super) struct Job {
+    child: Child,
+    group: Pid,
+    guard: Guard,
+}
+
+impl Job {
+    pub(super) async fn start(mut command: Command, guard: Guard) -> io::Result<Self> {
+        // SAFETY: The closure makes one system call, and neither allocates nor takes a lock.
+        unsafe { command.pre_exec(|| setsid().map(drop).map_err(io::Error::from)) };
+        let child = command.spawn()?;
+        let group = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        let group = group.ok_or_else(|| io::Error::other("it has no process ID"))?;
+
+        let mut job = Self {
+            child,
+            group,
+            guard,
+        };
+        if let Err(error) = job.guard.watch(group).await {
+            job.stop(Instant::now()).await;
+            return Err(error);
+        }
+        Ok(job)
+    }
+
+    /// Passes signals on until the command ends. One that ends by itself may leave processes behind,
+    /// such as a server that it has started. One that was told to stop may not.
+    pub(super) async fn wait(&mut self, signals: &mut EndSignals) -> io::Result<ExitStatus> {
+        let mut was_signalled = false;
+        let status = loop {
+            tokio::select! {
+                biased;
+                signal = signals.next() => {
+                    was_signalled = true;
+                    self.send(signal);
+                }
+                status = self.child.wait() => break status?,
+            }
+        };
+
+        if was_signalled {
+            self.kill_remains(Instant::now() + CHILDREN_GRACE).await;
+        }
+        self.guard.dismiss().await;
+        Ok(status)
+    }
+
+    /// Asks all processes to end, and kills those that are left at `kill_at`.
+    pub(super) async fn stop(&mut self, kill_at: Instant) {
+        self.send(Signal::TERM);
+        self.kill_remains(kill_at).await;
+        // Whatever the status is, the caller reports why it has stopped the command.
+        let _ = self.child.wait().await;
+        self.guard.dismiss().await;
+    }
+
+    async fn kill_remains(&mut self, kill_at: Instant) {
+        let all_ended = async {
+            // The command stays in its group until it has been waited for.
+            let _ = self.child.wait().await;
+            while test_kill_process_group(self.group).is_ok() {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        if timeout_at(kill_at, all_ended).await.is_err() {
+            self.send(Signal::KILL);
+        }
+    }
+
+    fn send(&self, signal: Signal) {
+        // This fails if all processes have ended, or have changed their user.
+        let _ = kill_process_group(self.group, signal);
+    }
+}
