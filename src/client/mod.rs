@@ -17,6 +17,7 @@
 // - `split`: finds servers that look like one cluster, but are separate ones.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
+// - `windows`: chooses where each page of a scan ends.
 // - `tenant`: selects the instance of an operator's connections.
 // - `testing`: an in-process server with authentication enabled, for tests.
 
@@ -40,6 +41,7 @@ pub(crate) mod testing;
 mod tls_files;
 mod transport;
 pub(crate) mod watch;
+mod windows;
 
 pub(crate) use builder::default_args;
 pub use builder::{ClientBuilder, DialError};

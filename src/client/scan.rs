@@ -2,18 +2,20 @@
 //!
 //! A scan first *pins* a revision, at which it makes all of its reads. It then asks for the whole
 //! range in one `RangeStream` call. If the server lacks that call, it reads *pages*: `Range` calls
-//! with a limit, which adapts to the size of the values. After a failure, the scan continues behind
-//! the last key that it has received. Any member can serve that, because the revision is the same.
+//! with a limit, which adapts to the size of the values, and with an end that [`Windows`] chooses.
+//! After a failure, the scan continues behind the last key that it has received. Any member can
+//! serve that, because the revision is the same.
 //!
 //! kine cannot read every range, so a scan of kine requests a wider one and filters the responses.
 
 use super::ServerKind;
 use super::errors::status_message;
 use super::kine::{self, Kine};
+use super::windows::Windows;
 use super::{Client, ConnectError, Dialer, header};
 use crate::error::Error;
 use crate::error::retry::{Backoff, COMMAND_PAUSE, is_transient, needs_reauthentication};
-use crate::mvcc::keyspace::prefix_end;
+use crate::mvcc::keyspace::{prefix_end, successor};
 use crate::pb::etcdserverpb::{RangeRequest, RangeStreamResponse};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::{Context, Result};
@@ -28,8 +30,7 @@ const PAGE_TARGET_BYTES: usize = 8 << 20;
 /// are unknown.
 const FIRST_PAGE_KEYS: usize = 16;
 /// The default maximum number of keys per page. Large values may follow small ones, and a server
-/// holds a whole page in memory. Small pages are slow, though, because etcd walks all remaining
-/// keys for each page.
+/// holds a whole page in memory.
 pub const PAGE_KEYS_MAX: u32 = 2000;
 /// How long the scan waits without progress. This allows time for a leader election.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(3);
@@ -114,8 +115,11 @@ pub struct Scan<'a> {
     request: ScanRequest,
     /// The first key that has not been read, at which the scan resumes after a reconnect.
     next_key: Bytes,
+    windows: Windows,
     /// The number of keys that have been returned to the caller.
     seen: u64,
+    /// Whether a member may respond without asking the others.
+    is_serializable: bool,
     kine: Option<Kine>,
     /// The caller's range. For kine, the range of `request` may be wider.
     wanted: KeyRange,
@@ -163,13 +167,37 @@ impl<'a> Scan<'a> {
                 prepared => break prepared?,
             }
         };
+        Self::pinned(dialer, client, request, kine)
+    }
 
+    /// Starts a scan that needs no quorum. The request must have a revision that the server of
+    /// `client` has reported, and that server must not be kine.
+    pub(crate) fn serializable(
+        dialer: &'a Dialer,
+        client: Client,
+        request: ScanRequest,
+    ) -> Result<Scan<'a>> {
+        Ok(Self {
+            is_serializable: true,
+            ..Self::pinned(dialer, client, request, None)?
+        })
+    }
+
+    fn pinned(
+        dialer: &'a Dialer,
+        client: Client,
+        mut request: ScanRequest,
+        kine: Option<Kine>,
+    ) -> Result<Scan<'a>> {
         let wanted = request.range.clone();
+        let mut windows = Windows::new(wanted.end.clone(), request.page_keys);
         if let Some(kine) = &kine {
             request.range = kine.enclosing(&wanted)?;
             // kine lists two records under the name `kine::COMPACTION_KEY`. With pages of one key,
             // the scan might never get past them.
             request.page_keys = request.page_keys.max(2);
+            // kine cannot read a part of that range, so it stays one window.
+            windows = Windows::new(request.range.end.clone(), usize::MAX);
         }
 
         Ok(Self {
@@ -177,8 +205,10 @@ impl<'a> Scan<'a> {
             client,
             source: Source::Stream(None),
             next_key: request.range.start.clone(),
+            windows,
             request,
             seen: 0,
+            is_serializable: false,
             kine,
             wanted,
         })
@@ -236,10 +266,6 @@ impl<'a> Scan<'a> {
             match self.read().await {
                 Ok(None) => return Ok(None),
                 Ok(Some(mut batch)) => {
-                    if let Some(last) = batch.last() {
-                        // Appending a zero byte gives the smallest key after the last one.
-                        self.next_key = [&last.key[..], &[0]].concat().into();
-                    }
                     if self.kine.is_some() {
                         self.correct_kine_batch(&mut batch);
                     }
@@ -346,9 +372,17 @@ impl<'a> Scan<'a> {
                     )),
                 };
                 let chunk = stream.message().await?;
-                Ok(chunk.map(|chunk| chunk.range_response.unwrap_or_default().kvs))
+                let batch = chunk.map(|chunk| chunk.range_response.unwrap_or_default().kvs);
+                if let Some(last) = batch.as_ref().and_then(|batch| batch.last()) {
+                    self.next_key = successor(&last.key);
+                }
+                Ok(batch)
             }
             Source::Pages(keys) => {
+                let Some(range) = self.windows.range_from(&self.next_key) else {
+                    return Ok(None);
+                };
+                request.range_end = range.end.clone();
                 let page = *keys as i64;
                 request.limit = match request.limit {
                     0 => page,
@@ -362,10 +396,8 @@ impl<'a> Scan<'a> {
                     .iter()
                     .map(|kv| kv.key.len() + kv.value.len())
                     .sum();
-                *keys = next_page_keys(*keys, bytes, self.request.page_keys);
-                if !response.more {
-                    self.source = Source::Finished;
-                }
+                *keys = next_page_keys(*keys, response.kvs.len(), bytes, self.request.page_keys);
+                self.next_key = self.windows.advance(range, &response);
                 Ok(Some(response.kvs))
             }
         }
@@ -379,6 +411,7 @@ impl<'a> Scan<'a> {
             revision: self.request.revision,
             keys_only: self.request.keys_only,
             limit: self.request.limit.saturating_sub(self.seen) as i64,
+            serializable: self.is_serializable,
             ..Default::default()
         };
         // kine's range may be wider than the caller's, so a limit would also count unwanted keys.
@@ -406,15 +439,17 @@ async fn detect_kine_and_pin_revision(
     Ok(kine)
 }
 
-/// Returns the size of the next page, after a page of `keys` keys has had `bytes` bytes.
+/// Returns the size of the next page, after a request for `asked` keys has yielded `keys` keys with
+/// `bytes` bytes.
 ///
-/// The size aims at `PAGE_TARGET_BYTES`, but grows at most eightfold, because a small page says
-/// little about the values that follow. If 16 keys had 16 KiB, then 8,192 keys would fit, and the
-/// next page has 128.
-fn next_page_keys(keys: usize, bytes: usize, max: usize) -> usize {
+/// The size aims at `PAGE_TARGET_BYTES`, but grows to at most eight times `keys`, because a small
+/// page says little about the values that follow. If 16 keys had 16 KiB, then 8,192 keys would fit,
+/// and the next page has 128.
+fn next_page_keys(asked: usize, keys: usize, bytes: usize, max: usize) -> usize {
     const GROWTH_MAX: usize = 8;
-    let fitting = keys.saturating_mul(PAGE_TARGET_BYTES) / bytes.max(1);
-    fitting.clamp(1, keys * GROWTH_MAX).min(max)
+    let fitting = keys.saturating_mul(PAGE_TARGET_BYTES).checked_div(bytes);
+    let allowed = asked.max(keys * GROWTH_MAX).min(max);
+    fitting.map_or(allowed, |fitting| fitting.clamp(1, allowed))
 }
 
 #[cfg(test)]
@@ -469,6 +504,27 @@ mod tests {
         assert_eq!(page.len(), FIRST_PAGE_KEYS);
     }
 
+    #[tokio::test]
+    async fn pages_keep_to_windows_and_miss_no_key() {
+        let server = AuthServer::open(TokenOptions::default()).await;
+        let keys = Vec::from_iter((0..60).map(|n| format!("/{}/{n:02}", n / 25)));
+        for key in &keys {
+            server.put(key, "").await;
+        }
+        let dialer = Dialer::new(&server.client).unwrap();
+        let mut scan = Scan::open(&dialer, everything(3)).await.unwrap();
+        // Simulate a server without `RangeStream`.
+        scan.source = scan.first_page();
+        let mut pages = Vec::new();
+        while let Some(page) = scan.next().await.unwrap() {
+            pages.push(page);
+        }
+        // Only the end of a window cuts a page short.
+        assert!(pages.iter().any(|page| page.len() < 3));
+        let received = Vec::from_iter(pages.concat().into_iter().map(|kv| kv.key));
+        assert_eq!(received, keys);
+    }
+
     #[test]
     fn prefix_range_ends_after_the_last_matching_key() {
         for (prefix, end) in [
@@ -485,10 +541,13 @@ mod tests {
 
     #[test]
     fn pages_grow_and_shrink_towards_the_target() {
-        assert_eq!(next_page_keys(16, 16 * 100, 10_000), 128);
-        assert_eq!(next_page_keys(128, 128 * 100, 500), 500);
-        assert_eq!(next_page_keys(16, 4 * PAGE_TARGET_BYTES, 500), 4);
-        assert_eq!(next_page_keys(1, 64 * PAGE_TARGET_BYTES, 500), 1);
-        assert_eq!(next_page_keys(16, 0, 500), 128);
+        assert_eq!(next_page_keys(16, 16, 16 * 100, 10_000), 128);
+        assert_eq!(next_page_keys(128, 128, 128 * 100, 500), 500);
+        assert_eq!(next_page_keys(16, 16, 4 * PAGE_TARGET_BYTES, 500), 4);
+        assert_eq!(next_page_keys(1, 1, 64 * PAGE_TARGET_BYTES, 500), 1);
+        // A window may end after a few keys, or have none.
+        assert_eq!(next_page_keys(128, 2, 200, 500), 128);
+        assert_eq!(next_page_keys(128, 2, PAGE_TARGET_BYTES, 500), 2);
+        assert_eq!(next_page_keys(128, 0, 0, 500), 128);
     }
 }

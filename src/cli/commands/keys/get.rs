@@ -1,14 +1,14 @@
 //! `kvtool get`: reads a key or a range.
 //!
 //! A range may be larger than memory, so it is printed while it is read. The first request returns
-//! a small page, the total count and the revision. The rest is read at that revision: by a scan, or
-//! in further pages if the read is serializable. A sorted range is read in one request.
+//! a small page, the total count and the revision. A scan reads the rest at that revision. A sorted
+//! range is read in one request.
 
 use super::print::{PrintArgs, Printer, header, without_defaults};
 use super::service::{KeyspaceArgs, Service, pair, reject};
-use super::{RangeArgs, count, read, scan};
-use crate::client::Dialer;
-use crate::client::scan::KeyRange;
+use super::{RangeArgs, count, read, scan, scan_request};
+use crate::client::scan::{KeyRange, Scan};
+use crate::client::{Dialer, ServerKind};
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::successor;
 use crate::output::one_line;
@@ -22,7 +22,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use std::io::{self, Write};
 
-/// The keys of the first request, and of each page of a serializable read.
+/// The keys of the first request.
 const PAGE_KEYS: i64 = 100;
 /// The largest range that is sorted. A server holds all of its values in memory for that.
 const SORTED_KEYS_MAX: i64 = 10_000;
@@ -183,6 +183,8 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
     if request.revision == 0 {
         request.revision = page.header.unwrap_or_default().revision;
     }
+    let kind = ServerKind::from_cluster_id(page.header.unwrap_or_default().cluster_id);
+    let needs_no_quorum = request.serializable && kind != Some(ServerKind::Kine);
     let mut open_scan = None;
     while let Some(last) = page.kvs.last() {
         request.key = successor(&last.key);
@@ -194,17 +196,15 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
         if !page.more || remaining <= 0 {
             break;
         }
-        // A scan is faster than pages, but it needs a quorum.
-        if request.serializable {
-            request.limit = remaining.min(PAGE_KEYS);
-            page = read(&client, request.clone()).await?;
-            continue;
-        }
         // From here on, only `page.kvs` is replaced. `page.more` stays set, so the loop ends at the
         // limit, or when the scan has no more keys.
         request.limit = if is_cut_by_limit { remaining } else { 0 };
         let key_scan = match &mut open_scan {
             Some(key_scan) => key_scan,
+            none if needs_no_quorum => {
+                let request = scan_request(&request);
+                none.insert(Scan::serializable(&dialer, client.clone(), request)?)
+            }
             none => none.insert(scan(&dialer, &request).await?),
         };
         page.kvs = key_scan.next().await?.unwrap_or_default();

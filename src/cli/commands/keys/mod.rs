@@ -89,14 +89,17 @@ async fn count(client: &Client, mut request: RangeRequest) -> Result<RangeRespon
 
 /// Reads the keys of a request in batches, so that the server never holds all of them.
 async fn scan<'a>(dialer: &'a Dialer, request: &RangeRequest) -> anyhow::Result<Scan<'a>> {
-    let request = ScanRequest {
+    Scan::open(dialer, scan_request(request)).await
+}
+
+fn scan_request(request: &RangeRequest) -> ScanRequest {
+    ScanRequest {
         range: KeyRange::between(&request.key, &request.range_end),
         revision: request.revision,
         keys_only: request.keys_only,
         limit: request.limit as u64,
         page_keys: PAGE_KEYS_MAX as usize,
-    };
-    Scan::open(dialer, request).await
+    }
 }
 
 /// Returns the condition that a field of `key` is in `relation` to `operand`, which names the field.
