@@ -160,7 +160,12 @@ impl Decoder {
 
         let mut object = Map::new();
         for field in known {
-            match self.value(field.kind, &fields.get(field.number))? {
+            let occurrences = fields.get(field.number);
+            // Most fields are absent.
+            if field.omits_empty && occurrences.is_empty() {
+                continue;
+            }
+            match self.value(field.kind, &occurrences)? {
                 // A field without a name is embedded: its own fields appear in its place.
                 Value::Object(inline) if field.name.is_empty() => object.extend(inline),
                 _ if field.name.is_empty() => {}

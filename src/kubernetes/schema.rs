@@ -8,7 +8,7 @@
 //! - `TYPE` is a message or one of the types that `protobuf.rs` decodes by itself. The prefix `*`
 //!   makes it optional, `[]` a list, and `{}` a map with string keys.
 
-use std::collections::HashMap;
+use foldhash::HashMap;
 use std::sync::LazyLock;
 
 /// A field of a message.
