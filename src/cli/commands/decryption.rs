@@ -83,6 +83,15 @@ impl Decryption {
             .map(Bytes::from)
     }
 
+    /// Returns a key with its plaintext, or as it is if that is unknown.
+    pub(super) fn decrypted(&self, kv: &KeyValue) -> KeyValue {
+        let mut plain = kv.clone();
+        if let Some(value) = self.plaintext(kv, None) {
+            plain.value = value;
+        }
+        plain
+    }
+
     /// Replaces an encrypted value with its plaintext, if possible.
     pub(super) fn apply(&mut self, kv: &mut KeyValue) {
         let Some(keys) = &self.keys else {

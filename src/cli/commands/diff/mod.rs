@@ -1,9 +1,11 @@
 //! `kvtool diff`: compares the keys of two sources or revisions.
 //!
+//! - `details`: says how two versions of a key differ.
 //! - `fields`: compares two values field by field.
 //! - `lines`: compares two long texts line by line.
 //! - `report`: prints the differences as they are found.
 
+pub(super) mod details;
 mod fields;
 mod lines;
 mod report;

@@ -59,7 +59,7 @@ pub(super) struct Rules {
 
 impl Rules {
     /// Applies the flags to a record. Returns its old key if a rewrite matches.
-    fn apply(&self, record: &mut Record) -> Option<Bytes> {
+    pub(super) fn apply(&self, record: &mut Record) -> Option<Bytes> {
         if !self.has_leases {
             record.kv.lease = 0;
             record.lease_ttl = None;

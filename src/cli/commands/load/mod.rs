@@ -12,6 +12,7 @@
 //! - `survival`: says which objects will not stay, for which `cluster` looks up others.
 //! - `undelete`: loads the one object that `last_version` finds. `left_out` says what a namespace
 //!   lacks.
+//! - `sync`: decides which keys `--sync` and `--move` delete, and `removal` deletes them.
 //! - `writer`: writes one batch, which `service` sends on to a sharded service.
 //! - `advice`: builds the commands that messages propose.
 
@@ -24,22 +25,26 @@ mod leases;
 mod left_out;
 mod objects;
 mod readability;
+mod removal;
 mod rewrite;
 mod service;
 mod survival;
+mod sync;
 pub(crate) mod undelete;
 mod writer;
 
 use super::decryption::{Decryption, DecryptionArgs};
+use super::scope::open_one;
 use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::files::input::{Input, STDIN};
 use crate::kubernetes::key::DEFAULT_PREFIX;
-use crate::output::encoding::printable_key;
+use crate::output::encoding::{printable_key, shell_word};
 use crate::output::{OutputArgs, progress, table};
 use crate::runtime::task::spawn_blocking;
 use crate::source::dump::{DumpFile, Format};
+use crate::source::{HashCheck, Location};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use clap::{Args, ValueHint};
@@ -54,6 +59,7 @@ use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use sync::{Plan, Planner, SyncArgs};
 use tokio::sync::mpsc;
 use writer::{Counts, Existing, TargetArgs, Writer};
 
@@ -77,6 +83,8 @@ const STAGE_PAUSE: Duration = Duration::from_secs(2);
 /// interrupted load. By default, a key that differs stops the load with exit code 4. Keys written
 /// before that stay: use --dry-run to find such keys first.
 ///
+/// Only --sync and --move delete keys, and only after all writes have succeeded.
+///
 /// Kubernetes objects wait in TMPDIR until the whole dump is read. Owners are then written before
 /// their dependents, and namespaces last, so that running controllers leave the objects alone. The
 /// exit code is 4 if Kubernetes would not keep an object, or if one is gone three seconds after the
@@ -94,6 +102,9 @@ Examples:
   kvtool dump --snapshot backup.db.gz --namespace shop | kvtool load
   kvtool load dump.jsonl.gz --rewrite-prefix /prod/=/staging/ --overwrite
   kvtool load dump.jsonl --dry-run -o json
+  kvtool load settings.yaml --sync /app/ --dry-run
+  kvtool dump --prefix /prod/ | kvtool load --rewrite-prefix /prod/=/staging/ --sync /staging/ --yes
+  kvtool dump --prefix /old/ | kvtool load --rewrite-prefix /old/=/new/ --move
 
 You can edit a dump. A record that you add needs a key and a value, and at the end of a YAML dump
 also `version: 1`.
@@ -101,9 +112,9 @@ also `version: 1`.
 JSON and YAML fields:
   dry_run, created, overwritten, unchanged, skipped (with --skip-existing), conflicts (keys that
   differ, with --dry-run), expired (keys whose lease had ended when they were dumped),
-  new_lease (written keys that got another lease than in the dump)
+  new_lease (written keys that got another lease than in the dump), deleted
   With --dry-run: writes (the first 100000, in order)
-  writes: action (create or overwrite), key (or key_base64)")]
+  writes: action (create, overwrite or delete), key (or key_base64)")]
 pub struct LoadArgs {
     /// Dump to read [default: standard input]
     #[arg(value_hint = ValueHint::FilePath)]
@@ -123,18 +134,22 @@ pub struct LoadArgs {
     /// an equals sign in OLD. If no key matches, the load fails.
     #[arg(long, value_name = "OLD=NEW", value_parser = Rewrite::parse)]
     rewrite_prefix: Vec<Rewrite>,
+    #[command(flatten)]
+    sync: SyncArgs,
     /// Load all keys without leases, so that none expires
     #[arg(long)]
     no_leases: bool,
     /// List the keys that would be written, and write nothing
     #[arg(long)]
     dry_run: bool,
-    /// Load Kubernetes objects even if controllers may delete them
+    /// Load Kubernetes objects that controllers may delete, and delete keys in use
     ///
     /// Without this flag, the load stops with exit code 4 before the first object if one would be
     /// lost, or if the order of the writes cannot protect them. In the second case, stop
     /// kube-controller-manager before you use it.
     /// The flag also allows objects that are probably, but not certainly, unreadable.
+    ///
+    /// With --sync and --move, it allows deleting Kubernetes objects and keys that have a lease.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -153,10 +168,11 @@ pub struct LoadArgs {
 }
 
 pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
+    args.sync.check(&args.rewrite_prefix)?;
     let dialer = Dialer::new(&args.client)?;
     let (name, contents) = open(args.file.as_deref())?;
     let decryption = args.decryption.open_for_writing()?;
-    let existing = if args.overwrite {
+    let existing = if args.overwrite || args.sync.sync_prefix.is_some() {
         Existing::Overwrite
     } else if args.skip_existing {
         Existing::Skip
@@ -171,32 +187,37 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         ));
     }
 
+    let batch_keys = if writer.known_kind == Some(ServerKind::Kine) {
+        1
+    } else {
+        args.batch_size.into()
+    };
     let rules = Rules {
         rewrites: args.rewrite_prefix.clone(),
         has_leases: !args.no_leases,
         may_have_objects: !writer.is_service(),
-        batch_keys: if writer.known_kind == Some(ServerKind::Kine) {
-            1
-        } else {
-            args.batch_size.into()
-        },
+        batch_keys,
         decryption: decryption.clone(),
     };
 
     let path = args.file.clone().unwrap_or_else(|| STDIN.into());
     let format = args.input_format;
     let tenant = args.client.tenant.clone();
+    let sync = args.sync.clone();
     let prepare = async {
         let preview = spawn_blocking(move || {
             let file = check(contents, &path, format, tenant)?;
             let leases = input::preview(&file, &rules)?;
-            anyhow::Ok((file, rules, leases))
+            let index = sync.index(&file, &rules)?;
+            anyhow::Ok((file, rules, leases, index))
         });
-        let (file, rules, leases) = preview.await??;
+        let (file, rules, leases, index) = preview.await??;
         writer.leases = leases.plan(&writer, &rules.rewrites).await?;
-        anyhow::Ok((file, rules))
+        let plan = plan_deletes(&args, index, &writer, &decryption).await?;
+        writer.compared_at = plan.compared_at;
+        anyhow::Ok((file, rules, plan))
     };
-    let (file, rules) = prepare
+    let (file, rules, plan) = prepare
         .await
         .with_context(|| format!("cannot load {name}"))?;
 
@@ -215,24 +236,80 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         write_all(&writer, checked).await?;
 
         let mut objects = read_task.await??;
-        load_objects(&mut objects, &mut cluster, &decryption, &args, &connection).await
+        load_objects(&mut objects, &mut cluster, &decryption, &args, &connection).await?;
+        plan.delete(&writer, batch_keys).await
     };
     let loaded = load.await;
 
     let counts = writer.finish().await;
     loaded.with_context(|| {
         let written = counts.created + counts.overwritten;
-        if written > 0 && !args.dry_run {
-            format!("the load of {name} stopped after writing {written} keys")
-        } else {
-            format!("cannot load {name}")
+        match counts.deleted {
+            deleted if args.dry_run || written + deleted == 0 => format!("cannot load {name}"),
+            0 => format!("the load of {name} stopped after writing {written} keys"),
+            deleted => format!(
+                "the load of {name} stopped after writing {written} keys and deleting {deleted}"
+            ),
         }
     })?;
 
     // A real load has already failed at its first conflict. A dry run goes on to count all of them,
     // and fails after printing the counts, even if the reader of those has closed the pipe.
-    let printed = args.output.print(&counts, draw);
+    let printed = args.output.print(&counts, |counts| {
+        draw(counts, &args.sync) + &way_back(counts, &args, &plan, &connection).unwrap_or_default()
+    });
     writer.first_conflict().map_or(printed, Err)
+}
+
+/// Returns the keys that `--sync` or `--move` deletes, if any.
+async fn plan_deletes(
+    args: &LoadArgs,
+    index: sync::Index,
+    writer: &Writer,
+    decryption: &Decryption,
+) -> Result<Plan> {
+    if !args.sync.deletes() {
+        return Ok(Plan::default());
+    }
+
+    let location = Location::Server(Box::new(args.client.clone()));
+    let planner = Planner {
+        args: &args.sync,
+        server: open_one(&location, args.target.own_keyspace, HashCheck::Verify).await?,
+        index,
+        cluster: Cluster::new(writer, decryption.clone(), DEFAULT_PREFIX),
+        format: args.output.format,
+        is_forced: args.force,
+    };
+    planner.plan(&args.rewrite_prefix).await
+}
+
+/// Says how to undo a `--sync` that has discarded values.
+fn way_back(
+    counts: &Counts,
+    args: &LoadArgs,
+    plan: &Plan,
+    connection: &[String],
+) -> Option<String> {
+    if counts.dry_run || counts.overwritten + counts.deleted == 0 {
+        return None;
+    }
+
+    let prefix = shell_word(args.sync.sync_prefix.as_ref()?);
+    let revision = plan.compared_at?;
+    let mut flags = connection.to_vec();
+    if args.target.own_keyspace {
+        flags.push("--own-keyspace".to_owned());
+    }
+    let dump = advice::command(
+        "dump",
+        &flags,
+        &format!("--prefix={prefix} --rev={revision}"),
+    );
+    let load = advice::command("load", &flags, &format!("--sync={prefix}"));
+    Some(format!(
+        "\nto undo this before the next compaction: {dump} | {load}"
+    ))
 }
 
 /// Reads the input to its end, and fails if it has an error. This blocks.
@@ -396,8 +473,8 @@ async fn write_all(writer: &Writer, batches: impl Stream<Item = Result<Vec<Entry
     outcome
 }
 
-fn draw(counts: &Counts) -> String {
-    let columns = [
+fn draw(counts: &Counts, sync: &SyncArgs) -> String {
+    let mut columns = vec![
         "CREATED",
         "OVERWRITTEN",
         "UNCHANGED",
@@ -405,7 +482,7 @@ fn draw(counts: &Counts) -> String {
         "CONFLICTS",
         "EXPIRED",
     ];
-    let cells = [
+    let mut cells = vec![
         counts.created,
         counts.overwritten,
         counts.unchanged,
@@ -413,21 +490,28 @@ fn draw(counts: &Counts) -> String {
         counts.conflicts,
         counts.expired,
     ];
+    if sync.deletes() {
+        columns.insert(2, "DELETED");
+        cells.insert(2, counts.deleted);
+    }
 
     let mut totals = table(&columns, &columns);
     let mut text = String::new();
-    if let Some(listed) = &counts.writes {
+    // `--sync` has shown its differences already.
+    if let Some(listed) = &counts.writes
+        && sync.sync_prefix.is_none()
+    {
         for write in listed {
             let key = printable_key(write.key.bytes());
             text += &format!("{:9}  {key}\n", write.action);
         }
-        let others = counts.created + counts.overwritten - listed.len() as u64;
+        let others = counts.created + counts.overwritten + counts.deleted - listed.len() as u64;
         if others > 0 {
             text += &format!("and {others} more keys\n");
         }
     }
 
-    text += &totals.add_row(cells.map(|count| count.to_string())).draw();
+    text += &totals.add_row(cells.iter().map(u64::to_string)).draw();
     if counts.expired > 0 {
         text += "\nkeys whose lease had expired were left out: load them with --no-leases";
     }

@@ -5,8 +5,8 @@ use std::fmt;
 /// A replacement of one key prefix by another.
 #[derive(Debug, Clone)]
 pub(super) struct Rewrite {
-    old: String,
-    new: String,
+    pub(super) old: String,
+    pub(super) new: String,
 }
 
 impl fmt::Display for Rewrite {

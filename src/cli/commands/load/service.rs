@@ -9,7 +9,9 @@ use super::writer::{Existing, Found, Sent};
 use crate::error::Error;
 use crate::pb::mvccpb::KeyValue;
 use crate::shard::remote::Remote;
-use crate::shard::{self, Condition, DataError, Identity, Router, Versions, Write, WriteRequest};
+use crate::shard::{
+    self, Condition, DataError, Identity, Router, Version, Versions, Write, WriteRequest,
+};
 use bytes::Bytes;
 use futures_util::future::{join_all, try_join_all};
 use std::collections::{BTreeMap, HashSet};
@@ -75,6 +77,20 @@ impl Service {
             self.0.write(Write::Put(pairs)).await.map_err(status)?;
         }
         Ok(())
+    }
+
+    /// Deletes a key if it has this version. Returns whether it had.
+    pub(super) async fn remove(&self, key: &Bytes, version: Version) -> Result<bool, Status> {
+        let mut request = WriteRequest::new(Write::Remove(key.clone()), Identity::Automatic);
+        request.condition = Some(Condition {
+            if_match: Some(Versions::OneOf(vec![version])),
+            if_none_match: None,
+        });
+        match self.0.apply(request).await {
+            Ok(_) => Ok(true),
+            Err(DataError::ConditionFailed) => Ok(false),
+            Err(error) => Err(status(error.into())),
+        }
     }
 
     async fn create(&self, entry: &Entry) -> Result<(), DataError> {

@@ -79,12 +79,25 @@ pub(super) struct Counts {
     pub(super) expired: u64,
     /// The written keys that got another lease than in the dump.
     pub(super) new_lease: u64,
+    /// The keys that `--sync` or `--move` has deleted.
+    pub(super) deleted: u64,
     /// What a dry run would write.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) writes: Option<Vec<Write>>,
 }
 
-/// A key that a dry run would write.
+impl Counts {
+    fn list(&mut self, action: &'static str, key: &[u8], line: u64) {
+        if let Some(listed) = &mut self.writes
+            && listed.len() < LISTED_MAX
+        {
+            let key = Name::new("key", key.to_vec());
+            listed.push(Write { action, key, line });
+        }
+    }
+}
+
+/// A key that a dry run would write or delete.
 #[derive(Debug, Serialize)]
 pub(super) struct Write {
     pub(super) action: &'static str,
@@ -99,9 +112,11 @@ pub(super) struct Writer {
     pub(super) dialer: Dialer,
     client: RefCell<Client>,
     /// The sharded service that gets the keys in place of its master.
-    service: Option<Service>,
+    pub(super) service: Option<Service>,
     pub(super) leases: Leases,
     pub(super) existing: Existing,
+    /// With `--sync`, a key that has changed after this revision is not overwritten.
+    pub(super) compared_at: Option<i64>,
     pub(super) is_dry_run: bool,
     /// Only kine is recognized, for which each batch must have one key.
     pub(super) known_kind: Option<ServerKind>,
@@ -147,12 +162,12 @@ fn is_error(status: &Status, error: &Error) -> bool {
 }
 
 /// Returns whether a transaction with fewer keys may succeed.
-fn is_too_large(status: &Status) -> bool {
+pub(super) fn is_too_large(status: &Status) -> bool {
     let error = Error::relayed(status.code(), status.message());
     matches!(error, Error::TooManyOps | Error::DuplicateKey) || is_oversized(&error)
 }
 
-fn put(entry: &Entry) -> PutRequest {
+pub(super) fn put(entry: &Entry) -> PutRequest {
     PutRequest {
         key: entry.key.clone(),
         value: entry.value.clone(),
@@ -161,22 +176,22 @@ fn put(entry: &Entry) -> PutRequest {
     }
 }
 
-fn get(key: &Bytes) -> RangeRequest {
+pub(super) fn get(key: &Bytes) -> RangeRequest {
     RangeRequest {
         key: key.clone(),
         ..RangeRequest::default()
     }
 }
 
-/// Returns the condition that a key is absent, unless the key is known to exist.
-fn absence_condition(entry: &Entry) -> Option<Compare> {
-    (!entry.is_on_server).then(|| Compare {
-        result: CompareResult::Equal.into(),
+/// Returns a condition on the revision of a key's last change, which is 0 for an absent key.
+pub(super) fn mod_revision_is(result: CompareResult, key: &Bytes, revision: i64) -> Compare {
+    Compare {
+        result: result.into(),
         target: CompareTarget::Mod.into(),
-        key: entry.key.clone(),
-        target_union: Some(TargetUnion::ModRevision(0)),
+        key: key.clone(),
+        target_union: Some(TargetUnion::ModRevision(revision)),
         ..Compare::default()
-    })
+    }
 }
 
 impl Writer {
@@ -227,6 +242,7 @@ impl Writer {
             leases: Leases::default(),
             dialer,
             existing,
+            compared_at: None,
             is_dry_run,
             counts: RefCell::new(counts),
             conflict: RefCell::default(),
@@ -262,11 +278,11 @@ impl Writer {
         }
     }
 
-    /// Repeats a read after transient failures.
-    async fn retry<T>(&self, read: impl AsyncFn() -> Result<T, Status>) -> Result<T> {
+    /// Repeats a request after transient failures. It must be safe to repeat.
+    pub(super) async fn retry<T>(&self, send: impl AsyncFn() -> Result<T, Status>) -> Result<T> {
         let mut backoff = Backoff::for_command(RETRY_TIMEOUT);
         loop {
-            match read().await {
+            match send().await {
                 Err(status) if may_succeed_later(&status) && backoff.may_retry() => {}
                 result => return Ok(result?),
             }
@@ -339,6 +355,11 @@ impl Writer {
     pub(super) fn first_conflict(&self) -> Option<anyhow::Error> {
         let conflict = self.conflict.borrow().clone();
         conflict.map(|Conflict { line, key }| {
+            if self.compared_at.is_some() {
+                return refusal(&format!(
+                    "another client has changed {key} since the comparison: run the command again"
+                ));
+            }
             refusal(&format!(
                 "line {line}: key {key} exists with another value or lease: use --skip-existing, or \
                  save a snapshot and discard that value with --overwrite"
@@ -488,16 +509,39 @@ impl Writer {
                 counts.created += 1;
                 "create"
             };
-            if let Some(listed) = &mut counts.writes
-                && listed.len() < LISTED_MAX
-            {
-                listed.push(Write {
-                    action,
-                    key: Name::new("key", entry.key.to_vec()),
-                    line: entry.line,
-                });
-            }
+            counts.list(action, &entry.key, entry.line);
         }
+    }
+
+    /// Counts a key that has been deleted, or would be in a dry run.
+    pub(super) fn count_deleted(&self, key: &[u8]) {
+        let mut counts = self.counts.borrow_mut();
+        counts.deleted += 1;
+        counts.list("delete", key, 0);
+    }
+
+    /// Returns whether the server's version of a key has the value and the lease of an entry.
+    pub(super) fn has_same(&self, stored: &KeyValue, entry: &Entry) -> bool {
+        stored.value == entry.value && self.leases.is_same(stored.lease, entry)
+    }
+
+    fn is_newer_than_comparison(&self, stored: &KeyValue) -> bool {
+        self.compared_at
+            .is_some_and(|revision| stored.mod_revision > revision)
+    }
+
+    /// Returns the condition that a key is absent or, if it is known to exist, that it has not
+    /// changed since a comparison.
+    fn condition(&self, entry: &Entry) -> Option<Compare> {
+        if !entry.is_on_server {
+            return Some(mod_revision_is(CompareResult::Equal, &entry.key, 0));
+        }
+        let first_newer = self.compared_at? + 1;
+        Some(mod_revision_is(
+            CompareResult::Less,
+            &entry.key,
+            first_newer,
+        ))
     }
 
     /// Puts all entries if the keys that are expected to be absent are absent, and otherwise reads
@@ -515,7 +559,10 @@ impl Writer {
             }
         } else {
             TxnRequest {
-                compare: entries.iter().filter_map(absence_condition).collect(),
+                compare: entries
+                    .iter()
+                    .filter_map(|entry| self.condition(entry))
+                    .collect(),
                 success: operations(|entry| Request::RequestPut(put(entry))),
                 failure: reads,
             }
@@ -542,7 +589,9 @@ impl Writer {
     /// for kine, and for a value so close to the server's limit that only a put can carry it.
     async fn read_and_put(&self, entry: &Entry) -> Result<Sent, Status> {
         let found = self.read_once(&entry.key, 0).await?;
-        if self.is_dry_run || (found.is_some() && !entry.is_on_server) {
+        let is_unexpected =
+            |kv: &KeyValue| !entry.is_on_server || self.is_newer_than_comparison(kv);
+        if self.is_dry_run || found.as_ref().is_some_and(is_unexpected) {
             return Ok(Sent::OnlyRead(vec![found]));
         }
 
@@ -570,12 +619,11 @@ impl Writer {
             let Some(kv) = kv else {
                 return true;
             };
-            let is_same = kv.value == entry.value && self.leases.is_same(kv.lease, entry);
             match self.existing {
-                _ if is_same => counts.unchanged += 1,
-                Existing::Overwrite => return true,
+                _ if self.has_same(&kv, entry) => counts.unchanged += 1,
+                Existing::Overwrite if !self.is_newer_than_comparison(&kv) => return true,
                 Existing::Skip => counts.skipped += 1,
-                Existing::Refuse => {
+                Existing::Refuse | Existing::Overwrite => {
                     counts.conflicts += 1;
                     let mut first = self.conflict.borrow_mut();
                     if first.as_ref().is_none_or(|first| entry.line < first.line) {
