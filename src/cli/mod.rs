@@ -88,6 +88,8 @@ enum CliCommand {
     Dump(Box<dump::DumpArgs>),
     Load(Box<load::LoadArgs>),
     Undelete(Box<load::undelete::UndeleteArgs>),
+    History(Box<commands::history::HistoryArgs>),
+    Revert(Box<load::revert::RevertArgs>),
     Diff(Box<diff::DiffArgs>),
     Check(Box<check::CheckArgs>),
     Compact(compact::CompactArgs),
@@ -303,6 +305,10 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Undelete(args) => {
                 let flags = habits::connection_flags(matches);
                 interruptible(load::undelete::run(*args, flags, matches)).await
+            }
+            CliCommand::History(args) => interruptible(commands::history::run(*args)).await,
+            CliCommand::Revert(args) => {
+                interruptible(load::revert::run(*args, habits::connection_flags(matches))).await
             }
             CliCommand::Get(args) => interruptible(get::run(*args)).await,
             CliCommand::Put(args) => interruptible(put::run(*args)).await,

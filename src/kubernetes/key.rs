@@ -83,3 +83,10 @@ pub(crate) fn namespace_object(key: &[u8]) -> Option<(&str, &str)> {
     let (directory, name) = std::str::from_utf8(key).ok()?.rsplit_once('/')?;
     Some((directory.strip_suffix("/namespaces")?, name))
 }
+
+/// Returns the key of an object, such as `/registry/pods/shop/web`. The namespace of a
+/// cluster-scoped object is empty.
+pub(crate) fn of_object(prefix: &str, directory: &str, namespace: &str, name: &str) -> String {
+    let slash = if namespace.is_empty() { "" } else { "/" };
+    format!("{prefix}/{directory}/{namespace}{slash}{name}")
+}

@@ -12,6 +12,8 @@ const EXTENSIONS: [(&str, &str); 2] = [
     ("apiextensions.k8s.io/v1", "CustomResourceDefinition"),
     ("apiregistration.k8s.io/v1", "APIService"),
 ];
+/// The page size of a scan. It is small because a single definition can take a megabyte.
+pub(crate) const DEFINITIONS_PER_PAGE: usize = 32;
 /// kubectl's abbreviations.
 const SHORT_NAMES: &str = "cj=cronjob cm=configmap crd=customresourcedefinition ds=daemonset \
     csr=certificatesigningrequest deploy=deployment ep=endpoints ev=event ing=ingress no=node \

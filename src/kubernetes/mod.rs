@@ -6,6 +6,7 @@
 //! - `compression`: the frame around a compressed value.
 //! - `served`: what kube-apiserver changes when it reads an object.
 //! - `form`: the version and the encoding in which an object is stored.
+//! - `rollback`: an earlier version of an object as an update of the current one.
 //! - `key`: the resource and namespace in a key.
 //! - `namespace`: the keys of a namespace under any prefix.
 //! - `kinds`: the names of a kind, and the directory of its keys.
@@ -22,6 +23,7 @@ pub(crate) mod key;
 pub(crate) mod kinds;
 pub(crate) mod namespace;
 mod protobuf;
+pub(crate) mod rollback;
 mod schema;
 pub(crate) mod secrets;
 mod served;

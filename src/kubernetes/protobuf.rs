@@ -8,7 +8,7 @@ use super::{Decoded, Envelope, document, schema};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use humantime::Rfc3339Timestamp;
-use prost::encoding::decode_varint;
+use prost::encoding::{decode_varint, encode_varint};
 use serde_json::{Map, Value};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -18,6 +18,10 @@ pub(super) const MAGIC: &[u8] = b"k8s\0";
 const DEPTH_MAX: usize = 64;
 /// The start of the year 10000, which RFC 3339 cannot express.
 const SECONDS_MAX: u64 = 253_402_300_800;
+
+/// The numbers of the object in its envelope, and of the generation in its metadata.
+const BODY: u64 = 2;
+const GENERATION: u64 = 7;
 
 /// An encoded field.
 #[derive(Clone, Copy)]
@@ -58,6 +62,25 @@ impl<'a> Fields<'a> {
     /// Parses a field that is a message. An absent one has no fields.
     fn of(field: &[Wire<'a>]) -> Option<Self> {
         Self::parse(bytes(field)?)
+    }
+
+    /// Encodes the message. A number of fixed width would become a field with a length.
+    fn encode(&self) -> Vec<u8> {
+        let mut message = Vec::new();
+        for (number, wire) in &self.0 {
+            match wire {
+                Wire::Number(value) => {
+                    encode_varint(number << 3, &mut message);
+                    encode_varint(*value, &mut message);
+                }
+                Wire::Bytes(bytes) => {
+                    encode_varint((number << 3) | 2, &mut message);
+                    encode_varint(bytes.len() as u64, &mut message);
+                    message.extend_from_slice(bytes);
+                }
+            }
+        }
+        message
     }
 
     /// Returns every occurrence of a field.
@@ -128,8 +151,46 @@ pub(super) fn decode(encoded: &[u8]) -> Decoded {
 fn open_envelope(encoded: &[u8]) -> Option<(String, String, &[u8])> {
     let envelope = Fields::parse(encoded)?;
     let type_meta = Fields::of(&envelope.get(1))?;
-    let body = bytes(&envelope.get(2))?;
+    let body = bytes(&envelope.get(BODY))?;
     Some((text(&type_meta.get(1))?, text(&type_meta.get(2))?, body))
+}
+
+/// Returns a stored value that has the object of the envelope `earlier`, but the status of
+/// `current` and this `generation`. All other fields keep their bytes, even unknown ones.
+pub(super) fn with_status_of(
+    earlier: &[u8],
+    current: &[u8],
+    generation: Option<u64>,
+) -> Option<Vec<u8>> {
+    let (api_version, kind, body) = open_envelope(earlier)?;
+    let (.., current_body) = open_envelope(current)?;
+    let known = schema::message(&format!("{api_version}.{kind}"))?;
+    let number_of = |name: &str| Some(known.iter().find(|field| field.name == name)?.number);
+
+    let mut body = body.to_vec();
+    if let Some(status) = number_of("status") {
+        body = with_field(&body, status, &Fields::parse(current_body)?.get(status))?;
+    }
+    if let Some(generation) = generation {
+        let number = number_of("metadata")?;
+        let metadata = bytes(&Fields::parse(&body)?.get(number))?;
+        let metadata = with_field(metadata, GENERATION, &[Wire::Number(generation)])?;
+        body = with_field(&body, number, &[Wire::Bytes(&metadata)])?;
+    }
+
+    let envelope = with_field(earlier, BODY, &[Wire::Bytes(&body)])?;
+    Some([MAGIC, &envelope].concat())
+}
+
+/// Replaces the occurrences of a field. Returns `None` if that would change another field.
+fn with_field(message: &[u8], number: u64, occurrences: &[Wire<'_>]) -> Option<Vec<u8>> {
+    let mut fields = Fields::parse(message).filter(|fields| fields.encode() == message)?;
+    fields.0.retain(|(other, _)| *other != number);
+    fields
+        .0
+        .extend(occurrences.iter().map(|wire| (number, *wire)));
+    fields.0.sort_by_key(|(number, _)| *number);
+    Some(fields.encode())
 }
 
 /// Returns a string field of any message.

@@ -247,7 +247,7 @@ impl SourceArgs {
     }
 
     /// Returns whether a flag names the source, in place of the server at `--endpoints`.
-    fn is_named(&self) -> bool {
+    pub(crate) fn is_named(&self) -> bool {
         !self.name().is_empty() || self.has_flag_for_kind()
     }
 

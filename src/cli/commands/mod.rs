@@ -18,14 +18,17 @@ pub(crate) mod dump;
 mod each;
 pub(crate) mod enable_compression;
 pub(crate) mod force_new_cluster;
+pub(crate) mod history;
 pub(crate) mod inspect;
 pub(crate) mod instance;
 pub(crate) mod keys;
 mod keyspace_page;
+mod last_version;
 pub(crate) mod load;
 pub(crate) mod member;
 pub(crate) mod migrate;
 mod namespace;
+mod object_name;
 pub(crate) mod promote;
 mod restore_target;
 pub(crate) mod resync;
@@ -42,4 +45,13 @@ mod waiting;
 /// Returns the error for a request that a command declines, which has the exit code 4.
 fn refusal(message: &str) -> anyhow::Error {
     crate::error::Error::relayed(tonic::Code::FailedPrecondition, message).into()
+}
+
+/// Returns `None` instead of an error if the user lacks the right to read.
+fn unless_denied<T>(result: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
+    let is_denial = |status: &tonic::Status| status.code() == tonic::Code::PermissionDenied;
+    match result {
+        Err(error) if error.downcast_ref().is_some_and(is_denial) => Ok(None),
+        result => result.map(Some),
+    }
 }

@@ -32,7 +32,7 @@ const JOBS: [(&str, &str); 8] = [
     ("Read and write keys (kvtool or any etcd)", "get put del watch dump load diff"),
     ("Coordinate scripts (kvtool or any etcd)", "txn lock elect"),
     ("Maintain and scale (kvtool or any etcd)", "compact defrag alarm member move-leader shard"),
-    ("Back up and bring back (kvtool or any etcd)", "snapshot backup undelete"),
+    ("Back up and bring back (kvtool or any etcd)", "snapshot backup history revert undelete"),
     ("Move or fail over (from kvtool or any etcd, to kvtool)", "migrate promote resync"),
     ("Run a server (kvtool only)", "serve instance force-new-cluster enable-compression"),
     ("Set up a shell", "completions"),

@@ -32,6 +32,17 @@ pub(super) enum Encoding {
     Base64,
 }
 
+impl From<KeyValue> for Record {
+    /// Returns the only record of a dump that has this key.
+    fn from(kv: KeyValue) -> Self {
+        Self {
+            line: 1,
+            kv,
+            lease_ttl: None,
+        }
+    }
+}
+
 impl Record {
     pub(super) fn decode(object: &Object<'_>, encoding: Encoding) -> Result<Self> {
         let key = match bytes(object, ["key", "key_base64", "key_hex"], encoding)? {

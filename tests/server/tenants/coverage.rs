@@ -6,7 +6,10 @@ use crate::support::keyspace::put_request;
 
 /// The subcommands, by the start of their names.
 const COMMANDS: [(&str, &str); 6] = [
-    ("name the keys that they use", "del get put undelete watch"),
+    (
+        "name the keys that they use",
+        "del get put undelete history revert watch",
+    ),
     (
         "read or change each instance in turn, or fail",
         "alarm backup-run check compact diff doctor dump inspect-keyspace load migrate snapshot-save",

@@ -8,18 +8,16 @@
 use super::objects::{Allocation, Object, Reference};
 use super::writer::Writer;
 use crate::cli::commands::decryption::Decryption;
+use crate::cli::commands::unless_denied;
 use crate::client::scan::{KeyRange, Scan, ScanRequest};
-use crate::kubernetes::key::DEFAULT_PREFIX;
-use crate::kubernetes::kinds::{DEFINITIONS, Kind};
+use crate::kubernetes::key::{self, DEFAULT_PREFIX};
+use crate::kubernetes::kinds::{DEFINITIONS, DEFINITIONS_PER_PAGE, Kind};
 use crate::kubernetes::{self, Decoded};
 use crate::pb::mvccpb::KeyValue;
 use anyhow::Result;
 use bytes::Bytes;
 use std::collections::{BTreeSet, HashMap};
-use tonic::{Code, Status};
 
-/// The page size of a scan. It is small because a single definition can take a megabyte.
-const OBJECTS_PER_PAGE: usize = 32;
 /// The number of slashes in the longest `--etcd-prefix` that is recognized.
 const PREFIX_DEPTH_MAX: usize = 4;
 
@@ -115,7 +113,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Returns the directory of each kind that has this name. Built-in kinds take precedence.
-    pub(super) async fn directories(&mut self, kind: &str) -> Result<BTreeSet<String>> {
+    async fn directories(&mut self, kind: &str) -> Result<BTreeSet<String>> {
         let is_built_in = self.built_in.iter().any(|known| known.is_called(kind));
         if !is_built_in && self.custom.is_none() {
             self.custom = Some(self.custom_kinds().await?);
@@ -174,7 +172,7 @@ impl<'a> Cluster<'a> {
             revision: 0,
             keys_only: false,
             limit,
-            page_keys: OBJECTS_PER_PAGE,
+            page_keys: DEFINITIONS_PER_PAGE,
         };
         let mut scan = Scan::over(&self.writer.dialer, self.writer.client(), request).await?;
         while let Some(batch) = scan.next().await? {
@@ -183,11 +181,9 @@ impl<'a> Cluster<'a> {
         Ok(())
     }
 
-    /// Returns the key of an object, such as `/registry/pods/shop/web`. The namespace of a
-    /// cluster-scoped object is empty.
+    /// Returns the [key of an object](key::of_object) of this cluster.
     pub(super) fn key(&self, directory: &str, namespace: &str, name: &str) -> Bytes {
-        let slash = if namespace.is_empty() { "" } else { "/" };
-        format!("{}/{directory}/{namespace}{slash}{name}", self.prefix).into()
+        key::of_object(&self.prefix, directory, namespace, name).into()
     }
 
     /// Returns the keys that the target of a reference may have. An owner reference does not say
@@ -215,14 +211,5 @@ impl<'a> Cluster<'a> {
         Ok(self.object(key).await?.is_some_and(|object| {
             !object.is_terminating && (uid.is_empty() || object.is_opaque || object.uid == uid)
         }))
-    }
-}
-
-/// Returns `None` instead of an error if the user lacks the right to read.
-pub(super) fn unless_denied<T>(result: Result<T>) -> Result<Option<T>> {
-    let is_denial = |status: &Status| status.code() == Code::PermissionDenied;
-    match result {
-        Err(error) if error.downcast_ref().is_some_and(is_denial) => Ok(None),
-        result => result.map(Some),
     }
 }

@@ -10,8 +10,7 @@
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `readability`: converts or refuses what kube-apiserver could not read.
 //! - `survival`: says which objects will not stay, for which `cluster` looks up others.
-//! - `undelete`: loads the one object that `last_version` finds. `left_out` says what a namespace
-//!   lacks.
+//! - `undelete` and `revert`: load one earlier version. `left_out` says what a namespace lacks.
 //! - `sync`: decides which keys `--sync` and `--move` delete, and `removal` deletes them.
 //! - `writer`: writes one batch, which `service` sends on to a sharded service.
 //! - `advice`: builds the commands that messages propose.
@@ -20,12 +19,12 @@ mod advice;
 mod cluster;
 mod hazards;
 mod input;
-mod last_version;
 mod leases;
 mod left_out;
 mod objects;
 mod readability;
 mod removal;
+pub(crate) mod revert;
 mod rewrite;
 mod service;
 mod survival;

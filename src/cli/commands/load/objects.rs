@@ -4,8 +4,11 @@
 //! controller replaces the missing dependents of an owner, but kube-apiserver lets it create
 //! nothing in a namespace that does not exist, so namespaces come last.
 
+use super::cluster::Cluster;
+use super::readability;
 use crate::cli::commands::decryption::Decryption;
 use crate::kubernetes::{self, Decoded, key};
+use crate::pb::mvccpb::KeyValue;
 use crate::source::dump::{Record, Spool};
 use anyhow::Result;
 use bytes::Bytes;
@@ -155,6 +158,21 @@ pub(super) struct Object {
 }
 
 impl Object {
+    /// Returns whether this has the node, volume, claim and addresses that another version has.
+    /// Kubernetes assigns those once, and then lets no edit take them away.
+    pub(super) fn has_bindings_of(&self, other: &Self) -> bool {
+        let host = |object: &Self| {
+            let needed = object.needs.as_ref().map(|needed| needed.target.clone());
+            object.claim.clone().or(needed)
+        };
+        let mut addresses = other
+            .allocations
+            .iter()
+            .filter(|allocation| matches!(allocation, Allocation::Address(_)));
+        host(other).is_none_or(|other| host(self) == Some(other))
+            && addresses.all(|address| self.allocations.contains(address))
+    }
+
     /// Returns `None` if the value is not a Kubernetes object.
     pub(super) fn of(value: &[u8]) -> Option<Self> {
         let Decoded::Object { object, .. } = kubernetes::decode(value)? else {
@@ -234,6 +252,24 @@ impl Objects {
     pub(super) fn new(path: &Path) -> Self {
         let spool = Spool::new(path);
         Self { spool }
+    }
+
+    /// Treats one key as a dump, so that the checks of a load apply to it.
+    pub(super) async fn of_one(kv: &KeyValue, cluster: &mut Cluster<'_>) -> Result<Self> {
+        let mut objects = Self::new(Path::new(""));
+        let other = objects.hold_if_object(kv.clone().into(), None, &cluster.decryption)?;
+        if let Some(other) = other {
+            readability::check_others(&[other.into()], cluster).await?;
+        }
+        Ok(objects)
+    }
+
+    /// Returns an object as the checks have converted it, and any other value as it is.
+    pub(super) fn converted(&self, kv: KeyValue) -> Result<KeyValue> {
+        match self.spool.index.get(&kv.key) {
+            Some(kept) => Ok(self.spool.record(kept)?.kv),
+            None => Ok(kv),
+        }
     }
 
     /// Keeps a record if it is an object, and otherwise returns it.

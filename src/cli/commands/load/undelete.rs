@@ -1,17 +1,16 @@
 //! `kvtool undelete`: loads the last version of one Kubernetes object.
 
-use super::cluster::{Cluster, unless_denied};
-use super::last_version::{self, Version};
+use super::cluster::Cluster;
 use super::objects::{Object, Objects};
 use super::writer::{Existing, TargetArgs, Writer};
 use super::{advice, hazards, left_out, readability, survival};
 use crate::cli::commands::decryption::{Decryption, DecryptionArgs};
+use crate::cli::commands::last_version::{self, Version};
+use crate::cli::commands::object_name::NameArgs;
 use crate::cli::commands::refusal;
 use crate::cli::commands::scope::open_one;
 use crate::cli::habits;
-use crate::client::Dialer;
-use crate::error::UsageError;
-use crate::kubernetes::key::{self, DEFAULT_PREFIX, Parts};
+use crate::kubernetes::key::{self, Parts};
 use crate::kubernetes::kinds::DEFINITIONS;
 use crate::mvcc::check::quoted;
 use crate::output::encoding::shell_word;
@@ -48,12 +47,8 @@ Examples:
 JSON and YAML fields:
   dry_run, key, revision (the last one that had this version)")]
 pub(crate) struct UndeleteArgs {
-    /// A key, or an object as kubectl names it
-    #[arg(value_name = "KEY|KIND/NAME")]
-    object: String,
-    /// Namespace of the object, if its kind has namespaces
-    #[arg(short, long, value_name = "NAME")]
-    namespace: Option<String>,
+    #[command(flatten)]
+    name: NameArgs,
     /// Search backwards from this revision [default: the latest]
     #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
     rev: Option<i64>,
@@ -65,9 +60,6 @@ pub(crate) struct UndeleteArgs {
     /// This also allows an object that is probably, but not certainly, unreadable.
     #[arg(long)]
     force: bool,
-    /// The --etcd-prefix of kube-apiserver
-    #[arg(long, value_name = "TEXT", default_value = DEFAULT_PREFIX)]
-    etcd_prefix: String,
     #[command(flatten)]
     decryption: DecryptionArgs,
     #[command(flatten)]
@@ -91,20 +83,14 @@ pub(crate) async fn run(
     connection: Vec<String>,
     matches: &ArgMatches,
 ) -> Result<()> {
-    args.source.warn_if_file(args.object.as_ref());
+    args.source.warn_if_file(args.name.object.as_ref());
     let ((location, revision), client) = args.source.state_and_target(args.rev, &args.login)?;
     let mut decryption = args.decryption.open_for_writing()?;
-    let dialer = Dialer::new(&client)?;
-    let writer = Writer::connect(dialer, args.target, Existing::Refuse, args.dry_run).await?;
-    if writer.is_service() {
-        bail!(UsageError::new(
-            "a sharded service has no history of its own to search: write the key with `kvtool \
-             load` from a dump, or add --own-keyspace for a key of the master itself"
-        ));
-    }
+    let writer = Writer::for_one_key(&client, args.target, Existing::Refuse, args.dry_run).await?;
+    let server = Source::open(&Location::Server(Box::new(client)), HashCheck::Verify).await?;
+    let key = args.name.key(&server, &decryption).await?;
 
-    let mut cluster = Cluster::new(&writer, decryption.clone(), &args.etcd_prefix);
-    let key = key_of(&args, &mut cluster).await?;
+    let mut cluster = Cluster::new(&writer, decryption.clone(), &args.name.etcd_prefix);
     refuse_existing(&key, &cluster).await?;
     cluster.adopt_prefix_of(&key).await?;
 
@@ -124,19 +110,11 @@ pub(crate) async fn run(
         revision: version.revision,
     };
 
-    // The version is treated as a dump of one record, so that the checks of `kvtool load` apply.
-    let record = Record {
-        line: 1,
-        kv: KeyValue {
-            lease: 0,
-            ..version.kv.clone()
-        },
-        lease_ttl: None,
+    let kv = KeyValue {
+        lease: 0,
+        ..version.kv.clone()
     };
-    let mut objects = Objects::new(Path::new(""));
-    if let Some(other) = objects.hold_if_object(record.clone(), None, &decryption)? {
-        readability::check_others(&[other.into()], &mut cluster).await?;
-    }
+    let mut objects = Objects::of_one(&kv, &mut cluster).await?;
     let readability =
         readability::convert_and_check(&mut objects, &mut cluster, args.force).await?;
 
@@ -146,11 +124,7 @@ pub(crate) async fn run(
     warn_if_definition(&key, &cluster, &reload);
     readability.print(&cluster, &connection);
 
-    // The readability check may have converted an object. Any other value is written as it was.
-    let record = match objects.spool.index.get(&key) {
-        Some(converted) => objects.spool.record(converted)?,
-        None => record,
-    };
+    let record = Record::from(objects.converted(kv)?);
     if let Err(error) = writer.write(vec![record.into()]).await {
         // The error names the line of a dump, which would mean nothing here.
         return Err(error.downcast::<tonic::Status>()?.into());
@@ -319,41 +293,4 @@ impl Reload<'_> {
         let load = advice::command("load", self.connection, &load_flags);
         format!("{dump} | {load}")
     }
-}
-
-/// Returns the key of the object that the user has named, such as `/registry/deployments/shop/web`
-/// for `deployment/web -n shop`. An argument that cannot name an object is the key itself.
-async fn key_of(args: &UndeleteArgs, cluster: &mut Cluster<'_>) -> Result<Bytes> {
-    let namespace = args.namespace.as_deref().unwrap_or_default();
-    let as_key = Bytes::from(args.object.clone());
-    let may_be_key = namespace.is_empty() && !as_key.is_empty();
-    let problem = match args.object.split_once('/') {
-        None | Some((_, "")) if may_be_key => return Ok(as_key),
-        None | Some((_, "")) => "give the object as KIND/NAME, such as deployment/web".to_owned(),
-        Some(("", _)) => return Ok(as_key),
-        // Without Kubernetes, `app/config` is a key and no mistyped kind.
-        Some(_) if may_be_key && is_plain_key(&args.object, cluster).await? => return Ok(as_key),
-        Some((kind, name)) => match &Vec::from_iter(cluster.directories(kind).await?)[..] {
-            [directory] => return Ok(cluster.key(directory, namespace, name)),
-            [] => format!(
-                "the cluster has no kind {kind:?}: check its spelling, restore its definition \
-                 (crd/PLURAL.GROUP) first, or give the object's key"
-            ),
-            several => format!("{kind:?} may mean any of {several:?}: give KIND.GROUP/NAME"),
-        },
-    };
-    bail!(UsageError::new(problem))
-}
-
-/// Returns whether a text such as `app/config` names no kind, on a server without Kubernetes.
-async fn is_plain_key(text: &str, cluster: &mut Cluster<'_>) -> Result<bool> {
-    let prefix = cluster.prefix.clone();
-    if cluster.has_run_at(&prefix).await? == Some(true) {
-        return Ok(false);
-    }
-
-    let (kind, _) = text.split_once('/').unwrap_or_default();
-    // A user who may not read the definitions has no custom resources to restore.
-    let directories = unless_denied(cluster.directories(kind).await)?;
-    Ok(directories.unwrap_or_default().is_empty())
 }

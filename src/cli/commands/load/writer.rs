@@ -13,6 +13,7 @@ use super::input::Entry;
 use super::leases::Leases;
 use super::service::Service;
 use crate::cli::commands::refusal;
+use crate::client::endpoint::ClientArgs;
 use crate::client::kine::{self, Kine};
 use crate::client::{Client, ConnectError, Dialer, ServerKind, header, is_denied};
 use crate::copy::upstream::scope::Scope;
@@ -248,6 +249,23 @@ impl Writer {
             conflict: RefCell::default(),
             link: RwLock::default(),
         })
+    }
+
+    /// Connects for a command that writes an earlier version of one key.
+    pub(super) async fn for_one_key(
+        client: &ClientArgs,
+        target: TargetArgs,
+        existing: Existing,
+        is_dry_run: bool,
+    ) -> Result<Self> {
+        let writer = Self::connect(Dialer::new(client)?, target, existing, is_dry_run).await?;
+        if writer.is_service() {
+            bail!(UsageError::new(
+                "a sharded service has no history of its own to search: write the key with `kvtool \
+                 load` from a dump, or add --own-keyspace for a key of the master itself"
+            ));
+        }
+        Ok(writer)
     }
 
     pub(super) fn is_service(&self) -> bool {

@@ -1,8 +1,9 @@
 //! Collects the evidence of what kube-apiserver reads in one resource.
 
-use crate::cli::commands::load::cluster::{Cluster, unless_denied};
+use crate::cli::commands::load::cluster::Cluster;
 use crate::cli::commands::load::objects::Objects;
 use crate::cli::commands::load::writer::Existing;
+use crate::cli::commands::unless_denied;
 use crate::kubernetes::encryption::{self, Provider};
 use crate::kubernetes::form::{Encoding, Form};
 use crate::kubernetes::is_encrypted;
