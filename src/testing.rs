@@ -3,7 +3,8 @@
 //! the compiler would then take all of that type's methods for used.
 
 use crate::mvcc::keyspace::{Current, Layout, Revision, State, Value};
-use crate::store::local::{BlockCache, Local};
+use crate::store::local::BlockCache;
+use crate::store::raft::{Purpose, Standalone};
 use crate::store::{Batch, BatchId, Consistency, Direction, Op, PageLimit, Store};
 use bytes::Bytes;
 use clap::CommandFactory;
@@ -148,7 +149,8 @@ async fn with_store<T>(
     directory: &Path,
     work: impl AsyncFnOnce(&Store, &Layout) -> anyhow::Result<T>,
 ) -> T {
-    let store = Store::Local(Local::open(directory, BlockCache::default()).expect("a store"));
+    let opened = Standalone::open(directory, BlockCache::default(), Purpose::Serve).await;
+    let store = Store::Standalone(opened.expect("a store"));
     let layout = Layout::new(store.instance_prefix("default").await.expect("an instance"));
 
     let result = work(&store, &layout).await.expect("the store works");

@@ -7,13 +7,24 @@ use crate::store::disk_cache::{self, DiskCache};
 use crate::store::fdb::Fdb;
 use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
+use crate::store::raft::{Purpose, Standalone};
 use crate::store::{Consistency, Store, StoreError};
 use anyhow::{Context, Result};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Opens the store. A disk store is opened on a blocking thread, because recovery can be slow.
+/// Opens the store of a server that is no member of a Raft cluster.
 pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<Store> {
+    open(backend, blocks, Purpose::Serve).await
+}
+
+/// Opens the store that a restore or a migration writes. Once it is closed, a server on either kind
+/// of data directory can start from it.
+pub(crate) async fn open_for_restore(backend: Backend) -> Result<Store> {
+    open(backend, BlockCache::default(), Purpose::Restore).await
+}
+
+async fn open(backend: Backend, blocks: BlockCache, purpose: Purpose) -> Result<Store> {
     let path = match backend {
         Backend::Memory => return Ok(Store::Memory(Memory::new())),
         Backend::Fdb(options) => {
@@ -25,14 +36,13 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
         Backend::Local(path) | Backend::Raft(path) => path,
     };
 
-    let opened = crate::runtime::task::spawn_blocking(move || {
-        let opened = Local::open(&path, blocks).map_err(Error::from);
-        opened.with_context(|| format!("cannot open the data directory {}", path.display()))
-    });
-    let local = opened
-        .await
-        .context("the task opening the data directory failed")??;
-    Ok(Store::Local(local))
+    let opened = Standalone::open(&path, blocks, purpose).await;
+    let opened = opened.map(Store::Standalone).map_err(Error::from);
+    opened.with_context(|| cannot_open(&path))
+}
+
+fn cannot_open(path: &Path) -> String {
+    format!("cannot open the data directory {}", path.display())
 }
 
 /// Fails if the store in `path`, which is no Raft member yet, has only a part of `instance`.
@@ -40,6 +50,11 @@ pub(crate) async fn open_store(backend: Backend, blocks: BlockCache) -> Result<S
 /// The server would refuse that instance later too. But the directory would be a member by then,
 /// and no restore writes to a member, so the interrupted one could not be run again.
 pub(super) async fn check_restore_finished(path: &Path, instance: &str) -> Result<()> {
+    let directory = path.to_owned();
+    let recovered = crate::runtime::task::spawn_blocking(move || Standalone::recover(&directory));
+    let recovered = recovered.await?.map_err(Error::from);
+    recovered.with_context(|| cannot_open(path))?;
+
     let directory = path.to_owned();
     let opened = crate::runtime::task::spawn_blocking(move || Local::open_read_only(&directory));
     // Usually there is no store yet. Any other cause is reported when the member opens the store.

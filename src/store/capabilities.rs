@@ -50,7 +50,7 @@ impl Store {
     pub(crate) fn capabilities(&self) -> Capabilities {
         match self {
             Store::Memory(_) => Capabilities::MEMORY,
-            Store::Local(_) => Capabilities::LOCAL,
+            Store::Local(_) | Store::Standalone(_) => Capabilities::LOCAL,
             Store::Raft(_) => Capabilities::RAFT,
             Store::Fdb(_) => Capabilities::FOUNDATIONDB,
             #[cfg(test)]

@@ -189,6 +189,8 @@ pub(crate) const FDB_IS_FULL: &str = "FoundationDB is out of space, so puts fail
 pub(crate) const DISK_IS_FULL: &str = "there is too little free disk space, so puts fail: grow the \
     disk, or delete keys and run `kvtool compact`";
 
+const READ_ONLY: &str = "the store is open only for reading";
+
 /// Returns the error message for calls on a closed store.
 fn closed() -> Explanation {
     "the store is closed".into()
@@ -208,8 +210,10 @@ pub enum Packing {
 pub enum Store {
     /// Process memory. The data is lost on exit.
     Memory(memory::Memory),
-    /// A directory on a local disk.
+    /// The state in a directory, which can only be read.
     Local(local::Local),
+    /// A directory on a local disk, without a cluster.
+    Standalone(raft::Standalone),
     /// The disks of a Raft cluster.
     Raft(raft::Raft),
     /// A FoundationDB cluster.
@@ -238,6 +242,7 @@ impl Store {
             // With a single copy of the data, every view is linearizable.
             Store::Memory(store) => Ok(View::Memory(store.view()?)),
             Store::Local(store) => Ok(View::Local(store.view()?)),
+            Store::Standalone(store) => Ok(View::Local(store.state().view()?)),
             // The view may show another member's state, if this member's disk lags.
             Store::Raft(store) => Ok(View::Local(store.any_view(consistency).await?)),
             Store::Fdb(store) => Ok(View::Fdb(store.view(consistency).await?)),
@@ -326,7 +331,8 @@ impl Store {
     pub async fn apply_with(&self, batch: Batch, packing: Packing) -> Result<(), ApplyError> {
         match self {
             Store::Memory(store) => store.apply(batch),
-            Store::Local(store) => store.apply(batch).await,
+            Store::Local(_) => Err(ApplyError::Fatal(READ_ONLY.into())),
+            Store::Standalone(store) => store.raft.apply(batch).await,
             Store::Raft(store) => store.any_apply(batch).await,
             Store::Fdb(store) => store.apply_with(batch, packing).await,
             #[cfg(test)]
@@ -340,6 +346,7 @@ impl Store {
         match self {
             Store::Memory(store) => store.changed(),
             Store::Local(store) => store.changed_key(key),
+            Store::Standalone(store) => store.state().changed_key(key),
             Store::Raft(store) => store.state().changed_key(key),
             Store::Fdb(store) => store.changed(key),
             #[cfg(test)]
@@ -364,7 +371,8 @@ impl Store {
     pub fn leadership(&self, key: &Bytes, candidate: u64) -> watch::Receiver<Leadership> {
         match self {
             Store::Memory(store) => store.leadership(),
-            Store::Local(store) => store.leadership(),
+            Store::Local(_) => watch::Sender::new(Leadership::alone(0)).subscribe(),
+            Store::Standalone(store) => store.leadership(),
             Store::Raft(store) => store.leadership(),
             Store::Fdb(store) => store.leadership(key, candidate),
             #[cfg(test)]
@@ -377,7 +385,7 @@ impl Store {
     pub fn is_shared(&self) -> bool {
         match self {
             Store::Memory(store) => store.is_shared(),
-            Store::Local(_) => false,
+            Store::Local(_) | Store::Standalone(_) => false,
             Store::Raft(_) | Store::Fdb(_) => true,
             #[cfg(test)]
             Store::Faulty(store) => store.is_shared(),
@@ -389,7 +397,7 @@ impl Store {
     pub fn member(&self) -> Option<&raft::Raft> {
         match self {
             Store::Raft(store) => Some(store),
-            Store::Memory(_) | Store::Local(_) | Store::Fdb(_) => None,
+            Store::Memory(_) | Store::Local(_) | Store::Standalone(_) | Store::Fdb(_) => None,
             #[cfg(test)]
             Store::Faulty(store) => store.member(),
         }
@@ -408,6 +416,7 @@ impl Store {
         match self {
             Store::Memory(store) => store.limits(),
             Store::Local(store) => store.limits(),
+            Store::Standalone(store) => store.raft.limits(),
             Store::Raft(store) => store.limits(),
             Store::Fdb(store) => store.limits(),
             #[cfg(test)]
@@ -419,7 +428,7 @@ impl Store {
     /// members, or FoundationDB are nearly full.
     pub fn is_full(&self) -> bool {
         match self {
-            Store::Local(store) => store.is_full(),
+            Store::Standalone(store) => store.state().is_full(),
             Store::Raft(store) => store.is_full(),
             _ => self.is_remote_full(),
         }
@@ -439,35 +448,19 @@ impl Store {
     /// Describes the corruption that this server has found in its own files, if any. The text is fit
     /// for clients.
     pub(crate) fn corruption(&self) -> Option<String> {
-        match self {
-            Store::Local(store) => store.shared().corruption(),
-            Store::Raft(store) => store.corruption(),
-            _ => None,
-        }
+        self.local()?.shared().corruption()
     }
 
     /// Returns the latencies of disk writes, including fsync, in nanoseconds, or `None` if the
     /// store has no local disk.
     pub fn disk_times(&self) -> Option<Distribution> {
-        match self {
-            Store::Local(store) => store.disk_times(),
-            Store::Raft(store) => Some(store.disk_times()),
-            Store::Memory(_) | Store::Fdb(_) => None,
-            #[cfg(test)]
-            Store::Faulty(_) => None,
-        }
+        self.raft().map(raft::Raft::disk_times)
     }
 
-    /// Returns the latencies of commits to the store's data files (after a log write, or with an
-    /// fsync) in nanoseconds, or `None` if the store has no such files.
+    /// Returns the latencies of commits to the store's data files in nanoseconds, or `None` if the
+    /// store has no such files.
     pub fn commit_times(&self) -> Option<Distribution> {
-        match self {
-            Store::Local(store) => store.disk_times(),
-            Store::Raft(store) => store.commit_times(),
-            Store::Memory(_) | Store::Fdb(_) => None,
-            #[cfg(test)]
-            Store::Faulty(_) => None,
-        }
+        self.raft()?.commit_times()
     }
 
     /// Returns the space used by the keys with `prefix`, or by all keys if the store cannot measure
@@ -480,6 +473,7 @@ impl Store {
         match self {
             Store::Memory(store) => store.usage(),
             Store::Local(store) => store.usage(),
+            Store::Standalone(store) => store.state().usage(),
             Store::Raft(store) => store.recent_usage().await,
             Store::Fdb(store) => store.usage(prefix).await,
             #[cfg(test)]
@@ -520,7 +514,8 @@ impl Store {
         match self {
             // FoundationDB reclaims space automatically.
             Store::Memory(_) | Store::Fdb(_) => Ok(()),
-            Store::Local(store) => store.reclaim().await,
+            Store::Local(_) => Err(StoreError::Fatal(READ_ONLY.into())),
+            Store::Standalone(store) => store.raft.reclaim().await,
             Store::Raft(store) => store.reclaim().await,
             #[cfg(test)]
             Store::Faulty(store) => Box::pin(store.reclaim()).await,
@@ -531,7 +526,23 @@ impl Store {
     fn local(&self) -> Option<&local::Local> {
         match self {
             Store::Local(store) => Some(store),
-            Store::Raft(store) => Some(store.state()),
+            store => store.raft().map(raft::Raft::state),
+        }
+    }
+
+    /// Returns the member that writes the store's directory, even if that is not part of a cluster.
+    fn raft(&self) -> Option<&raft::Raft> {
+        match self {
+            Store::Standalone(store) => Some(&store.raft),
+            Store::Raft(store) => Some(store),
+            _ => None,
+        }
+    }
+
+    /// Returns a faster way to fill an empty instance, if the store was opened for a restore.
+    pub(crate) fn table_loader(&self) -> Option<local::TableLoader> {
+        match self {
+            Store::Standalone(store) => store.table_loader(),
             _ => None,
         }
     }
@@ -556,9 +567,9 @@ impl Store {
     /// Completes with the reason when the store fails permanently. Never completes for stores that
     /// do not detect failure in the background.
     pub async fn failed(&self) -> Explanation {
-        match self {
-            Store::Raft(store) => store.failed().await,
-            _ => std::future::pending().await,
+        match self.raft() {
+            Some(raft) => raft.failed().await,
+            None => std::future::pending().await,
         }
     }
 
@@ -574,7 +585,8 @@ impl Store {
                 store.close();
                 Ok(())
             }
-            Store::Local(store) => store.close().await,
+            Store::Local(_) => Ok(()),
+            Store::Standalone(store) => store.close().await,
             Store::Raft(store) => store.close().await,
             Store::Fdb(store) => store.close().await,
             #[cfg(test)]

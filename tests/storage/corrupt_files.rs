@@ -28,7 +28,7 @@ fn noise(seed: u64, bytes: usize) -> Bytes {
 /// history comes last, both in a tree and among the trees.
 fn corrupt(directory: &Path, value: &[u8]) -> PathBuf {
     let needle = &value[value.len() / 2..][..16];
-    for folder in ["data/blobs", "data/tables", "data/keyspaces/1/tables"] {
+    for folder in ["data/blobs", "data/tables"] {
         for entry in fs::read_dir(directory.join(folder)).into_iter().flatten() {
             let path = entry.expect("lists").path();
             let mut bytes = fs::read(&path).expect("reads");

@@ -170,10 +170,12 @@ impl Writes {
     }
 }
 
-/// Returns the names of the tables of the main tree, on either backend.
+/// Returns the names of the tables of the main tree.
 fn tables(data: &Path) -> BTreeSet<std::ffi::OsString> {
-    let folders = ["data/tables", "data/keyspaces/1/tables"].map(|it| fs::read_dir(data.join(it)));
-    let entries = folders.into_iter().flatten().flatten().flatten();
+    let entries = fs::read_dir(data.join("data/tables"))
+        .into_iter()
+        .flatten()
+        .flatten();
     entries.map(|entry| entry.file_name()).collect()
 }
 

@@ -256,7 +256,7 @@ fn disk(page: &mut Page, instance: &Instance, observation: &Observation) {
     if let Some(times) = &observation.disk_times {
         page.times(
             "etcd_disk_wal_fsync_duration_seconds",
-            "Latency of journal writes, including fsync.",
+            "Latency of log writes, including fsync.",
             times,
         );
     }

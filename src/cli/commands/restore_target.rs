@@ -14,7 +14,7 @@ use crate::server::takeover::{
 use crate::store::Store;
 use crate::store::disk::check_room;
 use crate::store::local::restoring::NewStore;
-use crate::store::local::{BlockCache, is_unfinished_restore, remove_store};
+use crate::store::local::{is_unfinished_restore, remove_store};
 use crate::store::raft::Raft;
 use anyhow::{Context, Result};
 use aws_lc_rs::digest::Digest;
@@ -169,7 +169,7 @@ impl Target {
             None => None,
         };
 
-        let store = server::open_store(backend, BlockCache::default()).await?;
+        let store = server::open_for_restore(backend).await?;
         // `close` may remove a new store. The check is reliable only from here on, because opening
         // the store has locked the directory.
         let is_new =

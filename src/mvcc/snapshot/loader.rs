@@ -4,6 +4,9 @@
 //! also marks the keyspace as *complete* or *incomplete*. A batch that is committed only because it
 //! is full may end in the middle of a change, so it marks the keyspace as incomplete, and no server
 //! will open that. The caller commits it as complete once it has added all that belongs together.
+//!
+//! A store that was opened for a restore takes the records of changes past its batches, as whole
+//! tables. They are durable before the next batch is written.
 
 use super::corrupt_file;
 use crate::error::{Error, Result};
@@ -12,6 +15,7 @@ use crate::mvcc::keyspace::{
 };
 use crate::mvcc::keyspace::{blob, identity};
 use crate::pb::mvccpb::KeyValue;
+use crate::store::local::TableLoader;
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
 use bytes::Bytes;
 use std::collections::HashMap;
@@ -35,6 +39,8 @@ pub struct KeyspaceLoader<'a> {
     batch_bytes_max: usize,
     /// The maximum number of operations in a batch.
     batch_ops_max: usize,
+    /// Takes the records of changes, if the keyspace began empty and the store offers this.
+    tables: Option<TableLoader>,
     ops: Vec<Op>,
     bytes: usize,
     /// The ID of the last batch written.
@@ -72,6 +78,7 @@ impl<'a> KeyspaceLoader<'a> {
             layout,
             batch_bytes_max,
             batch_ops_max,
+            tables: store.table_loader().filter(|_| state.is_none()),
             ops: Vec::new(),
             bytes: 0,
             id: BatchId {
@@ -171,11 +178,11 @@ impl<'a> KeyspaceLoader<'a> {
             && old_lease != 0
             && old_lease != lease
         {
-            self.add(Op::Clear(layout.attachment(old_lease, &key)))
+            self.add_record(Op::Clear(layout.attachment(old_lease, &key)))
                 .await?;
         }
         if lease != 0 {
-            self.set(layout.attachment(lease, &key), Bytes::new())
+            self.add_record(Op::Set(layout.attachment(lease, &key), Bytes::new()))
                 .await?;
         }
 
@@ -183,7 +190,7 @@ impl<'a> KeyspaceLoader<'a> {
             Some(put) => Op::Set(layout.current(&key), put.encode()),
             None => Op::Clear(layout.current(&key)),
         };
-        self.add(op).await?;
+        self.add_record(op).await?;
         if let Some(put) = &put {
             self.live
                 .insert(Box::from(&key[..]), (put.as_replaced(), lease));
@@ -195,9 +202,11 @@ impl<'a> KeyspaceLoader<'a> {
             replaced: before.map(|(replaced, _)| replaced),
         };
         if let Some(record) = change.index_record() {
-            self.set(layout.index(&change.key, at), record).await?;
+            self.add_record(Op::Set(layout.index(&change.key, at), record))
+                .await?;
         }
-        self.set(layout.history(at), change.encode()).await
+        self.add_record(Op::Set(layout.history(at), change.encode()))
+            .await
     }
 
     /// Builds a key's version. A large value is first written in chunks.
@@ -208,7 +217,7 @@ impl<'a> KeyspaceLoader<'a> {
             let blob_ref = blob::restored_ref(at, &stored.value);
             let layout = self.layout;
             for chunk in blob::compressed_chunks(layout, &blob_ref, &stored.value) {
-                self.add(chunk).await?;
+                self.add_record(chunk).await?;
             }
             Value::Blob(blob_ref)
         };
@@ -224,6 +233,15 @@ impl<'a> KeyspaceLoader<'a> {
             lease: stored.lease,
             value,
         })
+    }
+
+    /// Adds one of the records of a change. No other operation of a restore has the same key.
+    async fn add_record(&mut self, op: Op) -> Result<()> {
+        match (&mut self.tables, op) {
+            (Some(tables), Op::Set(key, value)) => Ok(tables.add(key, Some(value)).await?),
+            (Some(tables), Op::Clear(key)) => Ok(tables.add(key, None).await?),
+            (_, op) => self.add(op).await,
+        }
     }
 
     /// Adds a write of one record.
@@ -277,6 +295,10 @@ impl<'a> KeyspaceLoader<'a> {
     /// `state`, the batch was applied. If it is still the previous one, the batch is sent again,
     /// and the guard lets only one attempt succeed. Any other record comes from another process.
     async fn commit_as(&mut self, state: &State) -> Result<()> {
+        if let Some(tables) = &mut self.tables {
+            tables.finish().await?;
+        }
+
         self.bytes = 0;
         let key = self.layout.state();
         let state = state.encode();

@@ -9,8 +9,8 @@ use crate::pb::etcdserverpb::response_op::Response as OpResponse;
 use crate::pb::etcdserverpb::*;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::Store;
-use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
+use crate::store::raft::Standalone;
 use crate::store::testing::faulty::Rates;
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -260,7 +260,7 @@ async fn concurrent_requests_match_serial_execution() {
         (Rates::default(), 0),
     ] {
         let directory = tempfile::tempdir().unwrap();
-        let store = Store::Local(Local::open(directory.path(), BlockCache::default()).unwrap());
+        let store = Store::Standalone(Standalone::at(directory.path()).unwrap());
         let options = Options {
             cache_bytes,
             ..Options::default()

@@ -15,8 +15,8 @@ use crate::pb::etcdserverpb::*;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::capabilities::Capabilities;
 use crate::store::fdb::Fdb;
-use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
+use crate::store::raft::Standalone;
 use crate::store::raft::tests::{Trio, alone};
 use crate::store::testing::faulty::{Faulty, Rates};
 use crate::store::{Consistency, Direction, Limits, PageLimit, Store};
@@ -853,8 +853,8 @@ proptest! {
     #[test]
     fn local_store_matches_model(steps in steps(), cache in cache_bytes()) {
         let directory = tempfile::tempdir().expect("a directory");
-        let store = Local::open(directory.path(), BlockCache::default()).expect("the store opens");
-        check(&[Store::Local(store)], true, cache, &steps);
+        let store = Standalone::at(directory.path()).expect("the store opens");
+        check(&[Store::Standalone(store)], true, cache, &steps);
     }
 
     #[test]

@@ -461,7 +461,7 @@ async fn copy(
     quota: Option<u64>,
 ) -> Result<()> {
     let copy_dir = data_dir.join(OWN_NEW);
-    let store = server::open_store(Backend::Raft(copy_dir), BlockCache::default()).await?;
+    let store = server::open_for_restore(Backend::Raft(copy_dir)).await?;
     let restoring = async {
         let restored = restore(&store, instance, database.clone(), Bump::default()).await?;
         tracing::info!(

@@ -9,7 +9,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::store::Store;
 use crate::store::disk::check_room;
 use crate::store::fdb::Fdb;
-use crate::store::local::JOURNALS_BYTES;
+use crate::store::local::RESTORE_SPARE_BYTES;
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use prost::Message;
@@ -43,9 +43,7 @@ pub(crate) async fn check_space_in(
 
 /// Fails unless `disk` has space for a copy of `database`, whose file size is `file_bytes`.
 pub(super) fn check_space_for(database: &Database, file_bytes: u64, disk: &StatVfs) -> Result<()> {
-    // Until the copy is complete, the latest writes are also in the storage engine's journals.
-    // Those need as much space again, up to their limit.
-    let check = |bytes: u64| check_room(disk, bytes + bytes.min(JOURNALS_BYTES));
+    let check = |bytes: u64| check_room(disk, bytes + bytes.min(RESTORE_SPARE_BYTES));
 
     // kvtool stores every version of a key in its history, and the newest once more as the current
     // one. So twice the file's size is always enough, and the database need not be read.

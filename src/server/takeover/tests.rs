@@ -8,7 +8,7 @@ use super::wal::{
 use super::*;
 use crate::bolt::Writer;
 use crate::pb::mvccpb::KeyValue;
-use crate::store::local::Local;
+use crate::store::raft::Standalone;
 use aws_lc_rs::digest::{SHA256, digest};
 use proptest::prelude::*;
 use prost::Message;
@@ -212,7 +212,7 @@ fn directory_without_a_marker_is_not_a_takeover() {
 #[tokio::test]
 async fn empty_remote_store_does_not_replace_local_data() {
     let own = tempfile::tempdir().unwrap();
-    Local::open(own.path(), BlockCache::default()).unwrap();
+    Standalone::at(own.path()).unwrap().close().await.unwrap();
     let nothing = tempfile::tempdir().unwrap();
     fs::create_dir(nothing.path().join(TAKEOVER_DIR)).unwrap();
     for (directory, is_served) in [(etcd(), false), (own, false), (nothing, true)] {
@@ -288,7 +288,7 @@ fn space_check_counts_current_values_twice_and_skips_free_pages() {
     let mut disk = statvfs("/").unwrap();
     // Use one-byte blocks, and a disk so small that its reserve is negligible.
     (disk.f_frsize, disk.f_blocks) = (1, 1);
-    // The copy needs 13,000 bytes, and as much again for the journals.
+    // The copy needs 13,000 bytes, and as much again for merges.
     for (free, has_space) in [(25_500, false), (26_500, true), (5 * bytes, true)] {
         disk.f_bavail = free;
         let checked = check_space_for(&database, bytes, &disk);
@@ -335,7 +335,7 @@ async fn restored_data_is_served_unless_etcd_has_run_since() {
     let own = directory.path().join(TAKEOVER_DIR);
     let begin = || resolve_data_dir(directory.path(), None, "default", None, false, None);
     // A failed restore leaves only an empty store.
-    Local::open(&own, BlockCache::default()).unwrap();
+    Standalone::at(&own).unwrap().close().await.unwrap();
     let refusal = begin().await.unwrap_err().to_string();
     assert!(refusal.contains("never taken over"), "{refusal}");
     // A backup can be restored next to a corrupt database.

@@ -91,6 +91,12 @@ impl Acknowledged {
         self.write(LOG_END_AT, &file_and_offset.to_be_bytes())
     }
 
+    /// Durably removes the two records of the Raft log.
+    pub(super) fn forget_log(&self) -> io::Result<()> {
+        self.0.set_len(ENTRY_AT)?;
+        self.0.sync_all()
+    }
+
     /// Makes the records durable.
     pub(in crate::store) fn sync(&self) -> io::Result<()> {
         self.0.sync_data()

@@ -199,11 +199,12 @@ pub(crate) fn identity(path: &Path) -> impl PartialEq + use<> {
 #[allow(clippy::unwrap_used)]
 mod tests {
     use super::*;
-    use crate::store::local::{BlockCache, Local, is_new_directory};
+    use crate::store::local::is_new_directory;
+    use crate::store::raft::Standalone;
 
     /// Creates a store that can be recognized by `name`.
     async fn create(path: &Path, name: &str) {
-        let store = Local::open(path, BlockCache::default()).unwrap();
+        let store = Standalone::at(path).unwrap();
         fs::write(path.join("RESTORED"), name).unwrap();
         store.close().await.unwrap();
     }
@@ -226,7 +227,7 @@ mod tests {
         }
         let names = Vec::from_iter(kept(path).iter().map(|it| name_of(it)));
         assert_eq!(names, ["second", "first"]);
-        Local::open(&path.join(REPLACED), BlockCache::default()).unwrap();
+        Standalone::at(&path.join(REPLACED)).unwrap();
     }
 
     #[tokio::test]

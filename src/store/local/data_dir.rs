@@ -4,7 +4,8 @@
 //! LOCK          locked while a process has the store open
 //! FORMAT        "kvtool data format N", replaced by rename. 1: journaled engine.
 //!               2: the journal is optional. 3: adds key-value separation.
-//!               4: adds a separate tree for appended keys
+//!               4: adds a separate tree for appended keys.
+//!               5: like 4, while the Raft log belongs to a standalone store
 //! ACKNOWLEDGED  how much of the journal or the Raft log is known to be durable
 //! data/         the engine's files
 //! data.new/     an engine being created; renamed to data/ when complete
@@ -117,6 +118,11 @@ pub(crate) fn is_unfinished_restore(path: &Path) -> bool {
     path.join(RESTORING).is_dir() && !path.join(FORMAT).exists()
 }
 
+/// Returns whether a standalone store has `path` open, or has not closed it.
+pub(in crate::store) fn is_open_standalone(path: &Path) -> bool {
+    format(path).is_ok_and(|number| number == Some(STANDALONE_FORMAT))
+}
+
 /// Fails if `path` is an [unfinished restore](is_unfinished_restore).
 pub(super) fn reject_unfinished_restore(path: &Path) -> Result<(), StoreError> {
     if !is_unfinished_restore(path) {
@@ -151,6 +157,9 @@ const FIRST_FORMAT: u64 = 1;
 /// The format of a cluster member: an optional journal next to kvtool's Raft log, key-value
 /// separation, and a separate tree for appended keys.
 pub(super) const MEMBER_FORMAT: u64 = 4;
+/// The format of a standalone store from when it is opened until it is closed. Its Raft log belongs
+/// to no cluster.
+pub(super) const STANDALONE_FORMAT: u64 = 5;
 /// Longer than any format line.
 const FORMAT_BYTES_MAX: u64 = 64;
 
@@ -194,6 +203,9 @@ pub fn remove_store(path: &Path) -> Result<(), StoreError> {
     let dir = DataDir::claim_existing(path)?;
     let remove = || {
         remove_tree(&dir.data())?;
+        if is_open_standalone(path) {
+            remove_tree(&path.join("log"))?;
+        }
         fs::remove_file(path.join(ACKNOWLEDGED))?;
         fs::remove_file(path.join(FORMAT))
     };
@@ -280,6 +292,17 @@ impl DataDir {
             Some(current) if current >= number => Ok(()),
             _ => write_format(&self.path, number).map_err(fatal(&self.path, "writing its format")),
         }
+    }
+
+    /// Returns to the format that any server can open.
+    pub(super) fn unmark_standalone(&self) -> Result<(), StoreError> {
+        write_format(&self.path, MEMBER_FORMAT).map_err(fatal(&self.path, "writing its format"))
+    }
+
+    /// Durably removes the record of how far the Raft log was durable.
+    pub(super) fn forget_log(&self) -> Result<(), StoreError> {
+        let forgotten = self.acknowledged.forget_log();
+        forgotten.map_err(fatal(&self.path, "removing its log"))
     }
 
     /// Fails if the directory was deleted, or if a volume has been mounted over it. Writes to its
@@ -588,11 +611,11 @@ fn format(path: &Path) -> Result<Option<u64>, StoreError> {
         .and_then(|text| text.strip_prefix(FORMAT_PREFIX))
         .and_then(|number| number.trim_end().parse::<u64>().ok());
     match number {
-        Some(FIRST_FORMAT..=MEMBER_FORMAT) => Ok(number),
-        Some(newer) if newer > MEMBER_FORMAT => Err(StoreError::Unreadable(
+        Some(FIRST_FORMAT..=STANDALONE_FORMAT) => Ok(number),
+        Some(newer) if newer > STANDALONE_FORMAT => Err(StoreError::Unreadable(
             format!(
                 "{} has data format {newer}, but this kvtool supports formats up to \
-                 {MEMBER_FORMAT}: use a newer kvtool; nothing was changed",
+                 {STANDALONE_FORMAT}: use a newer kvtool; nothing was changed",
                 path.display()
             )
             .into(),

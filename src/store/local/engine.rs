@@ -1,19 +1,18 @@
 //! The storage engine: an LSM tree in a data directory, with a commit counter.
 //!
-//! The tree is of one of two kinds. A standalone store's tree is *journaled*: each commit is synced
-//! to the engine's own journal. A cluster member's tree is *unjournaled*, because the Raft log
-//! already makes its changes durable, and replays those that a crash has lost.
+//! The tree has no journal, because the Raft log already makes its changes durable, and replays
+//! those that a crash has lost.
 //!
 //! Every write stores the next *commit number*. The number of a durable commit is also noted in the
 //! data directory, so an engine that opens with a lower one is known to have lost data.
 
-use super::data_dir::DataDir;
+use super::data_dir::{DataDir, STANDALONE_FORMAT};
 use super::flushed::Flushed;
 use super::integrity::{Checked, Corruption, Scrub};
 use super::reclaimer::Ledger;
 use super::staging::Staged;
-use super::tree::unjournaled::MEMTABLE_BYTES;
-use super::tree::{BlockCache, Snapshot, Tree, spare_bytes};
+use super::tree::unjournaled::{MEMTABLE_BYTES, memtable_bytes};
+use super::tree::{BlockCache, Snapshot, Tree, flush_journal, has_journal, spare_bytes};
 use super::{errors, journal};
 use crate::runtime::task::blocking;
 use crate::stats::Histogram;
@@ -21,7 +20,6 @@ use crate::store::apply::{Base, ChangeSet};
 use crate::store::{DISK_LATENCY_BUCKETS, StoreError, Usage};
 use bytes::Bytes;
 use parking_lot::Mutex;
-use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::ops::Bound;
 use std::path::Path;
@@ -29,9 +27,9 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::Notify;
 
-/// Counts how often the store has been opened, which is its *term*. Like all internal keys, it
-/// starts with byte 0, which no instance prefix does.
-pub(super) const TERM_KEY: &[u8] = b"\x00t";
+/// Counts how often a standalone store has been opened, which is its *term*. Like all internal keys,
+/// it starts with byte 0, which no instance prefix does.
+pub(in crate::store) const TERM_KEY: &[u8] = b"\x00t";
 /// Counts the commits.
 pub(super) const COMMIT_KEY: &[u8] = b"\x00c";
 
@@ -70,7 +68,7 @@ pub(super) fn entry(key: &'static [u8], number: u64) -> (Bytes, Option<Bytes>) {
 /// Verifies the engine's files, and then removes what a crash has left incomplete.
 fn recover(dir: &DataDir) -> Result<Checked, StoreError> {
     let checked = Checked::new(dir.path(), &dir.data())?;
-    if Tree::has_journal(&dir.data()) {
+    if has_journal(&dir.data()) {
         journal::recover(dir, Flushed::read(checked.tables()))?;
     }
     checked.make_current()?;
@@ -78,48 +76,32 @@ fn recover(dir: &DataDir) -> Result<Checked, StoreError> {
 }
 
 impl Engine {
-    /// Creates an empty journaled engine in `data`, inside the data directory `dir`.
+    /// Creates an empty engine in `data`, inside the data directory `dir`.
     pub(super) fn create(dir: &Path, data: &Path) -> Result<(), StoreError> {
-        let made = Tree::create_journaled(data);
+        let made = Tree::open(data, BlockCache::default(), false).map(drop);
         made.map_err(|error| errors::engine(dir, "creating the store", &error))
     }
 
-    /// Creates an empty engine without a journal, for a caller that has its own log.
-    pub(super) fn create_unjournaled(dir: &Path, data: &Path) -> Result<(), StoreError> {
-        let made = Tree::open(data, BlockCache::default()).map(drop);
-        made.map_err(|error| errors::engine(dir, "creating the store", &error))
-    }
-
-    /// Converts a journaled engine to an unjournaled one, for a caller that has its own log.
+    /// Removes the journal with which an earlier release has left the engine, if there is one.
     pub(super) fn drop_journal(dir: &DataDir) -> Result<(), StoreError> {
-        if !Tree::has_journal(&dir.data()) {
+        if !has_journal(&dir.data()) {
             return Ok(());
         }
 
         let checked = recover(dir)?;
-        let taken = Tree::take_from_journal(&dir.data());
+        let taken = flush_journal(&dir.data());
         dir.adopt(&taken.map_err(|error| checked.explain("removing its journal", &error))?)
     }
 
-    /// Opens the engine and begins a new term.
-    pub(super) fn open(dir: DataDir, blocks: BlockCache) -> Result<(Self, u64), StoreError> {
-        let engine = Self::open_replica(dir, blocks)?;
-        // Check before writing anything, because only the owner of the Raft log may write a
-        // member's state.
-        engine.check_standalone()?;
-
-        let to_store_error = |error| engine.store_error("reading its counters", &error);
-        let term = engine.number(TERM_KEY).map_err(to_store_error)? + 1;
-        engine
-            .commit(BTreeMap::from([entry(TERM_KEY, term)]))
-            .map_err(|error| engine.store_error("starting a new term", &error))?;
-        Ok((engine, term))
-    }
-
-    /// Opens the engine without committing anything.
-    pub(super) fn open_replica(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
+    /// Opens the engine, which must have no journal. Set `is_ordered` if most of its keys will be
+    /// written in order.
+    pub(super) fn open(
+        dir: DataDir,
+        blocks: BlockCache,
+        is_ordered: bool,
+    ) -> Result<Self, StoreError> {
         let checked = recover(&dir)?;
-        let tree = Tree::open(&dir.data(), blocks);
+        let tree = Tree::open(&dir.data(), blocks, is_ordered);
         let mut engine = Self::with_tree(tree, &checked, dir, blocks)?;
 
         let scrub = Scrub::start(engine.corruption.clone(), checked);
@@ -128,10 +110,16 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Opens the engine read-only, without flushes or compactions.
+    /// Opens the engine read-only, without flushes or compactions. Only the journal of an earlier
+    /// release is flushed, because it cannot be read otherwise.
     pub(super) fn open_read_only(dir: DataDir, blocks: BlockCache) -> Result<Self, StoreError> {
         let checked = recover(&dir)?;
-        let tree = Tree::open_read_only(&dir.data(), blocks);
+        let data = if has_journal(&dir.data()) {
+            flush_journal(&dir.data())
+        } else {
+            Ok(dir.data())
+        };
+        let tree = data.and_then(|data| Tree::open_read_only(&data, blocks, false));
         Self::with_tree(tree, &checked, dir, blocks)
     }
 
@@ -143,15 +131,12 @@ impl Engine {
         records: ChangeSet,
     ) -> Result<Self, StoreError> {
         let path = dir.move_corrupt()?;
-        let tree = Tree::open(&path, blocks).and_then(|tree| {
-            // The data directory still notes the corrupt state's last commit. An engine that began
-            // to count at 0 would be rejected for having lost all commits up to that one.
-            let count = entry(COMMIT_KEY, dir.acknowledged_commit());
-            tree.write(records.into_iter().chain([count]).collect(), false)?;
-            Ok(tree)
-        });
-        let tree =
-            tree.map_err(|error| errors::engine(dir.path(), "replacing its state", &error))?;
+        let tree = Tree::open(&path, blocks, false)
+            .map_err(|error| errors::engine(dir.path(), "replacing its state", &error))?;
+        // The data directory still notes the corrupt state's last commit. An engine that began to
+        // count at 0 would be rejected for having lost all commits up to that one.
+        let count = entry(COMMIT_KEY, dir.acknowledged_commit());
+        tree.write(records.into_iter().chain([count]).collect());
 
         let checked = Checked::new(dir.path(), &path)?;
         let mut engine = Self::with_tree(Ok(tree), &checked, dir, blocks)?;
@@ -185,20 +170,32 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Rejects the state of a cluster member, which is incomplete without its Raft log.
-    fn check_standalone(&self) -> Result<(), StoreError> {
-        let record = self.record(POINT_KEY);
-        let record = record.map_err(|error| self.store_error("reading its store type", &error))?;
-        if record.is_none() && matches!(self.tree, Tree::Journaled(_)) {
-            return Ok(());
-        }
+    /// Marks the directory as that of a standalone store, before its Raft log is created.
+    pub(in crate::store) fn mark_standalone(&self) -> Result<(), StoreError> {
+        self.dir.upgrade_format(STANDALONE_FORMAT)
+    }
 
-        let directory = self.dir.path().display();
-        let message = format!(
-            "{directory} belongs to a cluster member and cannot be opened as a standalone \
-             store"
-        );
-        Err(StoreError::Fatal(message.into()))
+    /// Removes the mark of a standalone store, after its Raft log has been deleted.
+    pub(in crate::store) fn unmark_standalone(&self) -> Result<(), StoreError> {
+        self.dir.unmark_standalone()
+    }
+
+    /// Durably removes the watermark and the `records` that refer to the Raft log. The engine must
+    /// be [synced](Self::sync).
+    pub(in crate::store) fn forget_position(&self, records: &[&'static [u8]]) -> fjall::Result<()> {
+        self.tree.clear_watermark()?;
+        let deletions = records.iter().map(|key| (Bytes::from_static(key), None));
+        self.commit(deletions.collect())
+    }
+
+    /// Durably removes the record of how far the Raft log was durable.
+    pub(in crate::store) fn forget_log(&self) -> Result<(), StoreError> {
+        self.dir.forget_log()
+    }
+
+    /// Returns whether an earlier release has created the tree without the present layout.
+    pub(in crate::store) fn has_old_layout(&self) -> bool {
+        self.tree.has_old_layout()
     }
 
     /// Rejects a state whose two trees were left at different log positions by a crash.
@@ -239,9 +236,8 @@ impl Engine {
     /// Converts an error that occurred while `doing` something into a store error.
     pub(in crate::store) fn store_error(&self, doing: &str, error: &fjall::Error) -> StoreError {
         let converted = errors::engine(self.dir.path(), doing, error);
-        // A journaled tree whose background thread has failed reports only `Poisoned`, without the
-        // cause. If the disk is not full, a corrupt file may be that cause, so the files are
-        // searched.
+        // Only the first caller learns why a background thread has failed, and the others get
+        // `Poisoned`. If the disk is not full, a corrupt file may be the cause.
         let may_be_corrupt = matches!(converted, StoreError::Unreadable(_))
             || (matches!(error, fjall::Error::Poisoned) && self.has_disk_for(1));
         if !may_be_corrupt {
@@ -261,13 +257,13 @@ impl Engine {
 
     /// Returns a snapshot of all committed changes.
     pub(super) fn snapshot(&self) -> Arc<Snapshot> {
-        self.tree.snapshot()
+        Arc::new(self.tree.snapshot())
     }
 
-    /// Makes changes visible and durable atomically, with one fsync.
+    /// Makes changes visible and durable atomically, by a flush.
     pub(in crate::store) fn commit(&self, changes: ChangeSet) -> fjall::Result<()> {
         let mut last_commit = self.last_commit.lock();
-        let write = |changes| self.tree.write(changes, true);
+        let write = |changes| self.tree.commit(changes);
         self.write_numbered(&mut last_commit, changes, write)?;
         Ok(self.dir.acknowledge(*last_commit)?)
     }
@@ -279,7 +275,10 @@ impl Engine {
         changes: ChangeSet,
         notify: impl FnOnce(),
     ) -> fjall::Result<()> {
-        let write = |changes| self.tree.write_and_notify(changes, notify);
+        let write = |changes| {
+            self.tree.write_and_notify(changes, notify);
+            Ok(())
+        };
         self.write_numbered(&mut self.last_commit.lock(), changes, write)
     }
 
@@ -300,7 +299,7 @@ impl Engine {
 
     /// Returns whether an older copy of a member's tables has been copied over them.
     fn is_overwritten(&self) -> bool {
-        matches!(&self.tree, Tree::Unjournaled(tree) if tree.has_outdated_lists())
+        self.tree.has_outdated_lists()
     }
 
     /// Fails if the member's log and state end before an acknowledged entry.
@@ -323,7 +322,7 @@ impl Engine {
         }
 
         let last_commit = self.last_commit.lock();
-        self.tree.persist()?;
+        self.tree.flush()?;
         Ok(self.dir.acknowledge(*last_commit)?)
     }
 
@@ -351,51 +350,37 @@ impl Engine {
         self.tree.get(key)
     }
 
-    /// Returns the watermark of an unjournaled tree: the [`POINT_KEY`] record that part of the
+    /// Returns the watermark of the tree: the [`POINT_KEY`] record that part of the
     /// state may have reached. It is ahead of the stored record after a crash between two flushes.
     pub(in crate::store) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
         self.tree.watermark()
     }
 
-    /// Rotates the memtable if it is full. An unjournaled tree returns the number of the sealed
-    /// memtable.
+    /// Seals the memtable if it is full, and then returns its number.
     pub(in crate::store) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
-        self.tree.rotate_if_full()
+        self.tree.rotate_if_full(memtable_bytes())
     }
 
     /// Returns whether [`rotate_if_full`](Self::rotate_if_full) can run without waiting for the
     /// disk.
     pub(in crate::store) fn has_capacity(&self) -> bool {
-        match &self.tree {
-            // A journaled tree has a dedicated writer thread, which may block.
-            Tree::Journaled(_) => true,
-            Tree::Unjournaled(tree) => tree.has_capacity(),
-        }
+        self.tree.has_capacity()
     }
 
-    /// Returns a notifier that fires when a write stall of an unjournaled tree may have ended.
+    /// Returns a notifier that fires when a write stall may have ended.
     pub(super) fn capacity_notifier(&self) -> Arc<Notify> {
-        match &self.tree {
-            Tree::Journaled(_) => Arc::default(),
-            Tree::Unjournaled(tree) => tree.capacity_notifier(),
-        }
+        self.tree.capacity_notifier()
     }
 
     /// Pauses or resumes memtable flushes, to simulate a busy disk.
     #[cfg(test)]
     pub(in crate::store) fn stall(&self, is_stalled: bool) {
-        match &self.tree {
-            Tree::Journaled(tree) => tree.stall(is_stalled),
-            Tree::Unjournaled(tree) => tree.stall(is_stalled),
-        }
+        self.tree.stall(is_stalled);
     }
 
-    /// Returns the number of the last durable memtable of an unjournaled tree.
+    /// Returns the number of the last durable memtable.
     pub(in crate::store) fn flushed(&self) -> u64 {
-        match &self.tree {
-            Tree::Journaled(_) => 0,
-            Tree::Unjournaled(tree) => tree.flushed(),
-        }
+        self.tree.flushed()
     }
 
     /// Rewrites all tables without obsolete data while reads and writes continue. The new tables
@@ -444,17 +429,17 @@ impl Engine {
         self.tree.flush()
     }
 
-    /// Disables write stalls of a journaled tree, so that the writer can finish without waiting
-    /// minutes for compactions.
-    pub(super) fn disable_stalls(&self) {
-        if let Tree::Journaled(tree) = &self.tree {
-            tree.disable_stalls();
-        }
-    }
-
-    /// Cancels compactions before shutdown. A journaled engine must not be written afterwards.
+    /// Cancels compactions before shutdown. Flushes continue.
     pub(super) fn cancel_compactions(&self) {
         self.tree.cancel_compactions();
+    }
+
+    /// Fails unless the disk has space for a copy of the live data, plus a reserve.
+    pub(in crate::store) fn check_space_for_copy(&self) -> Result<(), StoreError> {
+        match spare_bytes(self.dir.path(), self.live_bytes()) {
+            Ok(_) => Ok(()),
+            Err(error) => Err(StoreError::Unavailable(error.to_string().into())),
+        }
     }
 
     /// Starts staging a Raft snapshot next to the current state.
@@ -488,7 +473,7 @@ impl Engine {
         let closed = tree.close();
         closed.map_err(|error| errors::engine(dir.path(), "closing the previous state", &error))?;
         dir.adopt_stage()?;
-        Self::open_replica(dir, blocks)
+        Self::open(dir, blocks, false)
     }
 
     /// Removes the state that this engine replaced.
@@ -500,7 +485,7 @@ impl Engine {
     /// Returns the directory's size plus unflushed data as allocated, and the size of the live
     /// data.
     pub(super) fn usage(&self) -> Result<Usage, StoreError> {
-        let allocated_bytes = self.dir.allocated_bytes()? + self.tree.unwritten_bytes();
+        let allocated_bytes = self.dir.allocated_bytes()? + self.tree.memtable_bytes();
         Ok(Usage {
             allocated_bytes,
             live_bytes: self.live_bytes().min(allocated_bytes),

@@ -1,4 +1,4 @@
-//! Checks the journal of the `local` backend before the engine replays it, and cuts off a torn
+//! Checks the journal of a store of an earlier release before it is replayed, and cuts off a torn
 //! tail. [`log_file`](super::log_file) explains how that is distinguished from corruption.
 //!
 //! The journal is a series of numbered files of *batches*, one for each commit. A batch has two

@@ -1,4 +1,4 @@
-//! A store in a directory on a local disk.
+//! The state of a store in a directory on a local disk. The owner of the Raft log writes it.
 //!
 //! - `data_dir`: the layout, lock and format version of the data directory.
 //! - `acknowledged`: the record of how much data is known to be durable.
@@ -14,7 +14,7 @@
 //! - `staging`: receives a Raft snapshot next to the current state.
 //! - `restoring`: builds the store of a restore, which nobody can open until it is complete.
 //! - `scratch`: a temporary stand-in for a data directory that must not be modified.
-//! - `writer`: the single writer thread, which commits all waiting batches with one fsync.
+//! - `table_loader`: writes the records of a restore straight into tables.
 //! - `errors`: turns disk errors into messages that an operator can act on.
 
 mod acknowledged;
@@ -32,16 +32,15 @@ mod reclaimer;
 pub(crate) mod restoring;
 pub(crate) mod scratch;
 mod staging;
+mod table_loader;
 #[cfg(test)]
 pub(super) mod tests;
 mod tree;
 mod view;
-mod writer;
 
 use super::apply::ChangeSet;
-use super::call::call;
 use super::disk::Disk;
-use super::{ApplyError, Batch, ChangeNotifier, Leadership, Limits, StoreError, Usage, closed};
+use super::{ChangeNotifier, Limits, StoreError, Usage};
 use crate::stats::Distribution;
 pub(super) use acknowledged::{ACKNOWLEDGED, Acknowledged};
 use bytes::Bytes;
@@ -52,12 +51,12 @@ pub use data_dir::{
 pub(crate) use data_dir::{
     ETCD_PLACEHOLDER, RELEASE, RELEASE_NEW, is_new_directory, is_unfinished_restore,
 };
-pub(super) use engine::{Engine, POINT_KEY};
+pub(super) use engine::{Engine, POINT_KEY, TERM_KEY};
 pub(super) use errors::OVERWRITTEN;
 use futures_util::future::BoxFuture;
 
 use data_dir::{DataDir, MEMBER_FORMAT};
-pub(super) use data_dir::{has_only_corrupt_state, sync_directory};
+pub(super) use data_dir::{has_only_corrupt_state, is_open_standalone, sync_directory};
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use reads::Reads;
 use reclaimer::Reclaimer;
@@ -67,12 +66,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use tokio::sync::{mpsc, oneshot, watch};
-pub use tree::{BlockCache, JOURNALS_BYTES};
+pub(crate) use table_loader::TableLoader;
+pub use tree::BlockCache;
 pub(crate) use tree::{Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within};
 pub use view::LocalView;
 pub(super) use view::Waiting;
-use writer::Work;
 
 /// The size limits of a batch.
 ///
@@ -91,22 +89,30 @@ const REPLACE_POLL: Duration = Duration::from_millis(1);
 /// The disk is avoided while one of its reads has made no progress for this long.
 const READ_LATE_AFTER: Duration = Duration::from_millis(100);
 
-/// Capacity of the writer's queue, in batches. Further callers wait.
-const QUEUE_BATCHES: usize = 256;
+/// The disk space that a restore needs for merging tables, besides that of its data. A smaller
+/// restore needs no more than its own size.
+pub(crate) const RESTORE_SPARE_BYTES: u64 = 256 << 20;
 
-/// A store in a directory. Clones are cheap and share the same store, which stays open until it is
-/// closed or the last clone is dropped.
+/// Runs work that waits for the disk on a blocking thread.
+pub(super) async fn on_disk<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, StoreError> {
+    let done = crate::runtime::task::spawn_blocking(work).await;
+    done.unwrap_or_else(|error| Err(StoreError::Fatal(error.to_string().into())))
+}
+
+/// The state in a directory. Clones are cheap and share the same state, which stays open until it is
+/// shut down or the last clone is dropped.
 #[derive(Clone)]
 pub struct Local {
     shared: Arc<Shared>,
-    work: mpsc::Sender<Work>,
 }
 
 /// State shared between callers and the writer.
 pub(super) struct Shared {
     /// The engine, or the error message that every call returns after a failure or close.
     engine: RwLock<Result<Arc<Engine>, StoreError>>,
-    /// Held during a major compaction and while the engine is replaced.
+    /// Held during a major compaction, while tables are loaded, and while the engine is replaced.
     reclaiming: Mutex<()>,
     /// The start time of the last successful major compaction. The lock is held during each one,
     /// and is async so that waiters need no thread and can be cancelled.
@@ -119,15 +125,16 @@ pub(super) struct Shared {
     reads: Reads,
     /// Whether new views can be opened on another member.
     pub(super) uses_remote: AtomicBool,
+    /// Whether the state is being copied to the present layout, which needs the log to catch up.
+    pub(super) is_converting: AtomicBool,
     pub(super) changes: ChangeNotifier,
-    leadership: watch::Sender<Leadership>,
     disk: Mutex<Disk>,
     /// The result of the last check, for callers that must not wait for one in progress.
     was_nearly_full: AtomicBool,
 }
 
 impl Shared {
-    fn new(path: &Path, engine: Engine, term: u64) -> Arc<Self> {
+    fn new(path: &Path, engine: Engine) -> Arc<Self> {
         Arc::new(Self {
             engine: RwLock::new(Ok(Arc::new(engine))),
             reclaiming: Mutex::default(),
@@ -137,8 +144,8 @@ impl Shared {
             corrupt_reads: AtomicU64::new(0),
             reads: Reads::default(),
             uses_remote: AtomicBool::default(),
+            is_converting: AtomicBool::default(),
             changes: ChangeNotifier::default(),
-            leadership: watch::Sender::new(Leadership::alone(term)),
             disk: Mutex::new(Disk::of(path)),
             was_nearly_full: AtomicBool::default(),
         })
@@ -299,8 +306,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Cancels compactions, so that the writer of an unjournaled tree can finish without waiting
-    /// minutes for them.
+    /// Cancels compactions, so that the writer can finish without waiting minutes for them.
     pub(super) fn cancel_compactions(&self) {
         if let Ok(engine) = &*self.engine.read() {
             engine.cancel_compactions();
@@ -337,27 +343,6 @@ fn wait_until_unshared(mut engine: Arc<Engine>) -> Engine {
 }
 
 impl Local {
-    /// Opens the store in a directory, creating it if the directory is empty or missing.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`StoreError::Fatal`] if the directory is in use, holds other files or is not
-    /// writable, and [`StoreError::Unreadable`] if its data is corrupt or has a newer format.
-    pub fn open(path: &Path, blocks: BlockCache) -> Result<Self, StoreError> {
-        let dir = DataDir::claim(path)?;
-        if !dir.holds_data()? {
-            dir.create(Engine::create)?;
-        }
-
-        let (engine, term) = Engine::open(dir, blocks)?;
-        let (work, queue) = mpsc::channel(QUEUE_BATCHES);
-        let shared = Shared::new(path, engine, term);
-        writer::start(path, shared.clone(), queue)?;
-        let store = Self { shared, work };
-        store.start_reclaimer(path)?;
-        Ok(store)
-    }
-
     /// Starts to reclaim the space of deleted data in the background.
     pub(super) fn start_reclaimer(&self, path: &Path) -> Result<(), StoreError> {
         let started = Reclaimer::start(&self.shared);
@@ -366,19 +351,19 @@ impl Local {
 
     /// Opens a store read-only. No other process may have the directory open.
     ///
-    /// Nothing is flushed or compacted, because new files would be owned by the reading user. Crash
-    /// leftovers are still cleaned up, as on every open. All batches are rejected, and
-    /// [`reclaim`](Self::reclaim) must not be called.
+    /// Nothing is compacted, and only the journal of an earlier release is flushed. Crash leftovers
+    /// are still cleaned up, as on every open. [`reclaim`](Self::reclaim) must not be called.
     ///
     /// For a cluster member this reads the applied state. The Raft log may hold further entries.
     ///
     /// # Errors
     ///
-    /// Fails as [`open`](Self::open) does, and if the directory holds no store.
+    /// Returns [`StoreError::Fatal`] if the directory is in use or holds no store, and
+    /// [`StoreError::Unreadable`] if its data is corrupt or has a newer format.
     pub fn open_read_only(path: &Path) -> Result<Self, StoreError> {
         let engine = Engine::open_read_only(DataDir::claim_existing(path)?, BlockCache::default())?;
         engine.check_trees_aligned()?;
-        Ok(Self::without_writer(path, engine))
+        Ok(Self::new(path, engine))
     }
 
     /// Opens the state of a cluster member, which the owner of the Raft log writes. Creates it if
@@ -395,17 +380,46 @@ impl Local {
         check: impl FnOnce() -> Result<(), StoreError>,
     ) -> Result<Self, StoreError> {
         let dir = DataDir::claim(path)?;
+        if is_open_standalone(path) {
+            let message = format!(
+                "{} was in use without a cluster, and was not closed: start and stop `kvtool serve \
+                 --store local` on it first",
+                path.display()
+            );
+            return Err(StoreError::Fatal(message.into()));
+        }
+        // The check may write to the log.
         dir.upgrade_format(MEMBER_FORMAT)?;
         check()?;
+        Self::open_claimed(dir, blocks, false)
+    }
 
+    /// Like [`open_replica_after`](Self::open_replica_after), for a standalone store. Set
+    /// `is_ordered` if most keys will be written in order.
+    pub(super) fn open_standalone(
+        path: &Path,
+        blocks: BlockCache,
+        is_ordered: bool,
+        check: impl FnOnce() -> Result<(), StoreError>,
+    ) -> Result<Self, StoreError> {
+        let dir = DataDir::claim(path)?;
+        check()?;
+        dir.upgrade_format(MEMBER_FORMAT)?;
+        Self::open_claimed(dir, blocks, is_ordered)
+    }
+
+    fn open_claimed(
+        dir: DataDir,
+        blocks: BlockCache,
+        is_ordered: bool,
+    ) -> Result<Self, StoreError> {
         if !dir.holds_data()? {
-            dir.create(Engine::create_unjournaled)?;
+            dir.create(Engine::create)?;
         }
         Engine::drop_journal(&dir)?;
-        Ok(Self::without_writer(
-            path,
-            Engine::open_replica(dir, blocks)?,
-        ))
+
+        let path = dir.path().to_owned();
+        Ok(Self::new(&path, Engine::open(dir, blocks, is_ordered)?))
     }
 
     /// Opens a member whose state does not open, with a placeholder for that state. `load` is
@@ -420,14 +434,12 @@ impl Local {
         let (last_index, records) = load()?;
         dir.check_log(last_index)?;
         let engine = Engine::open_placeholder(dir, blocks, records)?;
-        Ok(Self::without_writer(path, engine))
+        Ok(Self::new(path, engine))
     }
 
-    fn without_writer(path: &Path, engine: Engine) -> Self {
-        // The receiver is dropped at once, so all submitted work fails.
-        let (work, _) = mpsc::channel(1);
-        let shared = Shared::new(path, engine, 0);
-        Self { shared, work }
+    fn new(path: &Path, engine: Engine) -> Self {
+        let shared = Shared::new(path, engine);
+        Self { shared }
     }
 
     /// Returns the state shared with the writer.
@@ -448,29 +460,6 @@ impl Local {
         LocalView::of(&self.shared)
     }
 
-    /// Applies a batch in a group commit with all other waiting batches.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the batch is too large, its guard does not hold, or the store is closed or has
-    /// failed.
-    pub async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
-        LIMITS.check(&batch)?;
-        let (reply, response) = oneshot::channel();
-        let response = self.submit(Work::Apply(batch, reply), response).await;
-        response.map_err(ApplyError::stopped)?
-    }
-
-    /// Sends work to the writer and waits for the response. The error says why the writer stopped.
-    async fn submit<T>(&self, work: Work, response: oneshot::Receiver<T>) -> Result<T, StoreError> {
-        if let Some(response) = call(&self.work, work, response).await {
-            return Ok(response);
-        }
-        self.shared.engine()?;
-        let message = "the store's writer thread has died: restart kvtool";
-        Err(StoreError::Fatal(message.into()))
-    }
-
     /// Completes after the next batch, whichever keys it writes.
     #[cfg(test)]
     pub fn changed(&self) -> BoxFuture<'static, ()> {
@@ -479,12 +468,6 @@ impl Local {
 
     pub(super) fn changed_key(&self, key: &[u8]) -> BoxFuture<'static, ()> {
         self.shared.changes.next_of(key)
-    }
-
-    /// Returns the leadership, which this server always holds. The term counts how often the
-    /// directory has been opened.
-    pub fn leadership(&self) -> watch::Receiver<Leadership> {
-        self.shared.leadership.subscribe()
     }
 
     /// Returns the size limits of a batch.
@@ -575,21 +558,5 @@ impl Local {
             self.shared.shut_down(error.clone());
         }
         reclaimed
-    }
-
-    /// Writes the queued batches and releases the directory. A running [`reclaim`](Self::reclaim)
-    /// is cancelled.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the store is already closed or has failed.
-    pub async fn close(&self) -> Result<(), StoreError> {
-        // Do this first, because the writer may be stalled waiting for compactions.
-        if let Ok(engine) = &*self.shared.engine.read() {
-            engine.disable_stalls();
-        }
-
-        let (reply, response) = oneshot::channel();
-        self.submit(Work::Close(reply), response).await
     }
 }

@@ -75,6 +75,11 @@ impl Ledger {
         self.tombstones.fetch_add(tombstones, Relaxed);
     }
 
+    /// Discards the last measurement, after writes that were not counted.
+    pub(super) fn forget(&self) {
+        *self.last.lock() = None;
+    }
+
     /// Returns an upper bound of the live bytes, or `None` before the first measurement.
     ///
     /// If 100 MB were live at the last one and 5 MB have been written since, the result is 105 MB,

@@ -141,6 +141,6 @@ impl Local {
     /// The caller must replay the Raft log.
     pub(in crate::store) fn open_for_replay(path: &Path) -> Result<Self, StoreError> {
         let engine = Engine::open_read_only(DataDir::claim_existing(path)?, BlockCache::default())?;
-        Ok(Self::without_writer(path, engine))
+        Ok(Self::new(path, engine))
     }
 }

@@ -3,6 +3,7 @@
 //! - `protocol`: the rules of a member, without I/O.
 //! - `running`: the log on disk, the driver's thread and the interface to the network.
 //! - `directory`: the data directory of a member that does not run.
+//! - `standalone`: a store without a cluster, which a sole member writes.
 //! - `sim`: deterministic, single-threaded simulations of a cluster.
 //!
 //! ADR 13 explains why the order of writes, sends and applies is safe.
@@ -12,6 +13,7 @@ mod protocol;
 pub(crate) mod running;
 #[cfg(test)]
 mod sim;
+mod standalone;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -44,9 +46,8 @@ pub use running::open::Options;
 pub(crate) use running::remote::{AtIndex, RemoteStore};
 pub use running::snapshot::{Incoming, Outgoing};
 pub use running::stage::Stage;
-#[cfg(test)]
-pub use running::transport::NullTransport;
-pub use running::transport::RaftTransport;
+pub use running::transport::{NullTransport, RaftTransport};
+pub use standalone::{Purpose, Standalone};
 
 use super::call::call;
 use super::local::{Local, LocalView};
@@ -396,12 +397,16 @@ impl Raft {
         &self.local
     }
 
-    /// Rewrites the state to reclaim the space of deleted data.
+    /// Rewrites the state to reclaim the space of deleted data. A state with the layout of an
+    /// earlier release gets the present one first.
     ///
     /// # Errors
     ///
     /// Fails if the store has stopped or the rewrite fails.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
+        if let Err(error) = self.convert().await {
+            tracing::warn!(%error, "cannot convert the data to the present layout; the next defragmentation tries again");
+        }
         self.local.reclaim().await
     }
 

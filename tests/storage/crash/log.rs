@@ -50,10 +50,7 @@ async fn fill(store: &str, directory: &Path, signal: &str) -> PathBuf {
     drop(client);
     server.signal(signal);
     server.wait_exit();
-    directory.join(match store {
-        "raft" => "log/0000000000000001.raftlog",
-        _ => "data/0.jnl",
-    })
+    directory.join("log/0000000000000001.raftlog")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
@@ -95,7 +92,7 @@ async fn flipped_bit_is_refused_until_the_operator_cuts_the_log() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn torn_tail_is_cut_with_a_warning_and_libraries_are_heard() {
-    for (store, library) in [("raft", "raft_engine"), ("local", "fjall")] {
+    for store in ["raft", "local"] {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let log = fill(store, directory.path(), "KILL").await;
         let mut bytes = fs::read(&log).expect("reads");
@@ -107,7 +104,7 @@ async fn torn_tail_is_cut_with_a_warning_and_libraries_are_heard() {
         let (server, mut client) = start(store, directory.path(), &flags).await;
         assert_eq!(count(&mut client).await, 2 * WRITES + 1);
         assert_eq!(server.logged("discarding the end of a log file"), 1);
-        assert!(server.logged(&format!(r#""module":"{library}"#)) > 0);
+        assert!(server.logged(r#""module":"raft_engine"#) > 0);
         assert_eq!(server.logged(r#""level":"error""#), 0);
     }
 }

@@ -11,7 +11,7 @@ use crate::output::{bytes, or_dash, table};
 use crate::pb::etcdserverpb::{AuthUserListRequest, StatusRequest};
 use crate::server::settings::Backend;
 use crate::store::disk::{check_room, spare_bytes};
-use crate::store::local::{FORMAT, JOURNALS_BYTES};
+use crate::store::local::{FORMAT, RESTORE_SPARE_BYTES};
 use anyhow::{Context, Result, ensure};
 use rustix::fs::statvfs;
 use serde::Serialize;
@@ -119,12 +119,11 @@ async fn make_for(
     let (free_bytes, disk_bytes) = if is_remote {
         (existing.remote_room_bytes, source_bytes)
     } else {
-        // The snapshot stays on the same disk until the copy is complete, and the copy's latest
-        // writes are also in the journals.
-        let journal_bytes = copy_bytes.min(JOURNALS_BYTES);
+        // The snapshot stays on the same disk until the copy is complete.
+        let merge_bytes = copy_bytes.min(RESTORE_SPARE_BYTES);
         (
             spare_bytes(&disk),
-            source_bytes + stored_bytes + journal_bytes,
+            source_bytes + stored_bytes + merge_bytes,
         )
     };
 

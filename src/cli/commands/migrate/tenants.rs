@@ -14,10 +14,9 @@ use crate::copy::upstream::tenants::{Manifest, some_of};
 use crate::error::{Error, Interrupted, UsageError};
 use crate::mvcc::snapshot::{Mirror, has_copy_or_reserve};
 use crate::output::progress;
-use crate::server::open_store;
+use crate::server::open_for_restore;
 use crate::server::settings::Backend;
 use crate::store::Store;
-use crate::store::local::BlockCache;
 use anyhow::{Context, Result, ensure};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -176,7 +175,7 @@ impl Round {
         check_instance_flag(args, &manifest)?;
 
         let new_directory = NewDirectory::begin(&mut backend)?;
-        let store = open_store(backend.clone(), BlockCache::default()).await?;
+        let store = open_for_restore(backend.clone()).await?;
         let prepared = prepare(&store, &manifest, positions).await;
         let closed = store.close().await.map_err(Error::from);
         prepared?;

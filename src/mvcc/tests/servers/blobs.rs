@@ -4,7 +4,7 @@ use super::*;
 use crate::memory::ReadSlots;
 use crate::mvcc::RangeOutput;
 use crate::mvcc::keyspace::{Change, Current, Value};
-use crate::store::local::{BlockCache, Local};
+use crate::store::raft::Standalone;
 
 const VALUE_BYTES: usize = 4096;
 
@@ -100,7 +100,7 @@ async fn large_list_is_read_while_it_is_sent() {
     // The headers come from the store with the first size, and from the cache with the second.
     for cache_bytes in [0, 40_000] {
         let directory = tempfile::tempdir().unwrap();
-        let store = Store::Local(Local::open(directory.path(), BlockCache::default()).unwrap());
+        let store = Store::Standalone(Standalone::at(directory.path()).unwrap());
         let instance = Instance::open(store, INSTANCE, with_cache(cache_bytes));
         let instance = instance.await.unwrap();
         write(&instance, KEYS, 0).await;
@@ -121,7 +121,7 @@ async fn large_list_is_read_while_it_is_sent() {
 async fn stalled_list_releases_its_view() {
     const KEYS: usize = 10;
     let directory = tempfile::tempdir().unwrap();
-    let store = Store::Local(Local::open(directory.path(), BlockCache::default()).unwrap());
+    let store = Store::Standalone(Standalone::at(directory.path()).unwrap());
     let instance = Instance::open(store, INSTANCE, with_cache(0));
     let instance = instance.await.unwrap();
     write(&instance, KEYS, 0).await;

@@ -23,11 +23,11 @@ use crate::mvcc::tenant::replace::original_of;
 use crate::mvcc::tenant::suspension::Suspension;
 use crate::server::settings::Backend;
 use crate::server::settings::membership::Restore;
-use crate::server::storage::open_store;
+use crate::server::storage::open_for_restore;
 use crate::server::tenancy_record;
 use crate::store::Store;
 use crate::store::directory::States;
-use crate::store::local::{BlockCache, aside};
+use crate::store::local::aside;
 use crate::store::raft::{
     Generation, Member, Members, Stopped, bootstrap_in_term, cluster_id, record_generation,
 };
@@ -284,7 +284,7 @@ impl Manager {
         tracing::warn!(archive = url, "restoring --restore-from");
 
         let path = self.on_disk(aside::begin_restore).await?;
-        let store = open_store(Backend::Local(path.clone()), BlockCache::default()).await?;
+        let store = open_for_restore(Backend::Local(path.clone())).await?;
         let restored = match &source {
             Some((_, identities, contents)) => {
                 let loading = self.load(

@@ -6,7 +6,11 @@ use crate::advice::Explanation;
 use futures_util::FutureExt;
 use std::process::Command;
 
-async fn write_noise(store: &Local, values: u32, value_bytes: usize) -> Result<(), ApplyError> {
+async fn write_noise(
+    store: &Standalone,
+    values: u32,
+    value_bytes: usize,
+) -> Result<(), ApplyError> {
     for number in 0..values {
         let key = Bytes::copy_from_slice(&u64::from(number).to_be_bytes());
         let set = Op::Set(key, noise(number, value_bytes));
@@ -19,7 +23,7 @@ async fn write_noise(store: &Local, values: u32, value_bytes: usize) -> Result<(
 async fn reclaim_frees_disk_space() {
     const WRITTEN_BYTES: u64 = 8_000_000;
     let directory = tempfile::tempdir().unwrap();
-    let store = Local::open(directory.path(), BlockCache::default()).unwrap();
+    let store = Standalone::at(directory.path()).unwrap();
     write_noise(&store, 80, 100_000).await.unwrap();
     store.reclaim().await.unwrap();
     let full = store.usage().unwrap();
@@ -70,7 +74,7 @@ async fn reclaim_without_disk_space_changes_nothing() {
     let Some(disk) = SmallDisk::mount(128) else {
         return;
     };
-    let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
+    let store = Standalone::at(&disk.0.path().join("store")).unwrap();
     write_noise(&store, 100, 100_000).await.unwrap();
     store.reclaim().await.unwrap();
     let filler = disk.0.path().join("filler");
@@ -118,8 +122,7 @@ async fn store_in_a_container_image_converts_to_a_member() {
     };
     let [image, changes, work, container] =
         ["image", "changes", "work", "container"].map(directory);
-    let store = open_and_write(&image.join("store"), 0..50).await;
-    store.close().await.unwrap();
+    journal::write_journaled(&image.join("store"), 0..50, 100);
     let layers = format!(
         "lowerdir={},upperdir={},workdir={},redirect_dir=off",
         image.display(),
@@ -169,20 +172,20 @@ fn large_deletion_needs_little_disk_space() {
     let Some(disk) = SmallDisk::mount(27) else {
         return;
     };
-    let tree = Tree::open(&disk.0.path().join("data"), BlockCache::default()).unwrap();
+    let tree = Tree::open(&disk.0.path().join("data"), BlockCache::default(), false).unwrap();
     for first in (0..VALUES).step_by(TOGETHER as usize) {
         let values = first..first + TOGETHER;
         let values = values.map(|number| (key(b'a', number), Some(noise(number, VALUE_BYTES))));
-        tree.write(values.collect(), true).unwrap();
+        tree.commit(values.collect()).unwrap();
     }
     let gone = (0..VALUES).step_by(2);
     let gone = gone.map(|number| (key(b'a', number), None));
-    tree.write(gone.collect(), true).unwrap();
+    tree.commit(gone.collect()).unwrap();
     let live = u64::from(VALUES / 2) * VALUE_BYTES as u64;
     let is_given_back = (0..WRITES_MAX).any(|_| {
         // The key lies between the others, so that it is compacted with them.
         let small = (key(b'a', VALUES / 2), Some(Bytes::from("small")));
-        tree.write([small].into(), true).unwrap();
+        tree.commit([small].into()).unwrap();
         tree.bytes() < live * 3 / 2
     });
     assert!(is_given_back, "{} of {live}", tree.bytes());
@@ -195,34 +198,11 @@ fn large_deletion_needs_little_disk_space() {
 /// A defragmentation holds the directory, so it must stop promptly when the store is closed.
 #[test]
 fn closing_cancels_defragmentation() {
-    for open in [Local::open, Local::open_replica] {
-        let directory = tempfile::tempdir().unwrap();
-        let store = open(directory.path(), BlockCache::default()).unwrap();
-        let engine = store.shared.engine().unwrap();
-        store.shared.shut_down(StoreError::Fatal(closed()));
-        engine.reclaim().unwrap_err();
-    }
-}
-
-/// A defragmentation can stall writes for minutes. Closing must not wait for the stall and must
-/// lose no write.
-#[tokio::test]
-async fn closing_does_not_wait_for_a_write_stall() {
-    // More than fits in a memtable.
-    const FULL_BYTES: usize = 33 << 20;
-    // Long enough for a heavily loaded machine.
-    const ENDS_WITHIN: Duration = Duration::from_secs(60);
     let directory = tempfile::tempdir().unwrap();
-    let store = Local::open(directory.path(), BlockCache::default()).unwrap();
-    let full = Op::Set("full".into(), vec![0; FULL_BYTES].into());
-    store.apply(batch(vec![full])).await.unwrap();
-    store.shared.engine().unwrap().stall(true);
-    // The write must be queued before the close.
-    let ending = async { tokio::join!(write(&store, 0, 100), store.close()) };
-    let ended = tokio::time::timeout(ENDS_WITHIN, ending).await;
-    assert_eq!(ended.unwrap(), (Ok(()), Ok(())));
-    let store = Local::open(directory.path(), BlockCache::default()).unwrap();
-    assert_eq!(count(&store, 100), Ok(1));
+    let store = Local::open_replica(directory.path(), BlockCache::default()).unwrap();
+    let engine = store.shared.engine().unwrap();
+    store.shared.shut_down(StoreError::Fatal(closed()));
+    engine.reclaim().unwrap_err();
 }
 
 /// Temporary resource exhaustion is not corruption and does not stop the store.
@@ -287,7 +267,12 @@ impl Drop for SmallDisk {
 
 /// Checks that a store that ran out of disk space stays failed after space is freed, and has all
 /// data after a restart.
-async fn check_failed(disk: &SmallDisk, store: Local, message: Explanation, acknowledged: u32) {
+async fn check_failed(
+    disk: &SmallDisk,
+    store: Standalone,
+    message: Explanation,
+    acknowledged: u32,
+) {
     assert!(message.contains("is full"), "{message}");
     assert!(
         message.contains("free some space and restart kvtool"),
@@ -306,7 +291,10 @@ async fn check_failed(disk: &SmallDisk, store: Local, message: Explanation, ackn
     );
     assert_eq!(store.close().await, Err(StoreError::Fatal(message)));
 
-    let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
+    // The member's thread releases the directory after it has reported the failure.
+    let path = disk.0.path().join("store");
+    eventually(|| !scratch::Scratch::is_in_use(&path)).await;
+    let store = Standalone::at(&path).unwrap();
     let found = count(&store, VALUE_BYTES).unwrap();
     // There may be one extra batch that was written but not acknowledged.
     assert!(
@@ -319,11 +307,11 @@ async fn check_failed(disk: &SmallDisk, store: Local, message: Explanation, ackn
 const VALUE_BYTES: usize = 3_000;
 
 #[tokio::test]
-async fn a_full_disk_stops_the_journal() {
+async fn a_full_disk_stops_the_log() {
     let Some(disk) = SmallDisk::mount(4) else {
         return;
     };
-    let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
+    let store = Standalone::at(&disk.0.path().join("store")).unwrap();
     let mut acknowledged = 0;
     let message = loop {
         match write(&store, acknowledged, VALUE_BYTES).await {
@@ -333,28 +321,7 @@ async fn a_full_disk_stops_the_journal() {
         }
     };
     assert!(acknowledged > 0);
-    assert!(message.contains("(while writing)"), "{message}");
     check_failed(&disk, store, message, acknowledged).await;
-}
-
-/// Here the disk fills up while the engine's background thread writes a table.
-#[tokio::test]
-async fn a_full_disk_stops_the_tables() {
-    const BATCHES: u32 = 400;
-    let Some(disk) = SmallDisk::mount(4) else {
-        return;
-    };
-    let store = Local::open(&disk.0.path().join("store"), BlockCache::default()).unwrap();
-    for number in 0..BATCHES {
-        write(&store, number, VALUE_BYTES).await.unwrap();
-    }
-    store.shared.engine().unwrap().flush().unwrap_err();
-    let message = match write(&store, BATCHES, VALUE_BYTES).await {
-        Err(ApplyError::Fatal(message)) => message,
-        other => panic!("{other:?}"),
-    };
-    assert!(message.contains("(while writing tables)"), "{message}");
-    check_failed(&disk, store, message, BATCHES).await;
 }
 
 #[tokio::test]
@@ -375,10 +342,7 @@ async fn unwritable_disks_give_clear_errors() {
     let message = open_error(&another);
     assert!(message.contains("is full"), "{message}");
     fs::remove_file(disk.0.path().join("filler")).unwrap();
-    assert_eq!(
-        count(&Local::open(&path, BlockCache::default()).unwrap(), 100),
-        Ok(10)
-    );
+    assert_eq!(count(&Standalone::at(&path).unwrap(), 100), Ok(10));
     // The leftovers of the failed first start must not prevent a retry.
-    Local::open(&another, BlockCache::default()).unwrap();
+    Standalone::at(&another).unwrap();
 }

@@ -4,20 +4,47 @@
 
 pub(in crate::store) mod corruption;
 pub(in crate::store) mod disk;
-mod group_commit;
 mod integrity;
+pub(in crate::store) mod journal;
 mod space;
 mod staging;
+mod table_loader;
 mod trees;
 
 use super::*;
-use crate::store::{BatchId, Op};
-use crate::store::{Direction, Page, PageLimit, collect};
+use crate::store::raft::{Purpose, Standalone};
+use crate::store::{ApplyError, Batch, BatchId, Op, closed};
+use crate::store::{Direction, PageLimit};
 use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use std::fs;
-use std::ops::Bound;
+use std::ops::{Bound, Deref};
 use std::os::unix::fs::MetadataExt;
+
+impl Standalone {
+    /// Opens a store as a server does, whether or not the caller runs in a runtime.
+    pub(crate) fn at(path: &Path) -> Result<Self, StoreError> {
+        let open = || {
+            let runtime = tokio::runtime::Builder::new_current_thread().build();
+            let opening = Self::open(path, BlockCache::default(), Purpose::Serve);
+            runtime.unwrap().block_on(opening)
+        };
+        std::thread::scope(|scope| scope.spawn(open).join().unwrap())
+    }
+
+    pub(in crate::store) async fn apply(&self, batch: Batch) -> Result<(), ApplyError> {
+        self.raft.apply(batch).await
+    }
+}
+
+/// Lets the tests read and inspect the state directly.
+impl Deref for Standalone {
+    type Target = Local;
+
+    fn deref(&self) -> &Local {
+        self.state()
+    }
+}
 
 fn batch(ops: Vec<Op>) -> Batch {
     Batch {
@@ -57,13 +84,13 @@ pub(in crate::store) async fn eventually(holds: impl Fn() -> bool) {
 }
 
 /// Writes batch `number`. It has two keys, so that a partial batch can be detected.
-async fn write(store: &Local, number: u32, value_bytes: usize) -> Result<(), ApplyError> {
+async fn write(store: &Standalone, number: u32, value_bytes: usize) -> Result<(), ApplyError> {
     let ops = b"ab".map(|prefix| Op::Set(key(prefix, number), value(number, value_bytes)));
     store.apply(batch(ops.to_vec())).await
 }
 
-async fn open_and_write(path: &Path, numbers: std::ops::Range<u32>) -> Local {
-    let store = Local::open(path, BlockCache::default()).unwrap();
+async fn open_and_write(path: &Path, numbers: std::ops::Range<u32>) -> Standalone {
+    let store = Standalone::at(path).unwrap();
     for number in numbers {
         write(&store, number, 100).await.unwrap();
     }
@@ -89,7 +116,7 @@ fn count(store: &Local, value_bytes: usize) -> Result<u32, StoreError> {
 
 /// Returns the error message of an open that must fail.
 fn open_error(path: &Path) -> String {
-    match Local::open(path, BlockCache::default()) {
+    match Standalone::at(path) {
         Err(StoreError::Fatal(message) | StoreError::Unreadable(message)) => message.to_string(),
         Err(error) => panic!("{error}"),
         Ok(_) => panic!("{} was opened", path.display()),
@@ -127,7 +154,7 @@ async fn views_fail_after_close() {
     store.close().await.unwrap();
     assert_eq!(view.get(b"a"), Err(StoreError::Fatal(closed())));
     // A view that is still held must not keep the directory locked.
-    let store = Local::open(directory.path(), BlockCache::default()).unwrap();
+    let store = Standalone::at(directory.path()).unwrap();
     assert_eq!(count(&store, 100), Ok(1));
 }
 
@@ -147,10 +174,7 @@ async fn directory_cannot_be_opened_twice() {
     write(&store, 1, 100).await.unwrap();
     store.close().await.unwrap();
     assert_eq!(
-        count(
-            &Local::open(directory.path(), BlockCache::default()).unwrap(),
-            100
-        ),
+        count(&Standalone::at(directory.path()).unwrap(), 100),
         Ok(2)
     );
 }
@@ -165,11 +189,11 @@ async fn newer_format_is_rejected_unchanged() {
         .unwrap();
     let format = directory.path().join("FORMAT");
     let ours = fs::read_to_string(&format).unwrap();
-    assert_eq!(ours, "kvtool data format 1\n");
-    fs::write(&format, "kvtool data format 5\nand more").unwrap();
+    assert_eq!(ours, "kvtool data format 4\n");
+    fs::write(&format, "kvtool data format 6\nand more").unwrap();
     let message = open_error(directory.path());
     assert!(message.contains("corrupt"), "{message}");
-    fs::write(&format, "kvtool data format 5\n").unwrap();
+    fs::write(&format, "kvtool data format 6\n").unwrap();
     fs::remove_file(directory.path().join("LOCK")).unwrap();
     let message = open_error(directory.path());
     assert!(message.contains("use a newer kvtool"), "{message}");
@@ -186,10 +210,7 @@ async fn newer_format_is_rejected_unchanged() {
     }
     fs::write(&format, ours).unwrap();
     assert_eq!(
-        count(
-            &Local::open(directory.path(), BlockCache::default()).unwrap(),
-            100
-        ),
+        count(&Standalone::at(directory.path()).unwrap(), 100),
         Ok(1)
     );
 }
@@ -231,12 +252,8 @@ fn foreign_directories_are_rejected_unchanged() {
     }
     let root = tempfile::tempdir().unwrap();
     fs::create_dir(root.path().join("lost+found")).unwrap();
-    Local::open(root.path(), BlockCache::default()).unwrap();
-    Local::open(
-        &root.path().join("lost+found/deep/er"),
-        BlockCache::default(),
-    )
-    .unwrap();
+    Standalone::at(root.path()).unwrap();
+    Standalone::at(&root.path().join("lost+found/deep/er")).unwrap();
 }
 
 /// The directory holds the secrets of servers and users, so it must be private regardless of the
@@ -246,24 +263,12 @@ fn new_directory_is_private() {
     let root = tempfile::tempdir().unwrap();
     let [parent, other] = ["above", "other"].map(|name| root.path().join(name));
     let path = parent.join("data");
-    Local::open(&path, BlockCache::default()).unwrap();
+    Standalone::at(&path).unwrap();
     fs::create_dir(&other).unwrap();
     let mode = |path| fs::metadata(path).unwrap().mode() & 0o777;
     assert_eq!(mode(path), 0o700);
     // Parents keep the default mode, so that a later owner of the directory can reach it.
     assert_eq!(mode(parent), mode(other));
-}
-
-/// A failed attempt to open a member's directory as a standalone store leaves it unchanged.
-#[test]
-fn rejected_member_directory_is_not_written() {
-    let directory = tempfile::tempdir().unwrap();
-    let member = || Local::open_replica(directory.path(), BlockCache::default()).unwrap();
-    drop(member());
-    let message = open_error(directory.path());
-    assert!(message.contains("belongs to a cluster member"), "{message}");
-    let engine = member().shared.engine().unwrap();
-    assert_eq!(engine.record(engine::TERM_KEY).unwrap(), None);
 }
 
 /// New files would belong to the reading user, and a server running as another user could not open
@@ -272,27 +277,25 @@ fn rejected_member_directory_is_not_written() {
 fn read_only_open_creates_no_files() {
     // Enough tables to trigger a compaction.
     const TABLES: u32 = 10;
-    for open in [Local::open, Local::open_replica] {
-        let directory = tempfile::tempdir().unwrap();
-        let path = directory.path();
-        let store = open(path, BlockCache::default()).unwrap();
-        let engine = store.shared.engine().unwrap();
-        engine.cancel_compactions();
-        // A journaled engine fails at the first due compaction, which then remains pending.
-        let _ = (0..TABLES).try_for_each(|_| engine.flush());
-        drop(engine);
-        store.shared.shut_down(StoreError::Fatal(closed()));
-        let before = corruption::files(path);
-        let copy = corruption::copy(path);
-        let reader = Local::open_read_only(path).unwrap();
-        // Keep the reader open for as long as a server needs to compact the same data.
-        let server = open(copy.path(), BlockCache::default()).unwrap();
-        server.shared.engine().unwrap().reclaim().unwrap();
-        drop(reader);
-        let mut made = corruption::files(path);
-        made.retain(|file| !before.contains(file));
-        assert!(made.is_empty(), "{made:?}");
-    }
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path();
+    let open = |path: &Path| Local::open_replica(path, BlockCache::default()).unwrap();
+    let store = open(path);
+    let engine = store.shared.engine().unwrap();
+    engine.cancel_compactions();
+    (0..TABLES).for_each(|_| engine.flush().unwrap());
+    drop(engine);
+    store.shared.shut_down(StoreError::Fatal(closed()));
+    let before = corruption::files(path);
+    let copy = corruption::copy(path);
+    let reader = Local::open_read_only(path).unwrap();
+    // Keep the reader open for as long as a server needs to compact the same data.
+    let server = open(copy.path());
+    server.shared.engine().unwrap().reclaim().unwrap();
+    drop(reader);
+    let mut made = corruption::files(path);
+    made.retain(|file| !before.contains(file));
+    assert!(made.is_empty(), "{made:?}");
 }
 
 /// `data.new` exists throughout creation, so that the directory is never mistaken for one that has
@@ -316,8 +319,8 @@ fn staging_directory_exists_throughout_creation() {
 }
 
 /// An interrupted first start is redone, but a store that has lost its data is not recreated.
-#[test]
-fn interrupted_first_start_is_redone() {
+#[tokio::test]
+async fn interrupted_first_start_is_redone() {
     let junk = |path: &Path| {
         fs::create_dir(path.join("data.new")).unwrap();
         fs::write(path.join("data.new/0.jnl"), "junk").unwrap();
@@ -326,16 +329,49 @@ fn interrupted_first_start_is_redone() {
     let directory = tempfile::tempdir().unwrap();
     junk(directory.path());
     fs::write(directory.path().join("FORMAT.new"), "kvtool").unwrap();
-    Local::open(directory.path(), BlockCache::default()).unwrap();
+    Standalone::at(directory.path()).unwrap();
 
     let directory = tempfile::tempdir().unwrap();
     junk(directory.path());
     fs::write(directory.path().join("FORMAT"), "kvtool data format 1\n").unwrap();
-    Local::open(directory.path(), BlockCache::default()).unwrap();
+    Standalone::at(directory.path())
+        .unwrap()
+        .close()
+        .await
+        .unwrap();
     assert_eq!(names(directory.path()), ALL_NAMES);
 
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("FORMAT"), "kvtool data format 1\n").unwrap();
     let message = open_error(directory.path());
     assert!(message.contains("data directory is missing"), "{message}");
+}
+
+/// A range deletion that exceeds the batch limit is rejected entirely, but can be done in chunks.
+#[tokio::test]
+async fn a_range_of_too_many_keys_is_refused() {
+    let directory = tempfile::tempdir().unwrap();
+    let store = Standalone::at(directory.path()).unwrap();
+    let longest = |number: u32| -> Bytes {
+        let padding = vec![b'k'; LIMITS.key_bytes - 4];
+        [number.to_be_bytes().as_slice(), &padding].concat().into()
+    };
+    let keys = (LIMITS.batch_bytes / LIMITS.key_bytes) as u32 + 2;
+    for chunk in [0..keys / 2, keys / 2..keys] {
+        let ops = chunk.map(|number| Op::Set(longest(number), Bytes::new()));
+        store.apply(batch(ops.collect())).await.unwrap();
+    }
+    let range = |start, end| Op::ClearRange(longest(start), longest(end));
+    let ops = vec![Op::Set("before".into(), "".into()), range(0, keys)];
+    assert_eq!(store.apply(batch(ops)).await, Err(ApplyError::TooLarge));
+    let present = |view: LocalView, key: &[u8]| view.get(key).unwrap().is_some();
+    assert!(!present(store.view().unwrap(), b"before"));
+    assert!(present(store.view().unwrap(), &longest(keys - 1)));
+    for ops in [range(0, keys / 2), range(keys / 2, keys)] {
+        store.apply(batch(vec![ops])).await.unwrap();
+    }
+    let limit = PageLimit { items: 1, bytes: 1 };
+    let view = store.view().unwrap();
+    let left = view.scan(&longest(0), &longest(keys), limit, Direction::Forward);
+    assert_eq!(left, Ok(crate::store::Page::default()));
 }

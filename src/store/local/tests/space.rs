@@ -7,13 +7,8 @@ use super::*;
 /// A value size that stays in the tables, and one that goes to blob files.
 const VALUE_SIZES: [usize; 2] = [500, 8 << 10];
 
-/// Opens a new tree, with or without a journal.
-fn new_tree(root: &Path, is_journaled: bool) -> Tree {
-    let data = root.join("data");
-    if is_journaled {
-        Tree::create_journaled(&data).unwrap();
-    }
-    Tree::open(&data, BlockCache::default()).unwrap()
+fn new_tree(root: &Path) -> Tree {
+    Tree::open(&root.join("data"), BlockCache::default(), false).unwrap()
 }
 
 /// Writes about `bytes` of values, one table per MiB. Returns the number of keys.
@@ -21,8 +16,7 @@ fn fill(tree: &Tree, bytes: usize, value_bytes: usize) -> u32 {
     let count = (bytes / value_bytes) as u32;
     for numbers in Vec::from_iter(0..count).chunks((1 << 20) / value_bytes) {
         let put = |number: &u32| (key(b'a', *number), Some(noise(*number, value_bytes)));
-        tree.write(numbers.iter().map(put).collect(), false)
-            .unwrap();
+        tree.write(numbers.iter().map(put).collect());
         tree.flush().unwrap();
     }
     count
@@ -32,7 +26,7 @@ fn fill(tree: &Tree, bytes: usize, value_bytes: usize) -> u32 {
 fn thin_out(tree: &Tree, count: u32, kept: u32) {
     let dead = (0..count).filter(|number| number % kept > 0);
     let dead = dead.map(|number| (key(b'a', number), None));
-    tree.write(dead.collect(), false).unwrap();
+    tree.write(dead.collect());
 }
 
 fn assert_thinned_out(tree: &Tree, count: u32, kept: u32, value_bytes: usize) {
@@ -52,7 +46,7 @@ fn measurement(tree: &Tree) -> Vec<Measurement> {
 fn shrink(tree: &Tree) {
     let flush = || {
         let commit = (Bytes::from_static(b"\0c"), Some(Bytes::new()));
-        tree.write([commit].into(), false)?;
+        tree.write([commit].into());
         tree.flush()
     };
     tree.shrink(&measurement(tree), &flush).unwrap();
@@ -70,9 +64,9 @@ fn file_bytes(tree: &Tree) -> u64 {
 
 #[test]
 fn measurement_leaves_out_deleted_values_that_no_compaction_has_met() {
-    for (is_journaled, value_bytes) in [false, true].into_iter().flat_map(with_sizes) {
+    for value_bytes in VALUE_SIZES {
         let root = tempfile::tempdir().unwrap();
-        let tree = new_tree(root.path(), is_journaled);
+        let tree = new_tree(root.path());
         let count = fill(&tree, 4 << 20, value_bytes);
         let live = || {
             measurement(&tree)
@@ -87,16 +81,12 @@ fn measurement_leaves_out_deleted_values_that_no_compaction_has_met() {
     }
 }
 
-fn with_sizes(is_journaled: bool) -> [(bool, usize); 2] {
-    VALUE_SIZES.map(|value_bytes| (is_journaled, value_bytes))
-}
-
 #[test]
 fn idle_tree_frees_its_files_once_no_view_needs_them() {
     const BYTES: usize = 6 << 20;
-    for (is_journaled, value_bytes) in [false, true].into_iter().flat_map(with_sizes) {
+    for value_bytes in VALUE_SIZES {
         let root = tempfile::tempdir().unwrap();
-        let tree = new_tree(root.path(), is_journaled);
+        let tree = new_tree(root.path());
         let count = fill(&tree, BYTES, value_bytes);
         let view = tree.snapshot();
         // Only the first key stays.
@@ -115,10 +105,10 @@ fn idle_tree_frees_its_files_once_no_view_needs_them() {
 #[test]
 fn tree_with_little_dead_data_is_not_rewritten() {
     let root = tempfile::tempdir().unwrap();
-    let tree = new_tree(root.path(), false);
+    let tree = new_tree(root.path());
     let count = fill(&tree, 2 << 20, VALUE_SIZES[0]);
     let dead = (0..count).step_by(10).map(|at| (key(b'a', at), None));
-    tree.write(dead.collect(), false).unwrap();
+    tree.write(dead.collect());
     let before = file_bytes(&tree);
     shrink(&tree);
     assert_eq!(file_bytes(&tree), before);
@@ -134,7 +124,7 @@ fn dead_data_is_freed_in_steps_on_a_nearly_full_disk() {
     let Some(disk) = SmallDisk::mount(200) else {
         return;
     };
-    let tree = new_tree(disk.0.path(), false);
+    let tree = new_tree(disk.0.path());
     let count = fill(&tree, BYTES, VALUE_BYTES);
     tree.major_compact(0).unwrap();
     let stats = rustix::fs::statvfs(disk.0.path()).unwrap();

@@ -1,10 +1,9 @@
-//! Tests of journaled and unjournaled trees.
+//! Tests of the trees.
 
 use super::super::tree::{BlockCache, Tree};
 use super::*;
 use crate::store::APPENDED_SUBSPACE;
 use crate::store::apply::ChangeSet;
-use crate::store::local::tree::unjournaled;
 use fjall::{AbstractTree, AnyTree};
 use lsm_tree::{Config, SequenceNumberCounter};
 use proptest::collection::vec;
@@ -53,18 +52,18 @@ fn blob_files(data: &Path) -> Vec<PathBuf> {
 fn flushed_writes_survive_a_crash() {
     let root = tempfile::tempdir().unwrap();
     let data = root.path().join("data");
-    let tree = Tree::open(&data, BlockCache::default()).unwrap();
-    tree.write(changes(100, "1"), true).unwrap();
-    tree.write(changes(50, "2"), false).unwrap();
+    let tree = Tree::open(&data, BlockCache::default(), false).unwrap();
+    tree.commit(changes(100, "1")).unwrap();
+    tree.write(changes(50, "2"));
     assert_eq!(values(&tree)[0], "2");
     let crashed = corruption::copy(&data);
-    let opened = Tree::open(crashed.path(), BlockCache::default()).unwrap();
+    let opened = Tree::open(crashed.path(), BlockCache::default(), false).unwrap();
     assert_eq!(values(&opened), vec![Bytes::from("1"); 100]);
-    opened.write(changes(1, "3"), false).unwrap();
+    opened.write(changes(1, "3"));
     assert_eq!(values(&opened)[0], "3");
     opened.flush().unwrap();
     drop(opened);
-    let opened = Tree::open(crashed.path(), BlockCache::default()).unwrap();
+    let opened = Tree::open(crashed.path(), BlockCache::default(), false).unwrap();
     assert_eq!(values(&opened)[0], "3");
 }
 
@@ -72,9 +71,7 @@ fn flushed_writes_survive_a_crash() {
 #[test]
 fn memtables_are_flushed_in_order() {
     let root = tempfile::tempdir().unwrap();
-    let Tree::Unjournaled(tree) = Tree::open(root.path(), BlockCache::default()).unwrap() else {
-        panic!("a new tree must be unjournaled");
-    };
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     assert_eq!(tree.rotate_if_full(1).unwrap(), None);
     for number in 1..=5 {
         tree.write(changes(1, "1"));
@@ -89,11 +86,11 @@ fn memtables_are_flushed_in_order() {
 #[test]
 fn old_versions_are_dropped_when_no_view_needs_them() {
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-    tree.write(changes(100, "1"), true).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    tree.commit(changes(100, "1")).unwrap();
     let view = tree.snapshot();
     for _ in 0..20 {
-        tree.write(changes(100, &"2".repeat(1_000)), true).unwrap();
+        tree.commit(changes(100, &"2".repeat(1_000))).unwrap();
     }
     let all = (Bound::Unbounded, Bound::Unbounded);
     let seen = view
@@ -101,9 +98,9 @@ fn old_versions_are_dropped_when_no_view_needs_them() {
         .map(|item| item.unwrap().1);
     assert_eq!(seen.collect::<Vec<_>>(), vec![Bytes::from("1"); 100]);
     drop(view);
-    tree.write(changes(100, "3"), true).unwrap();
+    tree.commit(changes(100, "3")).unwrap();
     tree.major_compact(0).unwrap();
-    tree.write(changes(1, "3"), true).unwrap();
+    tree.commit(changes(1, "3")).unwrap();
     assert!(tree.bytes() < 50_000, "{}", tree.bytes());
     assert_eq!(values(&tree), vec![Bytes::from("3"); 100]);
 }
@@ -114,24 +111,24 @@ fn large_values_are_stored_in_blob_files() {
     const KEYS: u32 = 100;
     let root = tempfile::tempdir().unwrap();
     let data = root.path();
-    let tree = Tree::open(data, BlockCache::default()).unwrap();
-    tree.write(changes(KEYS, "small"), true).unwrap();
+    let tree = Tree::open(data, BlockCache::default(), false).unwrap();
+    tree.commit(changes(KEYS, "small")).unwrap();
     assert_eq!(blob_files(data), [""; 0].map(PathBuf::from));
     for number in 0..5 {
         let large = number.to_string().repeat(LARGE);
-        tree.write(changes(KEYS, &large), true).unwrap();
+        tree.commit(changes(KEYS, &large)).unwrap();
         assert_eq!(values(&tree), vec![large; KEYS as usize]);
     }
     assert!(!blob_files(data).is_empty());
     drop(tree);
-    let tree = Tree::open(data, BlockCache::default()).unwrap();
+    let tree = Tree::open(data, BlockCache::default(), false).unwrap();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); KEYS as usize]);
     // A view pins what it sees. The surviving keys are interleaved with the deleted ones.
     let view = tree.snapshot();
     let is_left = |number: &u32| number.is_multiple_of(4);
     let gone = (0..KEYS).filter(|number| !is_left(number));
     let gone = gone.map(|number| (key(b'a', number), None));
-    tree.write(gone.collect(), true).unwrap();
+    tree.commit(gone.collect()).unwrap();
     tree.major_compact(0).unwrap();
     let all = (Bound::Unbounded, Bound::Unbounded);
     let mut seen = view.range(all, Direction::Forward);
@@ -142,7 +139,7 @@ fn large_values_are_stored_in_blob_files() {
     let left = (0..KEYS).filter(is_left).count();
     assert_eq!(values(&tree), vec!["4".repeat(LARGE); left]);
     // The old files are deleted at the next flush.
-    tree.write(changes(1, &"4".repeat(LARGE)), true).unwrap();
+    tree.commit(changes(1, &"4".repeat(LARGE))).unwrap();
     let live = (left * LARGE) as u64;
     assert!(tree.bytes() < 2 * live, "{} of {live}", tree.bytes());
 }
@@ -161,16 +158,16 @@ fn older_tree_keeps_its_layout() {
     older.flush_active_memtable(0).unwrap();
     drop(older);
     for number in 1..4 {
-        let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+        let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
         assert_eq!(values(&tree), [number.to_string().repeat(LARGE)]);
         let next = (number + 1).to_string().repeat(LARGE);
-        tree.write(changes(1, &next), true).unwrap();
+        tree.commit(changes(1, &next)).unwrap();
         assert!(!root.path().join("blobs").exists());
         assert!(!root.path().join("appended").exists());
     }
     // The error must not blame only the blob files, which this tree never had.
     fs::remove_dir_all(root.path().join("tables")).unwrap();
-    let error = Tree::open(root.path(), BlockCache::default()).err();
+    let error = Tree::open(root.path(), BlockCache::default(), false).err();
     let error = error.unwrap().to_string();
     assert!(error.contains("a table or"), "{error}");
 }
@@ -180,26 +177,17 @@ fn older_tree_keeps_its_layout() {
 #[test]
 fn tree_with_a_missing_metadata_file_is_rejected_unchanged() {
     let root = tempfile::tempdir().unwrap();
-    let journaled = root.path().join("journaled");
-    Tree::create_journaled(&journaled).unwrap();
-    let unjournaled = root.path().join("bare");
-    let tree = Tree::open(&unjournaled, BlockCache::default()).unwrap();
-    tree.write(changes(1, "1"), true).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    tree.commit(changes(1, "1")).unwrap();
     drop(tree);
-    let marks = ["version", "keyspaces/0/current", "keyspaces/1/current"];
-    for (data, names) in [
-        (journaled, marks),
-        (unjournaled, ["current", "reach", "appended/current"]),
-    ] {
-        for name in names {
-            let copy = corruption::copy(&data);
-            fs::remove_file(copy.path().join(name)).unwrap();
-            let left = corruption::files(copy.path());
-            let error = Tree::open(copy.path(), BlockCache::default()).err();
-            let error = error.unwrap().to_string();
-            assert!(error.contains("is missing"), "{name}: {error}");
-            assert_eq!(corruption::files(copy.path()), left);
-        }
+    for name in ["current", "reach", "appended/current"] {
+        let copy = corruption::copy(root.path());
+        fs::remove_file(copy.path().join(name)).unwrap();
+        let left = corruption::files(copy.path());
+        let error = Tree::open(copy.path(), BlockCache::default(), false).err();
+        let error = error.unwrap().to_string();
+        assert!(error.contains("is missing"), "{name}: {error}");
+        assert_eq!(corruption::files(copy.path()), left);
     }
 }
 
@@ -208,12 +196,12 @@ fn tree_with_a_missing_metadata_file_is_rejected_unchanged() {
 #[test]
 fn tree_with_missing_blob_files_is_rejected() {
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-    tree.write(changes(1, &"1".repeat(LARGE)), true).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    tree.commit(changes(1, &"1".repeat(LARGE))).unwrap();
     drop(tree);
     fs::remove_dir_all(root.path().join("blobs")).unwrap();
     for _ in 0..2 {
-        let error = Tree::open(root.path(), BlockCache::default()).err();
+        let error = Tree::open(root.path(), BlockCache::default(), false).err();
         let error = error.unwrap().to_string();
         assert!(error.contains("blobs is missing"), "{error}");
     }
@@ -223,9 +211,9 @@ fn tree_with_missing_blob_files_is_rejected() {
 #[test]
 fn corrupt_blobs_are_never_served() {
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let large = "large".repeat(LARGE / 4);
-    tree.write(changes(20, &large), true).unwrap();
+    tree.commit(changes(20, &large)).unwrap();
     drop(tree);
     let mut noticed = 0;
     for file in blob_files(root.path()) {
@@ -235,7 +223,8 @@ fn corrupt_blobs_are_never_served() {
             damage(&mut bytes);
             let name = file.strip_prefix(root.path()).unwrap();
             fs::write(copy.path().join(name), bytes).unwrap();
-            match Tree::open(copy.path(), BlockCache::default()).and_then(|tree| read(&tree)) {
+            match Tree::open(copy.path(), BlockCache::default(), false).and_then(|tree| read(&tree))
+            {
                 Ok(found) => assert_eq!(found, vec![large.clone(); 20], "damage {number}"),
                 Err(_) => noticed += 1,
             }
@@ -249,9 +238,9 @@ fn corrupt_blobs_are_never_served() {
 fn corrupt_blob_can_be_deleted() {
     const KEYS: u32 = 20;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, LARGE))));
-    tree.write(written.collect(), true).unwrap();
+    tree.commit(written.collect()).unwrap();
     drop(tree);
     for file in blob_files(root.path()) {
         let mut bytes = fs::read(&file).unwrap();
@@ -259,11 +248,11 @@ fn corrupt_blob_can_be_deleted() {
         bytes[LARGE / 2] ^= 1;
         fs::write(file, bytes).unwrap();
     }
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     read(&tree).unwrap_err();
     let keys = tree.keys((Bound::Unbounded, Bound::Unbounded));
     let gone = keys.map(|key| (key.unwrap(), None)).collect();
-    tree.write(gone, true).unwrap();
+    tree.commit(gone).unwrap();
     assert!(values(&tree).is_empty());
 }
 
@@ -274,7 +263,7 @@ const MANY_TABLES: u32 = 50;
 fn write_across(tree: &Tree, keys: u32) -> fjall::Result<()> {
     let small = Some(Bytes::from("small"));
     let ends = [1, keys].map(|number| (key(b'a', number), small.clone()));
-    tree.write(ends.into(), true)
+    tree.commit(ends.into())
 }
 
 /// Flips a bit at offset `at` in each file.
@@ -293,10 +282,10 @@ fn corrupt_all(files: Vec<PathBuf>, at: usize) {
 fn corrupt_table_stops_compaction_but_not_writes() {
     const KEYS: u32 = 1000;
     let root = tempfile::tempdir().unwrap();
-    let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
+    let open = || Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let tree = open();
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, 100))));
-    tree.write(written.collect(), true).unwrap();
+    tree.commit(written.collect()).unwrap();
     drop(tree);
     corrupt_all(corruption::files(&root.path().join("tables")), 10);
     // The later starts simulate a supervisor's restarts, each writing as much as it can.
@@ -321,19 +310,19 @@ fn corrupt_table_stops_compaction_but_not_writes() {
 fn corrupt_blob_stops_compaction_until_restart() {
     const FILES: u32 = 8;
     let root = tempfile::tempdir().unwrap();
-    let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
+    let open = || Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let tree = open();
     for file in 0..FILES {
         let both = [2 * file, 2 * file + 1];
         let written = both.map(|number| (key(b'a', number), Some(noise(number, LARGE))));
-        tree.write(written.into(), true).unwrap();
+        tree.commit(written.into()).unwrap();
     }
     drop(tree);
     // This offset is inside the first value.
     corrupt_all(vec![blob_files(root.path()).remove(0)], LARGE / 2);
     let tree = open();
     let gone = (0..FILES).map(|file| (key(b'a', 2 * file + 1), None));
-    tree.write(gone.collect(), true).unwrap();
+    tree.commit(gone.collect()).unwrap();
     // One compaction finds the stale blobs, and a later one fails.
     while !root.path().join("damaged").exists() {
         write_across(&tree, 2 * FILES).unwrap();
@@ -353,69 +342,38 @@ fn corrupt_blob_stops_compaction_until_restart() {
     }
 }
 
-/// The conversion keeps all data, even if a crash interrupts it.
-#[tokio::test]
-async fn journaled_store_converts_to_unjournaled() {
-    let root = tempfile::tempdir().unwrap();
-    let store = open_and_write(root.path(), 0..50).await;
-    store.close().await.unwrap();
-    let before = corruption::copy(root.path());
-    let replica = Local::open_replica(root.path(), BlockCache::default()).unwrap();
-    assert_eq!(count(&replica, 100), Ok(50));
-    assert!(!root.path().join("data/keyspaces").exists());
-    drop(replica);
-    // Simulate a crash after the tree was moved out of the journaled database, but before it was
-    // installed.
-    let data = root.path().join("data");
-    fs::rename(&data, root.path().join("data.whole")).unwrap();
-    fs::rename(before.path().join("data"), &data).unwrap();
-    let replica = Local::open_replica(root.path(), BlockCache::default()).unwrap();
-    assert_eq!(count(&replica, 100), Ok(50));
-    drop(replica);
-    assert_eq!(names(root.path()), ALL_NAMES);
-    let error = Local::open(root.path(), BlockCache::default())
-        .err()
-        .unwrap()
-        .to_string();
-    assert!(error.contains("belongs to a cluster member"), "{error}");
-}
-
 /// If a flush finishes during a write, no view sees part of that write or changes later.
 #[test]
 fn views_see_only_complete_writes_during_flushes() {
     const KEYS: u32 = 300;
     let root = tempfile::tempdir().unwrap();
-    let journaled = root.path().join("journaled");
-    Tree::create_journaled(&journaled).unwrap();
-    for data in [journaled, root.path().join("bare")] {
-        let tree = Tree::open(&data, BlockCache::default()).unwrap();
-        tree.write(changes(KEYS, "0"), false).unwrap();
-        let is_over = AtomicBool::new(false);
-        let until_over = |work: &(dyn Fn() + Sync)| {
-            while !is_over.load(Ordering::Relaxed) {
-                work();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    tree.write(changes(KEYS, "0"));
+    let is_over = AtomicBool::new(false);
+    let until_over = |work: &(dyn Fn() + Sync)| {
+        while !is_over.load(Ordering::Relaxed) {
+            work();
+        }
+    };
+    let read = || {
+        let view = tree.snapshot();
+        let first = view.get(&key(b'a', 0)).unwrap();
+        let last = view.get(&key(b'a', KEYS - 1)).unwrap();
+        assert_eq!(first, last);
+    };
+    let begin = Instant::now();
+    std::thread::scope(|scope| {
+        scope.spawn(|| until_over(&|| tree.flush().unwrap()));
+        let reader = scope.spawn(|| until_over(&read));
+        for number in 1.. {
+            let changes = changes(KEYS, &number.to_string());
+            tree.commit(changes).unwrap();
+            if begin.elapsed() > FLUSHES_FOR || reader.is_finished() {
+                break;
             }
-        };
-        let read = || {
-            let view = tree.snapshot();
-            let first = view.get(&key(b'a', 0)).unwrap();
-            let last = view.get(&key(b'a', KEYS - 1)).unwrap();
-            assert_eq!(first, last);
-        };
-        let begin = Instant::now();
-        std::thread::scope(|scope| {
-            scope.spawn(|| until_over(&|| tree.flush().unwrap()));
-            let reader = scope.spawn(|| until_over(&read));
-            for number in 1.. {
-                let changes = changes(KEYS, &number.to_string());
-                tree.write(changes, true).unwrap();
-                if begin.elapsed() > FLUSHES_FOR || reader.is_finished() {
-                    break;
-                }
-            }
-            is_over.store(true, Ordering::Relaxed);
-        });
-    }
+        }
+        is_over.store(true, Ordering::Relaxed);
+    });
 }
 
 /// A view opened after the notification sees the write, even if it was not yet in the memtable.
@@ -424,22 +382,18 @@ fn write_is_visible_after_its_notification() {
     // Much longer than it takes to open a view that is not blocked.
     const HELD_UP: Duration = Duration::from_millis(200);
     let root = tempfile::tempdir().unwrap();
-    let journaled = root.path().join("journaled");
-    Tree::create_journaled(&journaled).unwrap();
-    for data in [journaled, root.path().join("bare")] {
-        let tree = &Tree::open(&data, BlockCache::default()).unwrap();
-        std::thread::scope(|scope| {
-            let (sender, seen) = std::sync::mpsc::channel();
-            let mut first = None;
-            let notify = || {
-                scope.spawn(move || sender.send(tree.snapshot().get(&key(b'a', 0)).unwrap()));
-                first = seen.recv_timeout(HELD_UP).ok();
-            };
-            tree.write_and_notify(changes(1, "1"), notify).unwrap();
-            let found = first.unwrap_or_else(|| seen.recv().unwrap());
-            assert_eq!(found, Some(Bytes::from("1")));
-        });
-    }
+    let tree = &Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    std::thread::scope(|scope| {
+        let (sender, seen) = std::sync::mpsc::channel();
+        let mut first = None;
+        let notify = || {
+            scope.spawn(move || sender.send(tree.snapshot().get(&key(b'a', 0)).unwrap()));
+            first = seen.recv_timeout(HELD_UP).ok();
+        };
+        tree.write_and_notify(changes(1, "1"), notify);
+        let found = first.unwrap_or_else(|| seen.recv().unwrap());
+        assert_eq!(found, Some(Bytes::from("1")));
+    });
 }
 
 /// Returns an appended key of an instance.
@@ -459,13 +413,13 @@ fn tables_of_appended(data: &Path) -> Vec<PathBuf> {
 #[test]
 fn appended_keys_are_written_once() {
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let mut tables = Vec::new();
     for round in 0..20 {
         let mut changes = changes(100, "overwritten");
         let numbers = round * 10..(round + 1) * 10;
         changes.extend(numbers.map(|number| (appended(1, number), Some("once".into()))));
-        tree.write(changes, true).unwrap();
+        tree.commit(changes).unwrap();
         let now = tables_of_appended(root.path());
         assert!(tables.iter().all(|table| now.contains(table)));
         assert_eq!(now.len(), tables.len() + 1);
@@ -473,16 +427,16 @@ fn appended_keys_are_written_once() {
     }
     assert_eq!(values(&tree).len(), 300);
     let gone = (0..100).map(|number| (appended(1, number), None)).collect();
-    tree.write(gone, true).unwrap();
+    tree.commit(gone).unwrap();
     tree.major_compact(0).unwrap();
     assert_eq!(values(&tree).len(), 200);
     drop(tree);
     assert_eq!(
-        values(&Tree::open(root.path(), BlockCache::default()).unwrap()).len(),
+        values(&Tree::open(root.path(), BlockCache::default(), false).unwrap()).len(),
         200
     );
     fs::remove_dir_all(root.path().join("appended")).unwrap();
-    assert!(Tree::open(root.path(), BlockCache::default()).is_err());
+    assert!(Tree::open(root.path(), BlockCache::default(), false).is_err());
 }
 
 /// Tables that compactions never replace accumulate without limit, so they must pin little memory.
@@ -493,7 +447,7 @@ fn long_lived_tables_pin_little_memory() {
     const VALUE_BYTES: usize = 100;
     for (is_ordered, key) in [(false, appended as fn(u8, u32) -> Bytes), (true, key)] {
         let root = tempfile::tempdir().unwrap();
-        let tree = unjournaled::Tree::open(root.path(), BlockCache::default(), is_ordered).unwrap();
+        let tree = Tree::open(root.path(), BlockCache::default(), is_ordered).unwrap();
         let record = |number| (key(b'a', number), value(number, VALUE_BYTES));
         let written = (0..KEYS).map(record);
         tree.write(written.map(|(key, value)| (key, Some(value))).collect());
@@ -502,7 +456,7 @@ fn long_lived_tables_pin_little_memory() {
         let pinned = tree.pinned_bytes();
         assert!(pinned < u64::from(KEYS), "{pinned}");
         drop(tree);
-        let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+        let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
         assert_eq!(values(&tree).len(), KEYS as usize);
         for (key, value) in (0..KEYS).step_by(10).map(record) {
             assert_eq!(tree.get(&key).unwrap(), Some(value));
@@ -515,7 +469,7 @@ fn long_lived_tables_pin_little_memory() {
 #[test]
 fn whole_filters_and_indexes_stay_pinned_in_lower_levels() {
     let root = tempfile::tempdir().unwrap();
-    let open = || unjournaled::Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    let open = || Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let tree = open();
     tree.write(changes(10_000, "value"));
     tree.flush().unwrap();
@@ -541,34 +495,30 @@ fn late_deletions_free_disk_space() {
     const KEYS: u32 = 100;
     const VALUE_BYTES: usize = 1_000;
     let root = tempfile::tempdir().unwrap();
-    let journaled = root.path().join("journaled");
-    Tree::create_journaled(&journaled).unwrap();
-    for data in [journaled, root.path().join("bare")] {
-        let tree = Tree::open(&data, BlockCache::default()).unwrap();
-        let keys = |round: u32| round * KEYS..(round + 1) * KEYS;
-        let taken = (0..ROUNDS).map(|round| {
-            let written = keys(round).map(|number| {
-                let value = noise(number, VALUE_BYTES);
-                (appended(1, number), Some(value))
-            });
-            let old = round.checked_sub(KEPT_ROUNDS).into_iter().flat_map(keys);
-            let gone = old.map(|number| (appended(1, number), None));
-            tree.write(written.chain(gone).collect(), true).unwrap();
-            tree.flush().unwrap();
-            tree.bytes()
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    let keys = |round: u32| round * KEYS..(round + 1) * KEYS;
+    let taken = (0..ROUNDS).map(|round| {
+        let written = keys(round).map(|number| {
+            let value = noise(number, VALUE_BYTES);
+            (appended(1, number), Some(value))
         });
-        // Take the minimum, because compactions lag behind the deletions.
-        let mut least = taken.skip(90).min().unwrap();
-        let written = u64::from(ROUNDS * KEYS) * VALUE_BYTES as u64;
-        // A compaction may still be running, and only a flush starts the next one.
-        let deadline = Instant::now() + COMPACTION_TIMEOUT;
-        while least >= written / 2 && Instant::now() < deadline {
-            tree.write(changes(1, "more"), true).unwrap();
-            tree.flush().unwrap();
-            least = least.min(tree.bytes());
-        }
-        assert!(least < written / 2, "{least} of {written}");
+        let old = round.checked_sub(KEPT_ROUNDS).into_iter().flat_map(keys);
+        let gone = old.map(|number| (appended(1, number), None));
+        tree.commit(written.chain(gone).collect()).unwrap();
+        tree.flush().unwrap();
+        tree.bytes()
+    });
+    // Take the minimum, because compactions lag behind the deletions.
+    let mut least = taken.skip(90).min().unwrap();
+    let written = u64::from(ROUNDS * KEYS) * VALUE_BYTES as u64;
+    // A compaction may still be running, and only a flush starts the next one.
+    let deadline = Instant::now() + COMPACTION_TIMEOUT;
+    while least >= written / 2 && Instant::now() < deadline {
+        tree.commit(changes(1, "more")).unwrap();
+        tree.flush().unwrap();
+        least = least.min(tree.bytes());
     }
+    assert!(least < written / 2, "{least} of {written}");
 }
 
 /// As in a keyspace, each live blob has a second entry, and a third of the blobs in each file stay
@@ -579,25 +529,25 @@ fn partly_dead_blob_files_are_reclaimed_in_the_background() {
     const KEYS: u32 = 90;
     const VALUE_BYTES: usize = 4 << 10;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     for round in 0..ROUNDS {
         let mut written = ChangeSet::new();
         for number in round * KEYS..(round + 1) * KEYS {
             written.insert(key(b'b', number), Some(noise(number, VALUE_BYTES)));
             written.insert(key(b'c', number), Some("header".into()));
         }
-        tree.write(written, true).unwrap();
+        tree.commit(written).unwrap();
     }
     tree.major_compact(0).unwrap();
     let before = tree.bytes();
     let dead = (0..ROUNDS * KEYS).filter(|number| number % 3 > 0);
     let dead = dead.map(|number| (key(b'b', number), None));
-    tree.write(dead.collect(), true).unwrap();
+    tree.commit(dead.collect()).unwrap();
     // Only a flush starts the next compaction.
     let deadline = Instant::now() + COMPACTION_TIMEOUT;
     while tree.bytes() >= before / 2 && Instant::now() < deadline {
         let elsewhere = [(key(b'z', 0), Some("more".into()))];
-        tree.write(elsewhere.into(), true).unwrap();
+        tree.commit(elsewhere.into()).unwrap();
     }
     assert!(tree.bytes() < before / 2, "{} of {before}", tree.bytes());
     assert!(tree.get(&key(b'b', 3)).unwrap() == Some(noise(3, VALUE_BYTES)));
@@ -614,7 +564,7 @@ fn tables(data: &Path) -> Vec<PathBuf> {
 fn defragmentation_needs_few_compactions() {
     const FILES: u32 = 16;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     for file in 0..FILES {
         // One of the two values in each blob file will be deleted.
         let large = [0, 1].map(|offset| (key(b'a', 2 * file + offset), noise(file, LARGE)));
@@ -622,11 +572,11 @@ fn defragmentation_needs_few_compactions() {
         let small = (0..count).map(|at| (key(b'b', count * file + at), noise(at, SMALL)));
         let written = large.into_iter().chain(small);
         let written = written.map(|(key, value)| (key, Some(value)));
-        tree.write(written.collect(), true).unwrap();
+        tree.commit(written.collect()).unwrap();
     }
     tree.major_compact(0).unwrap();
     let gone = (0..FILES).map(|file| (key(b'a', 2 * file), None));
-    tree.write(gone.collect(), true).unwrap();
+    tree.commit(gone.collect()).unwrap();
     // Tables are numbered.
     let last = || {
         let names = tables(root.path()).into_iter();
@@ -646,9 +596,9 @@ fn defragmentation_needs_few_compactions() {
 fn a_large_tree_has_larger_tables() {
     const KEYS: u32 = 8 << 10;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let written = (0..KEYS).map(|number| (key(b'a', number), Some(noise(number, SMALL))));
-    tree.write(written.collect(), true).unwrap();
+    tree.commit(written.collect()).unwrap();
     tree.major_compact(0).unwrap();
     // The default table size would give 64 tables.
     let count = tables(root.path()).len();
@@ -662,9 +612,9 @@ fn shutdown_cancels_compactions() {
     // More level 0 tables than it normally takes to stall writes.
     const LAST_WRITES: usize = 25;
     let root = tempfile::tempdir().unwrap();
-    let open = || Tree::open(root.path(), BlockCache::default()).unwrap();
+    let open = || Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let tree = open();
-    tree.write(changes(100, "1"), true).unwrap();
+    tree.commit(changes(100, "1")).unwrap();
     tree.major_compact(0).unwrap();
     drop(tree);
     let merged = tables(root.path());
@@ -673,7 +623,7 @@ fn shutdown_cancels_compactions() {
     tree.major_compact(0).unwrap_err();
     for _ in 0..LAST_WRITES {
         let gone = (0..10).map(|number| (key(b'b', number), None));
-        tree.write(gone.collect(), true).unwrap();
+        tree.commit(gone.collect()).unwrap();
     }
     assert_eq!(values(&tree), vec![Bytes::from("1"); 100]);
     drop(tree);
@@ -683,7 +633,7 @@ fn shutdown_cancels_compactions() {
     let tree = open();
     while unmerged.iter().any(|table| table.exists()) {
         let written = (key(b'b', 0), Some(Bytes::from("2")));
-        tree.write([written].into(), true).unwrap();
+        tree.commit([written].into()).unwrap();
     }
     assert!(merged.iter().all(|table| table.exists()));
 }
@@ -700,7 +650,7 @@ fn appended_keys_are_flushed_first() {
     };
     let root = tempfile::tempdir().unwrap();
     let (data, before) = (root.path().join("data"), root.path().join("before"));
-    let tree = Tree::open(&data, BlockCache::default()).unwrap();
+    let tree = Tree::open(&data, BlockCache::default(), false).unwrap();
     let write = |number| {
         let record = (key(b'a', 0), Some(value(number, 1)));
         let changes = [
@@ -708,7 +658,7 @@ fn appended_keys_are_flushed_first() {
             record,
             (appended(1, number), Some("once".into())),
         ];
-        tree.write(changes.into(), true).unwrap();
+        tree.commit(changes.into()).unwrap();
     };
     write(1);
     let copied = corruption::copy(&data);
@@ -725,9 +675,9 @@ fn appended_keys_are_flushed_first() {
             false => fs::copy(from, to).map(drop).unwrap(),
         }
     }
-    let uneven = Tree::open(&before, BlockCache::default()).unwrap();
+    let uneven = Tree::open(&before, BlockCache::default(), false).unwrap();
     // A flush during replay must not lower the watermark.
-    uneven.write([point(1)].into(), true).unwrap();
+    uneven.commit([point(1)].into()).unwrap();
     assert_eq!(uneven.watermark().unwrap(), point(2).1);
     assert_eq!(uneven.get(POINT_KEY).unwrap(), point(1).1);
     assert_eq!(uneven.get(&key(b'a', 0)).unwrap(), Some(value(1, 1)));
@@ -781,15 +731,17 @@ proptest! {
         ranges in vec((any_bound(), any_bound()), 20),
     ) {
         let root = tempfile::tempdir().unwrap();
-        let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-        let Tree::Unjournaled(unjournaled) = &tree else { panic!("a new tree has no journal") };
+        let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
         let mut model = BTreeMap::new();
         let mut views = Vec::new();
         for (changes, is_flushed, is_sealed, closed) in steps {
             model.extend(changes.clone());
-            tree.write(changes, is_flushed).unwrap();
+            tree.write(changes);
+            if is_flushed {
+                tree.flush().unwrap();
+            }
             if is_sealed {
-                unjournaled.rotate_if_full(1).unwrap();
+                tree.rotate_if_full(1).unwrap();
             }
             views.drain(..closed.min(views.len()));
             views.push((tree.snapshot(), model.clone()));
@@ -826,15 +778,18 @@ proptest! {
 fn a_range_is_read_while_its_keys_are_overwritten() {
     const KEYS: u32 = 1_000;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
-    tree.write(changes(KEYS, "1"), false).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
+    tree.write(changes(KEYS, "1"));
     let view = tree.snapshot();
     let all = (Bound::Unbounded, Bound::Unbounded);
     for direction in [Direction::Forward, Direction::Backward] {
         for (number, item) in view.range(all, direction).enumerate() {
             assert_eq!(item.unwrap().1, "1");
             if number % 100 == 0 {
-                tree.write(changes(KEYS + 1, "2"), number == 500).unwrap();
+                tree.write(changes(KEYS + 1, "2"));
+            }
+            if number == 500 {
+                tree.flush().unwrap();
             }
         }
         assert_eq!(view.range(all, direction).count(), KEYS as usize);
@@ -848,7 +803,7 @@ fn a_range_is_read_while_its_keys_are_overwritten() {
 fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
     const KEYS: u32 = 300;
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let mut expected = BTreeMap::new();
     // The appended keys of the first two passes arrive in order. The later ones fall between them.
     for (offset, instance) in [(0, 1), (0, 3), (0, 2), (1, 1)] {
@@ -858,8 +813,7 @@ fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
                 let head = [1, 0, 0, instance, subspace];
                 let key = Bytes::from([&head[..], &number.to_be_bytes()].concat());
                 expected.insert(key.clone(), key.clone());
-                tree.write([(key.clone(), Some(key))].into(), false)
-                    .unwrap();
+                tree.write([(key.clone(), Some(key))].into());
             }
         }
     }
@@ -882,14 +836,14 @@ fn a_long_range_is_in_order_across_the_parts_of_a_memtable() {
 #[test]
 fn flush_writes_each_key_once() {
     let root = tempfile::tempdir().unwrap();
-    let tree = Tree::open(root.path(), BlockCache::default()).unwrap();
+    let tree = Tree::open(root.path(), BlockCache::default(), false).unwrap();
     let view = tree.snapshot();
     for _ in 0..50 {
-        tree.write(changes(100, &"v".repeat(100)), false).unwrap();
+        tree.write(changes(100, &"v".repeat(100)));
     }
-    assert!(tree.unwritten_bytes() > 50 * 100 * 100);
+    assert!(tree.memtable_bytes() > 50 * 100 * 100);
     tree.flush().unwrap();
-    assert_eq!(tree.unwritten_bytes(), 0);
+    assert_eq!(tree.memtable_bytes(), 0);
     assert!(tree.bytes() < 2 * 100 * 110, "{}", tree.bytes());
     assert_eq!(
         view.range((Bound::Unbounded, Bound::Unbounded), Direction::Forward)

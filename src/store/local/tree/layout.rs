@@ -1,6 +1,6 @@
 //! Where the engine keeps its LSM trees.
 
-use super::journaled;
+use super::has_journal;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -23,7 +23,7 @@ pub(in super::super) struct Layout {
 impl Layout {
     /// Returns the parts that the existing engine in `data` must have.
     pub(in super::super) fn of(data: &Path) -> io::Result<Self> {
-        if journaled::Tree::is_in(data) {
+        if has_journal(data) {
             return Ok(Self {
                 markers: vec![
                     (data.join("version"), Some(b"FJL\x03")),

@@ -25,7 +25,7 @@ const TABLE_REWRITE_DIVISOR: u64 = 4;
 
 /// Limits of the disk reserve for concurrent memtable flushes and log writes, whose failure is
 /// fatal. The reserve equals the size of the compaction, within these limits. The maximum covers
-/// [`L0_STALL_TABLES`](super::L0_STALL_TABLES) tables of 32 MiB, a few memtables and a journal.
+/// [`L0_STALL_TABLES`](super::L0_STALL_TABLES) tables of 32 MiB, a few memtables and a log file.
 const RESERVE_BYTES_MIN: u64 = 64 << 20;
 const RESERVE_BYTES_MAX: u64 = 1 << 30;
 

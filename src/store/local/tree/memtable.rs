@@ -4,9 +4,9 @@
 //! view can see it. Such a view keeps reading the memtable even after the flush, so tables need
 //! only the newest versions.
 
-use super::blobs;
 use super::major_compaction::{spare_bytes, tables_bytes};
 use super::measurement::Entries;
+use super::run::NewFiles;
 use super::split::{Placement, Range};
 use crate::store::Direction;
 use crate::store::apply::ChangeSet;
@@ -90,7 +90,7 @@ impl Versions {
 }
 
 /// Returns a version of a key as the engine represents it.
-fn entry(key: Bytes, value: Option<Bytes>, seqno: SeqNo) -> InternalValue {
+pub(super) fn entry(key: Bytes, value: Option<Bytes>, seqno: SeqNo) -> InternalValue {
     match value {
         Some(value) => InternalValue::from_components(key, value, seqno, ValueType::Value),
         None => InternalValue::new_tombstone(key, seqno),
@@ -283,7 +283,7 @@ impl Memtable {
         let keys = self.keys.read();
         let items = keys.sorted_entries(placement).map(|(key, versions)| {
             let Version { seqno, value } = &versions.newest;
-            Ok(entry(key.clone(), value.clone(), *seqno))
+            entry(key.clone(), value.clone(), *seqno)
         });
 
         let path = &tree.tree_config().path;
@@ -294,23 +294,11 @@ impl Memtable {
         };
 
         let mut items = items.peekable();
-        let mut tables = Vec::new();
-        let mut blob_files = Vec::new();
-        while items.peek().is_some()
-            && let Some(written) = tree.flush_to_tables(items.by_ref().take(entries_max))?
-        {
-            let (new_tables, new_blob_files) = written;
-            tables.extend(new_tables);
-            blob_files.extend(new_blob_files.into_iter().flatten());
+        let mut files = NewFiles::default();
+        while items.peek().is_some() {
+            files.append(NewFiles::write(tree, items.by_ref().take(entries_max))?);
         }
-
-        if !blob_files.is_empty() {
-            blobs::sync(path)?;
-        }
-        if !tables.is_empty() {
-            tree.register_tables(&tables, Some(&blob_files), None, &[], oldest_view)?;
-        }
-        Ok(())
+        files.register(tree, oldest_view)
     }
 
     /// Returns the size that counts toward the memtable limit.

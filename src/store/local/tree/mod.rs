@@ -1,8 +1,7 @@
 //! An on-disk log-structured merge (LSM) tree and its snapshots.
 //!
-//! - `journaled`: a tree with a journal, for a store that has no other log (uses `fjall`).
-//! - `unjournaled`: a tree without a journal, for the state of a cluster member (uses `lsm-tree`,
-//!   on which `fjall` is built).
+//! The tree is one of `lsm-tree`, and has no journal, because the Raft log makes writes durable.
+//! `unjournaled` has its threads, and `journaled` reads the `fjall` databases of earlier releases.
 //!
 //! ### Resource limits
 //! The limits are chosen for two cores and modest memory. Writes go to a memtable, and background
@@ -10,7 +9,6 @@
 //! memtables of up to 32 MiB, and one commit group.
 
 mod blobs;
-
 mod corruption;
 mod journaled;
 mod layout;
@@ -20,6 +18,7 @@ mod memtable;
 mod merged;
 mod pinned;
 mod process_limits;
+mod run;
 mod shrink;
 mod shutdown;
 mod snapshots;
@@ -32,7 +31,9 @@ use crate::store::apply::ChangeSet;
 use bytes::Bytes;
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree, SeqNo};
-pub use journaled::JOURNALS_BYTES;
+#[cfg(test)]
+pub(super) use journaled::open_journaled;
+pub(super) use journaled::{flush_journal, has_journal};
 pub(super) use layout::Layout;
 pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
@@ -41,12 +42,12 @@ use merged::Contents;
 pub(crate) use process_limits::{
     Descriptors, fit_memtables, memory_limit_bytes, memtable_bytes_within,
 };
-use shutdown::ShutdownSignal;
+pub(super) use run::Run;
 use split::Range;
 pub(super) use split::Trees;
 use std::io::{self, ErrorKind};
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::path::Path;
+pub(super) use unjournaled::Tree;
 pub(super) use watermark::read_watermark;
 
 /// Writes stall when this many sealed memtables are waiting to be flushed.
@@ -97,14 +98,6 @@ impl Default for BlockCache {
     }
 }
 
-/// An open tree, which allows one writer at a time. Dropping it stops its background threads.
-pub(super) enum Tree {
-    /// A tree with a journal.
-    Journaled(journaled::Tree),
-    /// A tree without a journal, whose changes are durable once flushed to tables.
-    Unjournaled(unjournaled::Tree),
-}
-
 /// Returns the compaction strategy for the given target table size.
 fn compaction_strategy(table_bytes: u64) -> Leveled {
     Leveled::default()
@@ -128,59 +121,6 @@ fn require(file: &Path) -> io::Result<()> {
 }
 
 impl Tree {
-    /// Returns whether the tree in a directory has a journal.
-    pub(super) fn has_journal(data: &Path) -> bool {
-        journaled::Tree::is_in(data)
-    }
-
-    /// Creates a tree with a journal.
-    pub(super) fn create_journaled(data: &Path) -> fjall::Result<()> {
-        journaled::Tree::open(data, BlockCache::default())?.persist()
-    }
-
-    /// Opens the tree in a directory. If the directory is empty, creates an unjournaled tree.
-    pub(super) fn open(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
-        let tree = if Self::has_journal(data) {
-            Self::Journaled(journaled::Tree::open(data, blocks)?)
-        } else {
-            Self::Unjournaled(unjournaled::Tree::open(data, blocks, false)?)
-        };
-        Ok(tree)
-    }
-
-    /// Opens the tree read-only, without flushes or compactions.
-    pub(super) fn open_read_only(data: &Path, blocks: BlockCache) -> fjall::Result<Self> {
-        let tree = if Self::has_journal(data) {
-            Self::Journaled(journaled::Tree::open_read_only(data, blocks)?)
-        } else {
-            Self::Unjournaled(unjournaled::Tree::open_read_only(data, blocks, false)?)
-        };
-        Ok(tree)
-    }
-
-    /// Flushes a journaled tree and returns its table directory, which then holds all data.
-    pub(super) fn take_from_journal(data: &Path) -> fjall::Result<PathBuf> {
-        let tree = journaled::Tree::open(data, BlockCache::default())?;
-        tree.flush()?;
-        Ok(tree.path())
-    }
-
-    /// Cancels compactions before shutdown. A journaled tree must not be written afterwards.
-    pub(super) fn cancel_compactions(&self) {
-        match self {
-            Self::Journaled(tree) => tree.cancel_compactions(),
-            Self::Unjournaled(tree) => tree.cancel_compactions(),
-        }
-    }
-
-    /// Stops the background threads of an unjournaled tree. It remains readable, but must not be
-    /// written.
-    pub(super) fn stop_threads(&self) {
-        if let Self::Unjournaled(tree) = self {
-            tree.stop_threads();
-        }
-    }
-
     /// Closes the tree and releases the old versions that expired views still hold. Otherwise those
     /// views would delete their files later, when the same paths may belong to another tree.
     pub(super) fn close(self) -> fjall::Result<()> {
@@ -192,29 +132,6 @@ impl Tree {
             versions.maintenance(path, SeqNo::MAX)?;
         }
         Ok(())
-    }
-
-    pub(super) fn trees(&self) -> &Trees {
-        match self {
-            Self::Journaled(tree) => tree.trees(),
-            Self::Unjournaled(tree) => tree.trees(),
-        }
-    }
-
-    /// Returns a snapshot of all completed writes.
-    pub(super) fn snapshot(&self) -> Arc<Snapshot> {
-        match self {
-            Self::Journaled(tree) => tree.snapshot(),
-            Self::Unjournaled(tree) => Arc::new(tree.snapshot()),
-        }
-    }
-
-    /// Returns the latest contents. Only the writer may use this.
-    fn newest(&self) -> Contents {
-        match self {
-            Self::Journaled(tree) => tree.newest(),
-            Self::Unjournaled(tree) => tree.newest(),
-        }
     }
 
     /// Returns the latest value of a key. Only the writer may use this.
@@ -235,120 +152,16 @@ impl Tree {
         self.newest().keys(range)
     }
 
-    /// Returns the watermark of an unjournaled tree: the highest log position that a crash may have
-    /// left in one of its two trees but not the other.
-    pub(super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
-        match self {
-            Self::Journaled(_) => Ok(None),
-            Self::Unjournaled(tree) => tree.watermark(),
-        }
+    /// Makes changes visible atomically, and durable.
+    pub(super) fn commit(&self, changes: ChangeSet) -> fjall::Result<()> {
+        self.write(changes);
+        self.flush()
     }
 
-    /// Makes changes visible atomically, and durable if `is_durable` is set.
-    pub(super) fn write(&self, changes: ChangeSet, is_durable: bool) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => tree.write(changes, is_durable),
-            Self::Unjournaled(tree) => {
-                tree.write(changes);
-                if is_durable {
-                    tree.flush()?;
-                }
-                Ok(())
-            }
-        }
-    }
-
-    /// Makes changes visible atomically. Any view opened after `notify` is called sees them.
-    pub(super) fn write_and_notify(
-        &self,
-        changes: ChangeSet,
-        notify: impl FnOnce(),
-    ) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => {
-                tree.write(changes, false)?;
-                notify();
-            }
-            Self::Unjournaled(tree) => tree.write_and_notify(changes, notify),
-        }
-        Ok(())
-    }
-
-    /// Makes all visible changes durable.
-    pub(super) fn persist(&self) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => tree.persist(),
-            Self::Unjournaled(tree) => tree.flush(),
-        }
-    }
-
-    /// Rotates the memtable if it is full. An unjournaled tree then returns the number of the
-    /// sealed memtable. In all other cases the result is `None`.
-    pub(super) fn rotate_if_full(&self) -> fjall::Result<Option<u64>> {
-        match self {
-            Self::Journaled(tree) => tree.rotate_if_full().map(|()| None),
-            Self::Unjournaled(tree) => tree.rotate_if_full(unjournaled::memtable_bytes()),
-        }
-    }
-
-    /// Flushes all non-empty memtables to tables.
-    pub(super) fn flush(&self) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => tree.flush(),
-            Self::Unjournaled(tree) => tree.flush(),
-        }
-    }
-
-    /// Runs a major compaction. Concurrent writes may use up to `spare_bytes` of disk space.
-    pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => tree.major_compact(),
-            Self::Unjournaled(tree) => tree.major_compact(spare_bytes),
-        }?;
-        for tree in self.trees().each() {
-            self.drop_dead_blob_files(tree)?;
-        }
-        Ok(())
-    }
-
-    /// Runs one major compaction of one of the [`trees`](Self::trees).
-    fn major_compact_tree(&self, target: &AnyTree, spare_bytes: u64) -> fjall::Result<()> {
-        match self {
-            Self::Journaled(tree) => tree.major_compact(),
-            Self::Unjournaled(tree) => tree.major_compact_tree(target, spare_bytes),
-        }
-    }
-
-    /// Measures the live data of each of the [`trees`](Self::trees). Returns `None` if the tree
-    /// begins to shut down.
-    pub(super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
-        match self {
-            Self::Journaled(tree) => Ok(tree.measure()?.map(|measurement| vec![measurement])),
-            Self::Unjournaled(tree) => tree.measure(),
-        }
-    }
-
-    /// Returns the sequence number of the oldest open view.
-    fn oldest_view(&self) -> SeqNo {
-        match self {
-            Self::Journaled(tree) => tree.oldest_view(),
-            Self::Unjournaled(tree) => tree.oldest_view(),
-        }
-    }
-
-    /// Deletes the replaced files that no view needs.
-    pub(super) fn release_old_versions(&self) {
-        match self {
-            Self::Journaled(tree) => tree.release_old_versions(),
-            Self::Unjournaled(tree) => tree.release_old_versions(),
-        }
-    }
-
-    fn shutdown(&self) -> &ShutdownSignal {
-        match self {
-            Self::Journaled(tree) => tree.shutdown(),
-            Self::Unjournaled(tree) => tree.shutdown(),
-        }
+    /// Returns whether the tree has no second tree for appended keys. Earlier releases created such
+    /// trees, most of them also without blob files.
+    pub(super) fn has_old_layout(&self) -> bool {
+        self.trees().appended.is_none()
     }
 
     /// Returns whether compactions have been cancelled.
@@ -380,33 +193,13 @@ impl Tree {
     pub(super) fn major_compaction_bytes(&self) -> u64 {
         self.trees().sum(major_compaction_bytes) + self.memtable_bytes()
     }
-
-    /// Returns the bytes that exist only in memory.
-    pub(super) fn unwritten_bytes(&self) -> u64 {
-        match self {
-            Self::Journaled(_) => 0,
-            Self::Unjournaled(tree) => tree.memtable_bytes(),
-        }
-    }
-
-    fn memtable_bytes(&self) -> u64 {
-        match self {
-            Self::Journaled(tree) => tree.trees().sum(AbstractTree::version_memtable_size_sum),
-            Self::Unjournaled(tree) => tree.memtable_bytes(),
-        }
-    }
 }
 
 /// An immutable snapshot of a tree, which contains only complete writes.
 pub(super) struct Snapshot {
     contents: Contents,
     /// Keeps the tree from discarding data that this snapshot can see.
-    _hold: Hold,
-}
-
-enum Hold {
-    Journaled { _snapshot: fjall::Snapshot },
-    Unjournaled { _guard: snapshots::ViewGuard },
+    _guard: snapshots::ViewGuard,
 }
 
 impl Snapshot {

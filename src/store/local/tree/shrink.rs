@@ -17,7 +17,7 @@ use super::major_compaction::{
     major_compaction_bytes, rewritten_blob_bytes, spare_bytes, spare_bytes_at_least, tables_bytes,
 };
 use super::measurement::Measurement;
-use super::{TABLE_BYTES, Tree, journaled, target_table_bytes};
+use super::{TABLE_BYTES, Tree, target_table_bytes};
 use fjall::compaction::Leveled;
 use fjall::{AbstractTree, AnyTree};
 use lsm_tree::compaction::{CompactionStrategy, PullDown};
@@ -89,10 +89,9 @@ impl Tree {
         let mut due_trees =
             Vec::from_iter(trees.filter(|(tree, measurement)| needs_shrinking(tree, measurement)));
 
-        // A compaction sees only tables, and the tombstones may still be in a memtable. A flush
-        // also deletes an old journal, so it frees space even if no tree is due.
+        // A compaction sees only tables, and the tombstones may still be in a memtable.
         let is_any_due = !due_trees.is_empty();
-        if is_any_due || matches!(self, Self::Journaled(tree) if tree.has_old_journal()) {
+        if is_any_due {
             flush()?;
         }
 
@@ -119,13 +118,9 @@ impl Tree {
 
         let live_tables =
             tables_bytes(tree).min(measurement.table_bytes + measurement.memtable_bytes);
-        // A journaled tree stalls writes during a long major compaction, so a large one is pushed
-        // down even if the disk has space.
-        let stalls_writes = matches!(self, Self::Journaled(_))
-            && tree.disk_space() >= journaled::AUTO_MAJOR_COMPACTION_BYTES_MAX;
         match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
-            Ok(spare) if !stalls_writes => self.major_compact_tree(tree, spare)?,
-            _ => {
+            Ok(spare) => self.major_compact_tree(tree, spare)?,
+            Err(_) => {
                 // The engine moves a single table out of level 0 whole, but splits two that
                 // overlap. The flush adds a table, so that the steps get small tables to work on.
                 flush()?;
@@ -210,7 +205,7 @@ impl Tree {
     }
 
     /// Runs one compaction, and deletes the files that it replaces unless a view needs them.
-    fn compact(
+    pub(super) fn compact(
         &self,
         tree: &AnyTree,
         strategy: impl CompactionStrategy + 'static,

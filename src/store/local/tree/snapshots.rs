@@ -1,4 +1,4 @@
-//! Tracks the open snapshots of an unjournaled tree and the data that they pin.
+//! Tracks the open snapshots of a tree and the data that they pin.
 
 use super::memtable::Memtable;
 use super::merged::Contents;

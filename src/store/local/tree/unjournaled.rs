@@ -34,7 +34,7 @@ use super::snapshots::Views;
 use super::split::Pinned;
 use super::watermark::Watermark;
 use super::{
-    BlockCache, Descriptors, Hold, L0_STALL_TABLES, SEALED_MEMTABLES_MAX, Snapshot, Trees, blobs,
+    BlockCache, Descriptors, L0_STALL_TABLES, SEALED_MEMTABLES_MAX, Snapshot, Trees, blobs,
     compaction_strategy, corruption, process_limits, require, target_table_bytes,
 };
 use crate::store::apply::ChangeSet;
@@ -101,7 +101,7 @@ const MAJOR_COMPACTIONS_MAX: usize = 8;
 /// A file that every tree's directory contains.
 const CURRENT: &str = "current";
 
-/// See [`super::Tree`].
+/// An open tree, which allows one writer at a time. Dropping it stops its background threads.
 pub(in super::super) struct Tree {
     shared: Arc<Shared>,
     workers: Mutex<Vec<JoinHandle<()>>>,
@@ -330,7 +330,7 @@ impl Tree {
     }
 
     /// Opens the tree without background threads, so nothing is flushed or compacted.
-    pub(super) fn open_read_only(
+    pub(in super::super) fn open_read_only(
         data: &Path,
         blocks: BlockCache,
         is_ordered: bool,
@@ -402,7 +402,7 @@ impl Tree {
     }
 
     /// Cancels running compactions and starts no more. Flushes continue.
-    pub(super) fn cancel_compactions(&self) {
+    pub(in super::super) fn cancel_compactions(&self) {
         {
             let _work = self.shared.work.lock();
             self.shared.shutdown.begin();
@@ -412,7 +412,7 @@ impl Tree {
 
     /// Stops the background threads. The tree remains readable, but writes no longer become
     /// durable.
-    pub(super) fn stop_threads(&self) {
+    pub(in super::super) fn stop_threads(&self) {
         self.shared.work.lock().are_flushes_stopped = true;
         self.cancel_compactions();
         for worker in self.workers.lock().drain(..) {
@@ -421,15 +421,28 @@ impl Tree {
         }
     }
 
-    pub(super) fn trees(&self) -> &Trees {
+    pub(in super::super) fn trees(&self) -> &Trees {
         &self.shared.trees
     }
 
-    pub(super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
+    /// Returns the highest log position that a crash may have left in one of the two trees but not
+    /// the other.
+    pub(in super::super) fn watermark(&self) -> fjall::Result<Option<Bytes>> {
         match &self.shared.watermark {
             Some(watermark) => Ok(watermark.get()?),
             None => Ok(None),
         }
+    }
+
+    /// Durably removes the watermark. Both trees must be flushed.
+    pub(in super::super) fn clear_watermark(&self) -> io::Result<()> {
+        let watermark = self.shared.watermark.as_ref();
+        watermark.map_or(Ok(()), Watermark::clear)
+    }
+
+    /// Returns a sequence number that is higher than that of every earlier write.
+    pub(super) fn next_seqno(&self) -> SeqNo {
+        self.shared.seqno.next()
     }
 
     /// Returns the latest contents. Only the writer may use this.
@@ -437,11 +450,11 @@ impl Tree {
         self.shared.views.newest(&self.shared.trees)
     }
 
-    pub(super) fn snapshot(&self) -> Snapshot {
+    pub(in super::super) fn snapshot(&self) -> Snapshot {
         let (guard, contents) = self.shared.views.open(&self.shared.trees);
         Snapshot {
             contents,
-            _hold: Hold::Unjournaled { _guard: guard },
+            _guard: guard,
         }
     }
 
@@ -451,7 +464,7 @@ impl Tree {
     }
 
     /// Like `write`, and calls `notify` as soon as every new view is certain to see the changes.
-    pub(super) fn write_and_notify(&self, changes: ChangeSet, notify: impl FnOnce()) {
+    pub(in super::super) fn write_and_notify(&self, changes: ChangeSet, notify: impl FnOnce()) {
         let _writing = self.shared.writing.lock();
         let seqno = self.shared.seqno.next();
         self.shared.views.write(changes, seqno, notify);
@@ -542,15 +555,7 @@ impl Tree {
     /// Seals the active memtable unless it is empty, and returns the number of the last sealed one.
     /// Blocks while the background threads are behind.
     fn seal(&self) -> fjall::Result<u64> {
-        let mut work = self.shared.work.lock();
-        loop {
-            work.report_failure()?;
-            if !self.shared.is_behind(&work) {
-                break;
-            }
-            self.shared.changed.wait(&mut work);
-        }
-
+        let mut work = self.shared.wait_for_capacity()?;
         let _writing = self.shared.writing.lock();
         let point = self.newest().get(POINT_KEY)?;
         if let Some(memtable) = self.shared.views.seal() {
@@ -560,6 +565,11 @@ impl Tree {
             self.shared.notify();
         }
         Ok(work.sealed)
+    }
+
+    /// Blocks while the background threads are behind.
+    pub(super) fn wait_for_capacity(&self) -> fjall::Result<()> {
+        self.shared.wait_for_capacity().map(drop)
     }
 
     /// Makes all visible changes durable.
@@ -574,7 +584,7 @@ impl Tree {
     }
 
     /// Measures the live data of each tree. Returns `None` if the tree begins to shut down.
-    pub(super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
+    pub(in super::super) fn measure(&self) -> fjall::Result<Option<Vec<Measurement>>> {
         let measurement = |(tree, placement)| {
             let memtables = self.shared.views.memtables();
             let entries = memtables.iter().map(|memtable| memtable.entries(placement));
@@ -592,7 +602,7 @@ impl Tree {
     }
 
     /// Deletes the replaced files that no view needs, and wakes those that wait for a compaction.
-    pub(super) fn release_old_versions(&self) {
+    pub(in super::super) fn release_old_versions(&self) {
         self.shared.release_old_versions();
         let _work = self.shared.work.lock();
         self.shared.notify();
@@ -607,10 +617,11 @@ impl Tree {
     }
 
     /// Defragments each tree: compacts all of its tables, and then rewrites its blob files.
-    pub(super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
+    pub(in super::super) fn major_compact(&self, spare_bytes: u64) -> fjall::Result<()> {
         for tree in self.shared.trees.each() {
             self.shared.major_compact_tree(tree, spare_bytes)?;
             self.shared.rewrite_stale_blobs(tree);
+            self.drop_dead_blob_files(tree)?;
         }
         Ok(())
     }
@@ -656,6 +667,18 @@ impl Shared {
         }
         let has_compaction_stopped = self.shutdown.has_begun() || work.is_corrupt;
         !has_compaction_stopped && work.l0_runs >= L0_STALL_TABLES + work.l0_extra
+    }
+
+    /// Locks `work` once the background threads are no longer behind.
+    fn wait_for_capacity(&self) -> fjall::Result<MutexGuard<'_, Work>> {
+        let mut work = self.work.lock();
+        loop {
+            work.report_failure()?;
+            if !self.is_behind(&work) {
+                return Ok(work);
+            }
+            self.changed.wait(&mut work);
+        }
     }
 
     /// Runs the flush loop until shutdown.

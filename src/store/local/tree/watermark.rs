@@ -42,6 +42,12 @@ impl Watermark {
         self.0.sync_data()
     }
 
+    /// Durably removes the record.
+    pub(super) fn clear(&self) -> io::Result<()> {
+        self.0.set_len(0)?;
+        self.0.sync_all()
+    }
+
     /// Returns the stored record, or `None` if it is missing or torn. In that case both trees are
     /// at the same position, because a flush starts only after the record is durable.
     pub(super) fn get(&self) -> io::Result<Option<Bytes>> {

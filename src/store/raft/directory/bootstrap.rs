@@ -6,7 +6,7 @@ use crate::store::local::{BlockCache, Engine, Local, POINT_KEY};
 use crate::store::raft::protocol::history::{Generation, HISTORY_KEY, History};
 use crate::store::raft::protocol::members::Members;
 use crate::store::raft::running::wal::Wal;
-use crate::store::raft::{FIRST, GROUP, LOG, Point};
+use crate::store::raft::{FIRST, GROUP, LOG, Point, Standalone};
 use std::path::Path;
 
 /// The initial log index of such a cluster. It is greater than that of an empty cluster, so an
@@ -29,6 +29,7 @@ pub(crate) fn bootstrap_in_term(
     cluster: Members,
     term: u64,
 ) -> Result<(), StoreError> {
+    Standalone::recover(path)?;
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine()?;
     check_no_member(&engine)?;
@@ -50,6 +51,7 @@ pub(crate) fn bootstrap_in_term(
 /// Records the generation of the cluster that will be bootstrapped in `path`. Fails if the directory
 /// belongs to a member.
 pub(crate) fn record_generation(path: &Path, generation: Generation) -> Result<(), StoreError> {
+    Standalone::recover(path)?;
     let local = Local::open_replica(path, BlockCache::default())?;
     let engine = local.shared().engine()?;
     check_no_member(&engine)?;

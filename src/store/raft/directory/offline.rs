@@ -4,10 +4,11 @@ use super::data_dir::{DataDir, unreadable};
 use super::position;
 use super::stopped::{READ_BYTES, to_committed};
 use crate::store::StoreError;
-use crate::store::local::{Local, POINT_KEY, scratch};
+use crate::store::local::{Local, POINT_KEY, is_open_standalone, scratch};
 use crate::store::raft::protocol::apply::{ApplyFailure, evaluate};
 use crate::store::raft::protocol::log::Log;
-use crate::store::raft::running::wal::Wal;
+use crate::store::raft::running::wal::{Wal, encode_point};
+use crate::store::raft::standalone::has_own_log;
 use crate::store::raft::{GROUP, LOG, Raft};
 use protobuf::Message as _;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, Entry, EntryType};
@@ -17,11 +18,14 @@ use std::path::Path;
 /// of its tables. After a crash, the committed entries of the Raft log are applied in memory.
 pub(crate) fn open_copy(original: &Path, copy: &Path) -> Result<(Local, u64), StoreError> {
     let bytes = scratch::fill(original, copy)?;
-    if !Raft::is_member(copy) {
+    let is_standalone = is_open_standalone(copy);
+    if !Raft::is_member(copy) && !is_standalone {
         return Ok((Local::open_read_only(copy)?, bytes));
     }
     let local = Local::open_for_replay(copy)?;
-    replay(&local, copy)?;
+    if !is_standalone || has_own_log(&*local.shared().engine()?, copy)? {
+        replay(&local, copy)?;
+    }
     Ok((local, bytes))
 }
 
@@ -76,10 +80,13 @@ pub(in crate::store::raft) fn replay(local: &Local, path: &Path) -> Result<Repla
             break;
         }
 
-        let outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
+        let mut outcome = evaluate(&*engine, &point, entries).map_err(|failure| match failure {
             ApplyFailure::State(error) => replay_error(error),
             ApplyFailure::Entry(error) => unreadable(&error.to_string()),
         })?;
+        // The position goes with the data, so that the caller may make both durable.
+        let record = encode_point(&outcome.point).into();
+        outcome.changes.insert(POINT_KEY.into(), Some(record));
         engine.apply(outcome.changes, || ()).map_err(replay_error)?;
         point = outcome.point;
     }

@@ -6,11 +6,13 @@
 //! - `remote`: uses another member's state while this member's disk lags.
 //! - `transport`: the interface to the network.
 //! - `snapshot`, `stage`: snapshots for members that need entries already compacted from the log.
+//! - `conversion`: gives the state of an earlier release the present layout.
 //! - `membership`: changes of membership and leadership, and a member's own removal.
 //! - `management`: what a cluster that manages its own membership reports about that.
 //! - `liveness`: when a server has last seen that the others were alive.
 //! - `failure`: the reasons for which a member stops or does not start.
 
+mod conversion;
 pub(super) mod driver;
 pub(super) mod entry_cache;
 pub(super) mod failure;

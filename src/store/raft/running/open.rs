@@ -4,10 +4,15 @@
 use super::driver::Driver;
 use super::failure::{Failure, HALF_FORCED, bootstrapped_again};
 use super::wal::{GroupLog, Wal};
-use crate::store::local::{BlockCache, Local, POINT_KEY, is_new_directory, sync_directory};
+use crate::store::local::{
+    BlockCache, Local, POINT_KEY, is_new_directory, is_open_standalone, sync_directory,
+};
 use crate::store::raft::directory::data_dir::{self, DataDir};
 use crate::store::raft::directory::marker::{self, ALREADY_STARTED};
-use crate::store::raft::{BEGINNING, FIRST, GROUP, LOG, Log, Member, Policy, Raft, RaftTransport};
+use crate::store::raft::{
+    BEGINNING, FIRST, GROUP, LOG, Log, Member, NullTransport, Policy, Raft, RaftTransport,
+    Standalone,
+};
 use crate::store::{Replica, StoreError};
 use std::fs::{self, File};
 use std::io;
@@ -55,6 +60,7 @@ impl Contents {
             return Ok(Self::Nothing);
         }
 
+        Standalone::recover(path)?;
         let local = Local::open_replica(path, BlockCache::default())?;
         let engine = local.shared().engine()?;
         let read_error = |error| engine.store_error("checking for existing Raft state", &error);
@@ -84,6 +90,7 @@ impl Raft {
         transport: Arc<dyn RaftTransport>,
         may_repair: bool,
     ) -> Result<Self, StoreError> {
+        Standalone::recover(path)?;
         let start = |opened| Self::start(path, options, transport.clone(), may_repair, opened);
         let started = match load(path, options).and_then(start) {
             Err(Failure::CorruptState(error)) if may_repair => {
@@ -92,6 +99,17 @@ impl Raft {
             started => started,
         };
         Ok(started?)
+    }
+
+    /// Starts a member without peers on an open state. `wal` is its log, if that is open already.
+    pub(in crate::store::raft) fn start_alone(
+        path: &Path,
+        options: &Options,
+        local: Local,
+        wal: Option<Wal>,
+    ) -> Result<Self, Failure> {
+        let opened = load_log(path, options, local, wal)?;
+        Self::start(path, options, Arc::new(NullTransport), false, opened)
     }
 
     /// Applies the committed entries and starts the driver thread.
@@ -140,7 +158,7 @@ impl Raft {
 
     /// Returns whether `path` is an initialized data directory of a member.
     pub fn is_member(path: &Path) -> bool {
-        path.join(LOG).is_dir() && !path.join(BEGINNING).exists()
+        has_whole_log(path) && !is_open_standalone(path)
     }
 
     /// Returns the ID of the stopped member in a data directory, or `None` if its log is empty.
@@ -148,6 +166,11 @@ impl Raft {
         let group = Wal::open(&path.join(LOG))?.group(GROUP)?;
         Ok(group.map(|(log, _)| log.owner))
     }
+}
+
+/// Returns whether `path` has a log that is neither being created nor being deleted.
+pub(in crate::store::raft) fn has_whole_log(path: &Path) -> bool {
+    path.join(LOG).is_dir() && !path.join(BEGINNING).exists()
 }
 
 /// Opens the state and the log, and initializes them if they are new.
@@ -160,7 +183,17 @@ fn load(path: &Path, options: &Options) -> Result<(Local, DataDir), Failure> {
         }
         Ok(())
     })?;
+    load_log(path, options, local, wal)
+}
 
+/// Loads the log that belongs to an open state, or initializes both. The log is created if `wal` is
+/// `None`.
+fn load_log(
+    path: &Path,
+    options: &Options,
+    local: Local,
+    wal: Option<Wal>,
+) -> Result<(Local, DataDir), Failure> {
     let engine = local.shared().engine()?;
     let wal = match wal {
         Some(wal) => wal,
@@ -199,13 +232,19 @@ fn open_state(
 
 /// Durably marks the directory as partly initialized, and then creates its log.
 fn create_log(path: &Path) -> Result<Wal, StoreError> {
-    let marked = File::create(path.join(BEGINNING)).and_then(|_| sync_directory(path));
-    marked.map_err(|error| initialization_failed(path, &error))?;
+    mark_uninitialized(path)?;
     Wal::open(&path.join(LOG))
 }
 
+/// Durably marks the directory as partly initialized. Its log then counts only if the state has a
+/// position in it.
+pub(in crate::store::raft) fn mark_uninitialized(path: &Path) -> Result<(), StoreError> {
+    let marked = File::create(path.join(BEGINNING)).and_then(|_| sync_directory(path));
+    marked.map_err(|error| initialization_failed(path, &error))
+}
+
 /// Durably removes the marker of a partly initialized directory, if there is one.
-fn finish_initialization(path: &Path) -> Result<(), StoreError> {
+pub(in crate::store::raft) fn finish_initialization(path: &Path) -> Result<(), StoreError> {
     let beginning = path.join(BEGINNING);
     if !beginning.exists() {
         return Ok(());

@@ -42,7 +42,7 @@ pub(in crate::store::raft) struct Report {
     pub(in crate::store::raft) has_arrived: bool,
 }
 
-fn page_after(view: &LocalView, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
+pub(super) fn page_after(view: &LocalView, key: &[u8]) -> Result<Vec<(Bytes, Bytes)>, StoreError> {
     if let Some(corruption) = view.corruption() {
         return Err(StoreError::Unreadable(corruption.into()));
     }

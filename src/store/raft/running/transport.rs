@@ -27,11 +27,9 @@ pub trait RaftTransport: Send + Sync {
 }
 
 /// A transport that drops everything.
-#[cfg(test)]
 #[derive(Debug, Clone, Copy)]
 pub struct NullTransport;
 
-#[cfg(test)]
 impl RaftTransport for NullTransport {
     fn send(&self, _: Message) -> bool {
         false

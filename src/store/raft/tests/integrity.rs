@@ -24,12 +24,12 @@ fn open_member(path: &Path) -> Result<Store, StoreError> {
 }
 
 fn open_local(path: &Path) -> Result<Store, StoreError> {
-    Local::open(path, BlockCache::default()).map(Store::Local)
+    Standalone::at(path).map(Store::Standalone)
 }
 
 fn flush(store: &Store) {
     let local = match store {
-        Store::Local(local) => local,
+        Store::Standalone(store) => store.state(),
         store => &store.member().unwrap().local,
     };
     local.shared().engine().unwrap().flush().unwrap();
@@ -69,7 +69,6 @@ async fn history(open: Open, seed: u64) -> (Contents, Vec<TempDir>) {
     let (mut random, mut contents) = (StdRng::seed_from_u64(seed), Contents::new());
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path();
-    // The second start removes the zeros from the end of the journal, which are slow to copy.
     open(path).unwrap().close().await.unwrap();
     let store = open(path).unwrap();
     let (mut copies, mut views) = (Vec::new(), Vec::new());
@@ -147,7 +146,7 @@ async fn open_corrupt(
     let read = match open(path) {
         Ok(store) => {
             let view = match &store {
-                Store::Local(local) => local.view(),
+                Store::Standalone(store) => store.state().view(),
                 store => {
                     store
                         .member()
@@ -180,7 +179,6 @@ async fn open_corrupt(
     let is_named = |message: &str| match name.file_name().unwrap().to_str().unwrap() {
         "FORMAT" => true,
         "current" => message.contains("current"),
-        name if name.ends_with(".jnl") => message.contains(".jnl"),
         _ => message.contains(name.to_str().unwrap()),
     };
     assert!(is_named(&error.to_string()), "{case}: {error}");

@@ -282,7 +282,7 @@ async fn published_attributes_are_restored_after_crash() {
 #[tokio::test]
 async fn failed_start_does_not_initialize_member() {
     let root = tempfile::tempdir().unwrap();
-    let local = Local::open(root.path(), BlockCache::default()).unwrap();
+    let local = Standalone::at(root.path()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
     let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport), false);

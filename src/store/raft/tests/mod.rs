@@ -1,6 +1,7 @@
 //! Tests of in-process members with real logs and state machines.
 #![allow(clippy::unwrap_used)]
 
+mod conversion;
 mod corruption;
 mod integrity;
 mod membership;
@@ -10,6 +11,7 @@ mod node;
 mod peer_views;
 mod repair;
 mod snapshot;
+mod standalone;
 
 use super::directory::force_new_cluster::{Force, force_new_cluster};
 use super::running::wal::Wal;
@@ -470,7 +472,7 @@ async fn log_kept_for_lagging_members_does_not_fill_the_disk() {
 #[tokio::test]
 async fn local_directory_becomes_single_member_cluster() {
     let root = tempfile::tempdir().unwrap();
-    let local = Local::open(root.path(), BlockCache::default()).unwrap();
+    let local = Standalone::at(root.path()).unwrap();
     local.apply(batch("a", "1")).await.unwrap();
     local.close().await.unwrap();
     let three = Raft::open(root.path(), &options(1, 3), Arc::new(NullTransport), false);
@@ -487,10 +489,7 @@ async fn local_directory_becomes_single_member_cluster() {
     assert_eq!(again.id(), 1);
     assert_eq!(again.members().borrow().members.len(), 1);
     again.close().await.unwrap();
-    let refused = Local::open(root.path(), BlockCache::default())
-        .err()
-        .unwrap()
-        .to_string();
+    let refused = Standalone::at(root.path()).err().unwrap().to_string();
     assert!(refused.contains("belongs to a cluster member"), "{refused}");
     assert!(Local::open_read_only(root.path()).is_ok());
 }

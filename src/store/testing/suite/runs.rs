@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::store::fdb::Fdb;
-use crate::store::local::{BlockCache, Local};
 use crate::store::memory::Memory;
+use crate::store::raft::Standalone;
 use crate::store::raft::tests::{Trio, alone};
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
 use crate::support::cluster::Cluster;
@@ -32,7 +32,7 @@ fn small_memory() -> Store {
 
 /// Returns a new store in a directory.
 fn local(root: &tempfile::TempDir) -> Store {
-    Store::Local(Local::open(root.path(), BlockCache::default()).unwrap())
+    Store::Standalone(Standalone::at(root.path()).unwrap())
 }
 
 fn wait<T>(future: impl Future<Output = T>) -> T {

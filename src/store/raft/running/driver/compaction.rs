@@ -11,6 +11,7 @@ use crate::store::local::Engine;
 use crate::store::raft::running::wal::GroupLog;
 use crate::store::raft::{Log, Point};
 use std::collections::VecDeque;
+use std::sync::atomic::Ordering;
 use tokio::sync::oneshot;
 
 /// How much log is kept before the last durable entry, measured in memtables. A member that lags
@@ -191,8 +192,9 @@ impl Driver {
         self.flushes.record_flushed(engine.flushed());
 
         // A repair applies this member's log to a snapshot whose position is not known yet, so it
-        // may need every entry.
-        let needed_after = if self.node.wants_state() {
+        // may need every entry. A conversion applies it to a copy of the state.
+        let is_converting = self.shared.is_converting.load(Ordering::SeqCst);
+        let needed_after = if self.node.wants_state() || is_converting {
             0
         } else {
             self.node.spare_index()

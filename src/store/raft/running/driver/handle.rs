@@ -6,6 +6,7 @@ use super::snapshots::Snapshots;
 use crate::advice::Explanation;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::protocol::transfer::Reason;
+use crate::store::raft::running::conversion::Converted;
 use crate::store::raft::running::snapshot::{Arrived, Report};
 use crate::store::raft::{
     Change, Facts, Incoming, LeaderDown, Members, MessageReceiver, MessageSender, NotChanged,
@@ -32,6 +33,8 @@ pub(in crate::store::raft) enum DriverRequest {
     StepDown(oneshot::Sender<Option<u64>>),
     /// Returns the given member, or a healthy one if that member is not fit to lead.
     Successor(u64, oneshot::Sender<u64>),
+    /// Replaces the state with a copy in the present layout.
+    Convert(Box<Converted>),
     /// Starts an election early.
     LeaderDown(LeaderDown),
     /// Returns what the member knows about its cluster and its log.

@@ -1,17 +1,20 @@
 //! The driver's part in the repair of a corrupt state: it asks for a snapshot, and installs it.
+//! A state that was converted to the present layout is installed in the same way.
 
 use super::Driver;
 use super::apply::Stall;
 use crate::store::StoreError;
 use crate::store::apply::ChangeSet;
-use crate::store::local::{POINT_KEY, Staged};
-use crate::store::raft::Point;
+use crate::store::local::{POINT_KEY, Staged, TERM_KEY};
 use crate::store::raft::directory::data_dir::load_history;
 use crate::store::raft::directory::position;
+use crate::store::raft::protocol::history::HISTORY_KEY;
 use crate::store::raft::protocol::members::MEMBERS_KEY;
 use crate::store::raft::protocol::repair::replay;
+use crate::store::raft::running::conversion::Converted;
 use crate::store::raft::running::failure::Failure;
 use crate::store::raft::running::wal::encode_point;
+use crate::store::raft::{Incoming, Point};
 use bytes::Bytes;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -77,23 +80,16 @@ impl Driver {
             return Ok(());
         };
 
-        // The snapshot may be older than this member's state. Bring it up to the applied index by
-        // replaying this member's log, and then give it that position and membership.
-        let applied = self.node.point();
-        let log = self.node.log();
+        let applied = self.node.point().clone();
         let records: ChangeSet = [
-            (POINT_KEY, encode_point(applied).into()),
+            (POINT_KEY, encode_point(&applied).into()),
             (MEMBERS_KEY, self.members().encode()),
         ]
         .map(|(key, record)| (Bytes::from_static(key), Some(record)))
         .into();
 
-        let (from, staged) = snapshot.parts();
-        let replayed = replay(staged, from, applied.index, log, Staged::write);
-        log.check_reads()?;
-        let replayed = replayed.map_err(|error| error.to_string());
-        match replayed.and_then(|()| staged.write(records).map_err(|error| error.to_string())) {
-            Ok(()) => self.replace_state(snapshot.into_staged(), &applied.clone()),
+        match self.bring_up_to_date(&mut snapshot, records)? {
+            Ok(()) => self.replace_state(snapshot.into_staged(), &applied),
             Err(error) => {
                 tracing::warn!(error, "cannot repair the state with the leader's snapshot");
                 self.end_attempt();
@@ -101,6 +97,47 @@ impl Driver {
                 Ok(())
             }
         }
+    }
+
+    /// Replaces the state with a copy of itself.
+    pub(super) fn install_converted(&mut self, converted: Converted) -> Result<(), Failure> {
+        let Converted { mut state, reply } = converted;
+        self.apply_committed(Stall::Wait)?;
+
+        let mut records = ChangeSet::new();
+        for key in [POINT_KEY, MEMBERS_KEY, HISTORY_KEY, TERM_KEY] {
+            let engine = self.shared.engine()?;
+            let failed = |error| Failure::of_state(engine.store_error("converting", &error));
+            records.insert(Bytes::from_static(key), engine.record(key).map_err(failed)?);
+        }
+
+        let unused = match self.bring_up_to_date(&mut state, records)? {
+            Ok(()) => {
+                let applied = self.node.point().clone();
+                self.replace_state(state.into_staged(), &applied)?;
+                tracing::info!("converted the data to the present layout");
+                None
+            }
+            Err(reason) => Some((state, reason)),
+        };
+        let _ = reply.send(unused);
+        Ok(())
+    }
+
+    /// Brings a snapshot up to the applied index by replaying this member's log, and then gives it
+    /// the `records` that describe that position. The inner error says why the snapshot is unusable.
+    fn bring_up_to_date(
+        &self,
+        snapshot: &mut Incoming,
+        records: ChangeSet,
+    ) -> Result<Result<(), String>, Failure> {
+        let log = self.node.log();
+        let (from, staged) = snapshot.parts();
+        let replayed = replay(staged, from, self.node.point().index, log, Staged::write);
+        log.check_reads()?;
+
+        let replayed = replayed.map_err(|error| error.to_string());
+        Ok(replayed.and_then(|()| staged.write(records).map_err(|error| error.to_string())))
     }
 
     /// Durably replaces the state with one at `point`, which repairs it if it was corrupt.

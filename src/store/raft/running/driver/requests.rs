@@ -79,6 +79,7 @@ impl Driver {
                 let is_better = |id| self.node.is_eligible(id) && !self.node.is_eligible(preferred);
                 let _ = reply.send(self.node.transferee(is_better).unwrap_or(preferred));
             }
+            DriverRequest::Convert(converted) => self.install_converted(*converted)?,
             DriverRequest::LeaderDown(report) => self.node.leader_is_down(report),
             DriverRequest::Facts(reply) => {
                 let _ = reply.send(Facts {

@@ -1,0 +1,83 @@
+//! Tests of converting a state to the present layout.
+
+use super::*;
+use crate::store::local::tests::journal::write_journaled;
+use crate::store::local::tests::noise;
+use crate::store::{Direction, PageLimit};
+use std::sync::atomic::AtomicBool;
+
+const OLD_BATCHES: u32 = 300;
+
+fn has_old_layout(raft: &Raft) -> bool {
+    raft.local.shared().engine().unwrap().has_old_layout()
+}
+
+fn count(raft: &Raft, start: &str, end: &str) -> usize {
+    let all = PageLimit {
+        items: usize::MAX,
+        bytes: usize::MAX,
+    };
+    let view = raft.local.view().unwrap();
+    let page = view.scan(start.as_bytes(), end.as_bytes(), all, Direction::Forward);
+    page.unwrap().items.len()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn conversion_keeps_concurrent_writes() {
+    let root = tempfile::tempdir().unwrap();
+    write_journaled(root.path(), 0..OLD_BATCHES, 10_000);
+    let raft = alone(root.path());
+    raft.apply(batch("first", "1")).await.unwrap();
+    assert!(has_old_layout(&raft));
+
+    let is_done = AtomicBool::new(false);
+    let write = async {
+        let mut written = 0;
+        while !is_done.load(Ordering::Relaxed) {
+            let ops = vec![Op::Set(format!("new/{written}").into(), noise(1, 20_000))];
+            raft.apply(Batch {
+                ops,
+                ..batch("", "")
+            })
+            .await
+            .unwrap();
+            written += 1;
+        }
+        written
+    };
+    let convert = async {
+        raft.convert().await.unwrap();
+        is_done.store(true, Ordering::Relaxed);
+    };
+    let (written, ()) = tokio::join!(write, convert);
+
+    let assert_converted = |raft: &Raft| {
+        assert!(!has_old_layout(raft));
+        assert_eq!(count(raft, "a", "c"), 2 * OLD_BATCHES as usize);
+        assert_eq!(count(raft, "new/", "new0"), written);
+    };
+    raft.view(Consistency::Linearizable).await.unwrap();
+    assert_converted(&raft);
+    raft.close().await.unwrap();
+    assert!(
+        fs::read_dir(root.path().join("data/blobs"))
+            .unwrap()
+            .count()
+            > 0
+    );
+    assert_converted(&alone(root.path()));
+}
+
+#[tokio::test]
+async fn standalone_store_is_converted_and_keeps_its_term() {
+    let root = tempfile::tempdir().unwrap();
+    write_journaled(root.path(), 0..10, 100);
+    for term in 1..=2 {
+        let store = Standalone::at(root.path()).unwrap();
+        assert_eq!(store.leadership().borrow().term, term);
+        assert_eq!(has_old_layout(&store.raft), term == 1);
+        store.raft.reclaim().await.unwrap();
+        assert_eq!(count(&store.raft, "a", "c"), 20);
+        store.close().await.unwrap();
+    }
+}
