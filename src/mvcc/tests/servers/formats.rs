@@ -84,6 +84,23 @@ async fn servers_raise_the_format_at_the_same_time_while_commits_fail() {
     }
 }
 
+/// FoundationDB gives up on a commit after six seconds, and its outcome is then unknown.
+#[tokio::test(start_paused = true)]
+async fn start_outlasts_commits_of_the_format_that_time_out() {
+    for last in [Fault::UnknownLost, Fault::UnknownApplied] {
+        let store = Store::Memory(Memory::shared());
+        create(&store, 2).await;
+        let faulty = Faulty::new(store.clone(), 0, Rates::default());
+        faulty.delay_commits(Duration::from_secs(6));
+        // The first two batches register the server.
+        let lost = Some(Fault::UnknownLost);
+        faulty.script([None, None, lost, lost, Some(last)]);
+        let server = Server::open_faulty(faulty, Some(LEADS), Options::default()).await;
+        assert_eq!(server.instance.stats().unknown.get(), 3, "{last:?}");
+        assert_eq!(formats(&store).await, (Some(FORMAT), FORMAT), "{last:?}");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn follower_raises_the_format_while_a_member_is_down() {
     let root = tempfile::tempdir().unwrap();
