@@ -187,6 +187,11 @@ impl Reservation {
         self.add(0)
     }
 
+    /// Returns the most that the read could ever reserve.
+    pub(crate) fn bytes_max(&self) -> usize {
+        self.own_bytes_max
+    }
+
     /// Returns whether the read is too large to go without a reservation.
     pub(crate) fn is_large(&self) -> bool {
         self.needed_bytes() > SMALL_BYTES

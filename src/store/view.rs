@@ -134,6 +134,12 @@ impl View {
         matches!(self, View::Local(_))
     }
 
+    /// Returns whether every read is a round trip to another system, so that bulk work should make
+    /// few and large ones.
+    pub(crate) fn is_distant(&self) -> bool {
+        matches!(self, View::Fdb(_))
+    }
+
     /// Returns the view of another Raft member that this one stands for, if any.
     pub(crate) fn remote(&self) -> Option<&dyn RemoteView> {
         match self {

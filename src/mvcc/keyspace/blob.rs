@@ -28,7 +28,7 @@ const PAGE: PageLimit = PageLimit {
 };
 
 /// Size of the chunks that a reader loads at a time. It is small in unit tests so that they reach it.
-const LOAD_BYTES: usize = if cfg!(test) { 128 << 10 } else { 4 << 20 };
+pub(crate) const LOAD_BYTES: usize = if cfg!(test) { 128 << 10 } else { 4 << 20 };
 
 /// How long a server must have known a marker before it treats the blob as an orphan. Far above any
 /// request timeout, and below the garbage collection interval.
@@ -207,13 +207,16 @@ pub(crate) async fn read_all(
     try_join_all(Vec::from_iter(reads)).await
 }
 
-/// Returns how many of the leading `values` a reader should [`load`] at a time.
-pub fn loaded_at_once<'a>(values: impl IntoIterator<Item = Option<&'a Value>>) -> usize {
+/// Returns how many of the leading `values` a reader can [`load`] within `bytes_max`.
+pub fn loaded_at_once<'a>(
+    values: impl IntoIterator<Item = Option<&'a Value>>,
+    bytes_max: usize,
+) -> usize {
     let mut bytes = 0;
     let fits = |value: &Option<&Value>| {
         let blob = value.and_then(Value::unloaded);
         bytes += blob.map_or(0, |blob| blob.len_bytes as usize);
-        bytes <= LOAD_BYTES
+        bytes <= bytes_max
     };
     values.into_iter().take_while(fits).count()
 }

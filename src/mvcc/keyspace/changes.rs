@@ -11,6 +11,12 @@ const PAGE: PageLimit = PageLimit {
     bytes: 1 << 20,
 };
 
+/// The size of one read from a [distant](View::is_distant) store, which takes one round trip.
+const DISTANT_PAGE: PageLimit = PageLimit {
+    items: 16 * 1024,
+    bytes: 1_500_000,
+};
+
 /// Returns the history key at which the changes after `revision` start.
 pub fn after(layout: &Layout, revision: i64) -> Bytes {
     layout.history(Revision::first_of(revision + 1))
@@ -32,7 +38,33 @@ pub type Page = (Vec<(Revision, Change)>, Option<Bytes>);
 
 /// Returns a page of changes from `start` through revision `until`. Blobs are not read.
 pub async fn page(view: &View, layout: &Layout, start: &Bytes, until: i64) -> Result<Page> {
-    scan(view, layout, start, until, PAGE).await
+    scan(view, layout, start, until, unless_distant(view, PAGE)).await
+}
+
+/// Like [`page`], for a reader that passes the whole page through [`take_loaded`].
+pub(crate) async fn page_to_load(
+    view: &View,
+    layout: &Layout,
+    start: &Bytes,
+    until: i64,
+) -> Result<Page> {
+    scan(
+        view,
+        layout,
+        start,
+        until,
+        unless_distant(view, VALUES_PAGE),
+    )
+    .await
+}
+
+/// Returns `usual`, or the larger page of a distant store.
+pub(crate) fn unless_distant(view: &View, usual: PageLimit) -> PageLimit {
+    if view.is_distant() {
+        DISTANT_PAGE
+    } else {
+        usual
+    }
 }
 
 /// Like [`page`], and loads the short blobs of the changes.
@@ -42,22 +74,32 @@ pub async fn page_with_values(
     start: &Bytes,
     until: i64,
 ) -> Result<Page> {
-    let (mut changes, mut next) = scan(view, layout, start, until, VALUES_PAGE).await?;
+    let (mut changes, next) = scan(view, layout, start, until, VALUES_PAGE).await?;
+    let loaded = take_loaded(view, layout, &mut changes, blob::LOAD_BYTES).await?;
+    // The page ends early if its blobs are too large to load at once.
+    let first_left = changes.first().map(|(at, _)| layout.history(*at));
+    Ok((loaded, first_left.or(next)))
+}
 
-    // End the page early if its blobs are too large to load at once.
+/// Removes the first `changes` whose short blobs fit into `bytes_max`, and returns them with those
+/// blobs loaded. `bytes_max` must be at least [`blob::LOAD_BYTES`].
+pub(crate) async fn take_loaded(
+    view: &View,
+    layout: &Layout,
+    changes: &mut Vec<(Revision, Change)>,
+    bytes_max: usize,
+) -> Result<Vec<(Revision, Change)>> {
     let puts = changes.iter().map(|(_, change)| change.put.as_ref());
-    let count = blob::loaded_at_once(puts.map(|put| put.map(|put| &put.value)));
-    if let Some((at, _)) = changes.get(count) {
-        next = Some(layout.history(*at));
-        changes.truncate(count);
-    }
+    let count = blob::loaded_at_once(puts.map(|put| put.map(|put| &put.value)), bytes_max);
+    let rest = changes.split_off(count);
+    let mut taken = std::mem::replace(changes, rest);
 
-    let values = changes
+    let values = taken
         .iter_mut()
         .filter_map(|(_, change)| change.value_mut());
     let loading = blob::load(view, layout, values);
     loading.await?;
-    Ok((changes, next))
+    Ok(taken)
 }
 
 async fn scan(

@@ -37,7 +37,8 @@ const AHEAD: PageLimit = PageLimit {
 /// The time limit of a lookahead, so that the view lasts for the remaining reads.
 const AHEAD_TIME: Duration = Duration::from_secs(1);
 /// A deletion batch ends after this many bytes of large values. A store that keeps them in its
-/// tables reads them to delete them, and blocks writes while it does.
+/// tables reads them to delete them, and blocks writes while it does. FoundationDB does not, and has
+/// no such limit.
 pub(crate) const LARGE_VALUES_BYTES: u64 = 16 << 20;
 /// The pause after each batch, which lets client writes through.
 const BATCH_PAUSE: Duration = Duration::from_millis(1);
@@ -249,7 +250,11 @@ pub(crate) async fn delete_page(
 ) -> Result<i64> {
     let layout = &job.layout;
     let view = job.store.view(Consistency::Linearizable).await?;
-    let stored = Progress::load(&view, layout).await?;
+    let (stored, holds, last_target) = tokio::try_join!(
+        Progress::load(&view, layout),
+        retention::check_holds(&view, layout, holders),
+        retention::target(&view, layout),
+    )?;
     let before = stored.unwrap_or(Progress::START);
     if before.complete >= target {
         return Ok(before.complete);
@@ -258,14 +263,12 @@ pub(crate) async fn delete_page(
     if before.next >= Revision::first_of(target + 1) {
         return Ok(target);
     }
-    let holds = retention::check_holds(&view, layout, holders).await?;
     let HoldStatus::Released { clear_expired } = holds else {
         // A reader still holds the history, so nothing may be deleted yet.
         tokio::time::sleep(FOLLOW_INTERVAL).await;
         return Ok(before.complete);
     };
 
-    let last_target = retention::target(&view, layout).await?;
     let target = choose_target(target, last_target, before.next);
 
     // Discard the lookahead if another server advanced the progress, because it deleted different
@@ -396,8 +399,9 @@ async fn plan_deletions(
     let start = layout.history(progress.next);
     let target_end = Revision::first_of(target + 1);
     let mut end = ahead.map_or(target_end, |ahead| ahead.until);
+    let limit = changes::unless_distant(view, PAGE);
     let page = view
-        .scan(&start, &layout.history(end), PAGE, Direction::Forward)
+        .scan(&start, &layout.history(end), limit, Direction::Forward)
         .await?;
     let mut changes = Vec::with_capacity(page.items.len());
     for (store_key, record) in page.items {
@@ -458,7 +462,7 @@ async fn plan_deletions(
         }
 
         // If the batch cannot cover all changes up to `end`, it ends after the last one examined.
-        let is_full = large_bytes >= LARGE_VALUES_BYTES;
+        let is_full = large_bytes >= LARGE_VALUES_BYTES && !view.is_distant();
         if page.more || is_full {
             end = revision.next();
         }

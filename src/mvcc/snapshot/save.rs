@@ -7,7 +7,8 @@ use super::*;
 use crate::bolt::Writer;
 use crate::error::Result;
 use crate::memory::Reservation;
-use crate::mvcc::keyspace::{Layout, Revision, State, changes, prefix_end, successor};
+use crate::mvcc::keyspace::blob::LOAD_BYTES;
+use crate::mvcc::keyspace::{Change, Layout, Revision, State, changes, prefix_end, successor};
 use crate::mvcc::lease;
 use crate::mvcc::read::etcd_record::{self, revision_key};
 use crate::mvcc::read::pinned::Views;
@@ -104,7 +105,12 @@ pub(crate) async fn send(
         views.hold().await?;
         let (outline, others) = measure(&mut views, layout, about, &mut memory).await?;
         memory.trim();
-        send_measured(&mut views, layout, Outlet { outline, parts }, others).await
+        let outlet = Outlet {
+            outline,
+            parts,
+            load_bytes: load_bytes(&views.view, &memory),
+        };
+        send_measured(&mut views, layout, outlet, others).await
     };
     let sent = tokio::select! {
         sent = both_passes => sent,
@@ -112,6 +118,15 @@ pub(crate) async fn send(
     };
     views.end().await;
     sent
+}
+
+/// Returns the size of the values to read at a time. A distant store is asked for up to four times
+/// the usual amount, if memory allows.
+fn load_bytes(view: &View, memory: &Reservation) -> usize {
+    if !view.is_distant() {
+        return LOAD_BYTES;
+    }
+    (memory.bytes_max() / 32).clamp(LOAD_BYTES, 4 * LOAD_BYTES)
 }
 
 /// What the first pass finds out.
@@ -209,6 +224,8 @@ fn overtaken() -> Error {
 struct Outlet<'a> {
     outline: Outline,
     parts: &'a mpsc::Sender<Result<Part>>,
+    /// The size of the values that are read at a time.
+    load_bytes: usize,
 }
 
 impl Outlet<'_> {
@@ -299,38 +316,58 @@ impl Changes {
         let end = Revision::first_of(until + 1);
         while self.next < end {
             let start = layout.history(self.next);
-            let (page, next) = match outlet {
-                Some(_) => changes::page_with_values(view, layout, &start, until).await?,
+            let (mut page, next) = match outlet {
+                Some(_) => changes::page_to_load(view, layout, &start, until).await?,
                 None => changes::page(view, layout, &start, until).await?,
             };
 
-            for (at, mut change) in page {
-                let record_bytes = etcd_record::len(&change);
-                let record = if outlet.is_some() {
-                    etcd_record::load(view, layout, &mut change).await?;
-                    let mut record = BytesMut::with_capacity(record_bytes);
-                    etcd_record::encode(&change, &mut record)?;
-                    record.into()
-                } else {
-                    vec![0; record_bytes]
+            while !page.is_empty() {
+                let part = match outlet {
+                    Some(outlet) => {
+                        changes::take_loaded(view, layout, &mut page, outlet.load_bytes).await?
+                    }
+                    None => std::mem::take(&mut page),
                 };
-
-                let key = revision_key(at.main, at.sub, change.put.is_none());
-                self.out.put(key, record).map_err(write_error)?;
-                self.next = at.next();
-                self.newest = at.main;
-                match outlet {
-                    Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
-                    None => self.out.file_mut().unsent.clear(),
-                }
-                // One page of the store can refer to a gigabyte of blobs, so yielding only between
-                // pages would keep other tasks off this thread for too long.
-                tokio::task::consume_budget().await;
+                self.put_all(view, layout, part, outlet).await?;
             }
             if next.is_none() {
                 self.next = end;
             }
             tokio::task::yield_now().await;
+        }
+        Ok(())
+    }
+
+    /// Encodes `changes`, and sends or drops the pages that they fill.
+    async fn put_all(
+        &mut self,
+        view: &View,
+        layout: &Layout,
+        changes: Vec<(Revision, Change)>,
+        outlet: Option<&Outlet<'_>>,
+    ) -> Result<()> {
+        for (at, mut change) in changes {
+            let record_bytes = etcd_record::len(&change);
+            let record = if outlet.is_some() {
+                etcd_record::load(view, layout, &mut change).await?;
+                let mut record = BytesMut::with_capacity(record_bytes);
+                etcd_record::encode(&change, &mut record)?;
+                record.into()
+            } else {
+                vec![0; record_bytes]
+            };
+
+            let key = revision_key(at.main, at.sub, change.put.is_none());
+            self.out.put(key, record).map_err(write_error)?;
+            self.next = at.next();
+            self.newest = at.main;
+            match outlet {
+                Some(outlet) => outlet.send(self.out.file_mut(), PART_BYTES).await?,
+                None => self.out.file_mut().unsent.clear(),
+            }
+            // One page of the store can refer to a gigabyte of blobs, so yielding only between
+            // pages would keep other tasks off this thread for too long.
+            tokio::task::consume_budget().await;
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 //! reads of a range request.
 
 use super::servers::FOREVER;
-use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, INDEX_STRIDE, Layout};
+use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, INDEX_STRIDE, Layout, changes};
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::*;
@@ -29,8 +29,8 @@ const OVERHEAD_BYTES_PER_BATCH: usize = 150;
 const VALUE_BYTES: [usize; 2] = [256, 10 * 1024];
 /// Larger than the store's batch limit.
 const LARGE_BYTES: usize = 12 << 20;
-/// The size limit of a FoundationDB range read response.
-const REPLY_BYTES: usize = 80_000;
+/// The size limit of a range read for a page of a list.
+const REPLY_BYTES: usize = 128_000;
 /// The overhead that FoundationDB counts per item toward that limit.
 const ITEM_BYTES: usize = 32;
 const ALL: PageLimit = PageLimit {
@@ -312,6 +312,32 @@ async fn list_costs_one_range_read_per_page() {
         assert_eq!((range_reads, gets), (pages, 0));
         server.instance.close().await;
     }
+}
+
+#[tokio::test]
+async fn page_of_the_history_costs_one_range_read() {
+    const KEYS: usize = 2000;
+    let Some(cluster) = Cluster::get("costs of reading the history") else {
+        return;
+    };
+    let server = Server::open(cluster, "costs-history").await;
+    server.put_all(KEYS, &value(BLOB_THRESHOLD_BYTES)).await;
+    server.instance.counted().await;
+    let revision = server.instance.header().revision;
+    let view = server.instance.store().view(Consistency::Linearizable);
+    let view = view.await.unwrap();
+
+    server.fdb.costs().take();
+    let start = changes::after(&server.layout, 0);
+    let page = changes::page(&view, &server.layout, &start, revision);
+    let (page, next) = page.await.unwrap();
+    assert!(page.len() > KEYS / 2 && next.is_some(), "{}", page.len());
+    let (first, end) = server.layout.subspace(b'h');
+    let is_of_history =
+        |call: &&Call| matches!(call, Call::RangeRead(from) if (&first..&end).contains(&from));
+    let calls = server.fdb.costs().take();
+    assert_eq!(calls.iter().filter(is_of_history).count(), 1);
+    server.instance.close().await;
 }
 
 /// A FoundationDB transaction can read for at most five seconds.

@@ -24,6 +24,10 @@ const VERSION_KNOB: &str = "future_version_retry_delay=0.001";
 /// previous latency. These requests are already batched in `mvcc::read::read_index`.
 const GRV_BATCH_KNOB: &str = "grv_batch_timeout=0";
 
+/// Raises the limit on the response to a range read from 80,000 bytes, so that a page of the history
+/// takes one round trip. FoundationDB logs a warning for a message above 2 MiB.
+const REPLY_KNOB: &str = "reply_byte_limit=2000000";
+
 static NETWORK: Mutex<Option<Network>> = Mutex::new(None);
 /// The client libraries, as they were when the network thread started.
 pub(super) static LIBRARIES: OnceLock<Vec<ClientLibrary>> = OnceLock::new();
@@ -196,6 +200,7 @@ fn network_options(options: &Options) -> Vec<(&'static str, NetworkOption)> {
     let named = [
         ("a knob setting", knob(VERSION_KNOB)),
         ("a knob setting", knob(GRV_BATCH_KNOB)),
+        ("a knob setting", knob(REPLY_KNOB)),
         (
             "the TLS certificate",
             path(&tls.certificate_file).map(NetworkOption::TLSCertPath),

@@ -17,6 +17,11 @@ use std::time::{Duration, Instant};
 const EXPIRY_AGE: Duration = Duration::from_secs(3);
 /// Attempts of a read whose version a storage server lacks, although the view is young.
 const ATTEMPTS_MAX: u8 = 4;
+/// A range read asks for at most this many bytes for each wanted item. Its limit on the number of
+/// records is not enough, because a pack is one record with many items.
+const ITEM_BYTES: usize = 128;
+/// The size that a range read may have however few items are wanted. It is FoundationDB's default.
+const SMALL_READ_BYTES: usize = 80_000;
 
 /// A snapshot of an [`Fdb`](super::Fdb). It expires after FoundationDB's five seconds.
 #[derive(Clone)]
@@ -146,8 +151,8 @@ impl FdbView {
 
     /// Returns one page of the keys in `[start, end)`.
     ///
-    /// This takes one range read per 80,000 bytes, FoundationDB's reply limit. A page that ends at
-    /// its byte limit occasionally needs one more read to determine whether more items follow.
+    /// This takes one range read if the limit allows many items for its bytes, and several if the
+    /// items are large.
     ///
     /// # Errors
     ///
@@ -212,6 +217,7 @@ impl ReadRecords for FdbView {
         self.shared
             .costs
             .note(|| super::call_counter::Call::RangeRead(Bytes::copy_from_slice(&span.start)));
+        let bytes_max = limit.saturating_mul(ITEM_BYTES).max(SMALL_READ_BYTES);
         let options = RangeOption {
             begin: KeySelector::first_greater_or_equal(&span.start),
             end: KeySelector::new(
@@ -220,7 +226,7 @@ impl ReadRecords for FdbView {
                 1 + i32::from(span.includes_next),
             ),
             limit: Some(limit.min(i32::MAX as usize)),
-            target_bytes: target_bytes.min(i32::MAX as usize),
+            target_bytes: target_bytes.min(bytes_max).min(i32::MAX as usize),
             mode: StreamingMode::Exact,
             reverse: direction == Direction::Backward,
             ..RangeOption::default()

@@ -125,10 +125,11 @@ pub(in crate::store) trait ReadRecords {
         let mut items = Vec::new();
         let mut bytes = 0;
         loop {
-            // Read one extra item to find out whether more follow.
+            // Read a little beyond each limit to find out whether more items follow.
             let missing = limit.items.max(1).saturating_sub(items.len());
             let wanted = missing.saturating_add(1);
-            let target_bytes = limit.bytes.saturating_sub(bytes).max(1);
+            let missing_bytes = limit.bytes.saturating_sub(bytes).max(1);
+            let target_bytes = missing_bytes.saturating_add(missing_bytes / 4);
             let records = self.read(&span, wanted, target_bytes, direction).await?;
 
             for record in records.pairs() {

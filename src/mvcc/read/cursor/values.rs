@@ -66,7 +66,8 @@ impl Cursor<'_> {
     }
 
     async fn load(&self, items: &mut [Item]) -> Result<()> {
-        let count = blob::loaded_at_once(items.iter().map(|(_, item)| Some(&item.value)));
+        let values = items.iter().map(|(_, item)| Some(&item.value));
+        let count = blob::loaded_at_once(values, blob::LOAD_BYTES);
         let items = &mut items[..count];
         // Items from the store lack their blobs even if the cache has them, so try it first.
         if let Some(cache) = &self.blob_cache
