@@ -309,6 +309,14 @@ mod tests {
     }
 
     #[test]
+    fn settings_with_several_values_may_be_lists() {
+        for name in ["follow", "shard-master", "instances-operators"] {
+            let expected = BTreeMap::from([(name, "a,b".to_owned())]);
+            assert_eq!(parse(&format!("{name}: [a, b]")), Ok(expected));
+        }
+    }
+
+    #[test]
     fn invalid_files_get_specific_errors() {
         for (text, message) in [
             ("data_dir: x", "unknown setting 'data_dir'"),

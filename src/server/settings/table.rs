@@ -105,7 +105,7 @@ settings! {
     /// change the membership, manage instances, and use any instance with --tenant, regardless of
     /// its users and roles. Their certificates must come from the first CA in --trusted-ca-file.
     /// Requires --instance-from.
-    INSTANCES_OPERATORS: Vec<String> = value("instances-operators", "NAMES", trimmed_names)
+    INSTANCES_OPERATORS: Vec<String> = list("instances-operators", "NAMES", trimmed_names)
         .only(Scope::Tenants);
 
     /// CAs that count as one, as OLD=NEW,...
@@ -470,7 +470,7 @@ settings! {
     ///
     /// A standby is a cluster of its own, and not a Raft follower of its source. `kvtool migrate
     /// --follow` also keeps a copy current, but does not serve it.
-    FOLLOW: Option<String> = text("follow", "URL,...");
+    FOLLOW: Option<String> = list("follow", "URL,...", optional);
 
     /// Send writes to the source instead of refusing them
     ///
@@ -671,7 +671,7 @@ settings! {
     SHARD_GROUP: Option<String> = text("shard-group", "NAME").only(Scope::ShardNode);
 
     /// Client URLs of the master, comma-separated
-    SHARD_MASTER: Option<String> = text("shard-master", "URLS").only(Scope::ShardNode);
+    SHARD_MASTER: Option<String> = list("shard-master", "URLS", optional).only(Scope::ShardNode);
 
     /// CA bundle for verifying the master and other groups
     SHARD_CACERT: Option<PathBuf> = file("shard-cacert").only(Scope::ShardNode);
