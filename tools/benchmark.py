@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
-"""Repeats the figures of docs/BENCHMARKS.md.
+"""Repeats the figures of docs/BENCHMARKS.md and docs/TIMINGS.md.
 
 `measure` saves one JSON file for each workload and store, and `report` writes the tables
 and the plot from those files. Measuring needs root, Python 3.15, nft, strace, OpenSSL,
 kube-apiserver and 10 GB on a disk under TMPDIR. FoundationDB is measured if fdbserver is
 on the PATH. All servers run in network and mount namespaces of their own.
+
+`survey` times each command and each kind of request, and `report --survey` writes its
+tables. They need root, OpenSSL, jq and the packages of examples/python/requirements.txt.
 """
 
 import argparse
@@ -24,8 +27,11 @@ from benchmarks.report import print_tables, write_pages
 from benchmarks.run import Run, describe_machine, version
 from benchmarks.workloads import ON_FOUNDATIONDB, STORES, WORKLOADS
 from degraded.cluster import isolate, program, temporary_cluster
+from survey.data import KEY_COUNTS, ROOT, SEED
 
-ROOT = Path(__file__).resolve().parent.parent
+# Only the survey needs gRPC's packages.
+lazy from survey.report import report_survey
+lazy from survey.run import survey
 
 
 async def measure(name: str, store: str, options: argparse.Namespace) -> None:
@@ -47,7 +53,7 @@ async def measure(name: str, store: str, options: argparse.Namespace) -> None:
         file.write_text(json.dumps(result))
 
 
-def measure_all(options: argparse.Namespace) -> None:
+def prepare(options: argparse.Namespace) -> None:
     for name in "kvtool", "etcd":
         path = getattr(options, name)
         if not (found := version(path)).startswith(f"{name} "):
@@ -60,6 +66,9 @@ def measure_all(options: argparse.Namespace) -> None:
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     options.results.mkdir(parents=True, exist_ok=True)
+
+
+def measure_all(options: argparse.Namespace) -> None:
     failed = []
     for name in options.only or WORKLOADS:
         for store in options.stores:
@@ -92,15 +101,20 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
     measuring = commands.add_parser("measure", help="run the workloads")
+    surveying = commands.add_parser("survey", help="time each command and request")
     reporting = commands.add_parser("report", help="write the tables and the plot")
     reporting.add_argument(
         "--print",
         action="store_true",
         help="only print the tables, also of partial, scaled or mixed runs",
     )
+    reporting.add_argument(
+        "--survey", action="store_true", help="report the results of `survey` instead"
+    )
+    for command in measuring, surveying:
+        command.add_argument("kvtool", type=program, help="a release build")
+        command.add_argument("etcd", type=program, help="the etcd to compare it with")
     add = measuring.add_argument
-    add("kvtool", type=program, help="a release build, which also generates the load")
-    add("etcd", type=program, help="the etcd to compare it with")
     add(
         "--only",
         nargs="+",
@@ -111,7 +125,25 @@ def main() -> None:
     add("--stores", nargs="+", choices=STORES, default=STORES, help="run only on these")
     add("--scale", type=factor, default=1, help="factor for the durations (default: 1)")
     add("--size", type=factor, default=1, help="factor for the data sets (default: 1)")
-    for command in measuring, reporting:
+    add = surveying.add_argument
+    add("etcdctl", type=program, help="the etcdctl of that etcd")
+    add("etcdutl", type=program, help="the etcdutl of that etcd")
+    add(
+        "--only",
+        nargs="+",
+        default=["*"],
+        metavar="CASE",
+        help="run only these cases, such as command/dump or 'json/list*'",
+    )
+    add(
+        "--keys",
+        nargs="+",
+        type=int,
+        default=KEY_COUNTS,
+        help="sizes of the data (default: %(default)s)",
+    )
+    add("--seed", type=int, default=SEED, help="another number gives other inputs")
+    for command in measuring, surveying, reporting:
         command.add_argument(
             "--results",
             type=Path,
@@ -120,7 +152,13 @@ def main() -> None:
         )
     options = parser.parse_args()
     if options.command == "measure":
+        prepare(options)
         measure_all(options)
+    elif options.command == "survey":
+        prepare(options)
+        survey(options)
+    elif options.survey:
+        report_survey(options.results, only_print=options.print)
     elif options.print:
         print_tables(options.results)
     else:

@@ -35,6 +35,23 @@ def shell_block(commands: Iterable[str]) -> str:
     return "\n".join(["```sh", *lines, "```"])
 
 
+def paragraph(text: str) -> str:
+    return textwrap.fill(text, LINE_WIDTH, break_on_hyphens=False)
+
+
+def listed(texts: Iterable[str]) -> str:
+    *others, last = dict.fromkeys(texts)
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def describe_setups(setups: list[Any]) -> str:
+    return paragraph(
+        f"The figures were measured in {listed(it['month'] for it in setups)} with "
+        f"{listed(name for it in setups for name in it['versions'])}. "
+        f"The machine has {listed(it['machine'] for it in setups)}."
+    )
+
+
 def failures(result: Any) -> int:
     """Counts the failed and unfinished operations in all reports within a result."""
     if isinstance(result, list):
@@ -135,17 +152,7 @@ class Results:
         return f"The {RAW_COMMIT.title} is {text}."
 
     def setup(self) -> str:
-        def listed(texts: Iterable[str]) -> str:
-            *others, last = dict.fromkeys(texts)
-            return f"{', '.join(others)} and {last}" if others else last
-
-        setups = [run["setup"] for run in self.runs.values()]
-        text = (
-            f"The figures were measured in {listed(it['month'] for it in setups)} with "
-            f"{listed(name for it in setups for name in it['versions'])}. "
-            f"The machine has {listed(it['machine'] for it in setups)}."
-        )
-        return textwrap.fill(text, LINE_WIDTH, break_on_hyphens=False)
+        return describe_setups([run["setup"] for run in self.runs.values()])
 
     def problems(self) -> Iterator[str]:
         """Names whatever makes the results differ from one whole run of `measure`."""
@@ -177,6 +184,15 @@ def print_tables(directory: Path) -> None:
         print(f"warning: {problem}", file=sys.stderr)
 
 
+def write_page(page: Path, blocks: dict[str, str]) -> None:
+    old = page.read_text()
+    new, count = BLOCK.subn(lambda it: f"{it[1]}\n{blocks[it[2]]}\n\n{it[3]}", old)
+    if not count:
+        sys.exit(f"{page} has no markers for figures")
+    page.write_text(new)
+    print(f"wrote {page}")
+
+
 def write_pages(directory: Path, root: Path) -> None:
     results = Results(directory)
     if problems := list(results.problems()):
@@ -189,12 +205,7 @@ def write_pages(directory: Path, root: Path) -> None:
         "headlines": results.headlines(),
     }
     for page in PAGES:
-        old = (root / page).read_text()
-        new, count = BLOCK.subn(lambda it: f"{it[1]}\n{blocks[it[2]]}\n\n{it[3]}", old)
-        if not count:
-            sys.exit(f"{page} has no markers for figures")
-        (root / page).write_text(new)
-        print(f"wrote {page}")
+        write_page(root / page, blocks)
     runs = [run for key, run in results.runs.items() if key[0] == "stall-then-kill"]
     (root / PLOT).write_text(plot(runs))
     print(f"wrote {PLOT}")
