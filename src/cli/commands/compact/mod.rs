@@ -1,7 +1,7 @@
 //! `kvtool compact`: discards old revisions and reports the space freed.
 //!
 //! A run chooses its *target*, the revision to compact to, compacts, and with `--defrag` then
-//! defragments each endpoint. `--bump-revision` takes the place of the first two steps, because
+//! does the work of `kvtool defrag`. `--bump-revision` takes the place of the first two steps, because
 //! raising the revision also marks all history as compacted.
 //!
 //! For `--older-than`, `samples` remembers which revision was current at each earlier run.
@@ -12,15 +12,14 @@ mod samples;
 use super::alarm;
 use super::all_groups::{self, Cluster};
 use super::all_tenants;
-use super::defrag::steps;
+use super::defrag::{self, Mode};
 use super::each::Reported;
 use super::scope::ScopeArgs;
 use crate::cli::commands::waiting::waiting;
-use crate::client::endpoint::{ClientArgs, Endpoint};
+use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
-use crate::client::survey::{Reached, Role};
-use crate::client::{Client, Dialer, foundationdb, is_compacted, is_learner};
+use crate::client::{Client, Dialer, is_compacted};
 use crate::copy::upstream::scope::Scope;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::clock_warning;
@@ -35,7 +34,6 @@ use crate::shard::clusters::Service;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use estimate::{Estimate, estimate};
-use futures_util::future::join_all;
 use samples::{Sample, Samples};
 use serde::Serialize;
 use std::path::PathBuf;
@@ -54,6 +52,8 @@ use tonic::{Code, Request, Status};
 #[derive(Debug, Args)]
 #[command(
     group = clap::ArgGroup::new("target").required(true),
+    mut_arg("min_gain", |arg| arg.requires("defrag")),
+    mut_arg("force", |arg| arg.requires("defrag")),
     after_help = "\
 Examples:
   kvtool compact --revision 4711
@@ -70,7 +70,7 @@ JSON and YAML fields:
   endpoint, outcome (compacted, already-compacted, nothing-to-do or dry-run), revision (at the start),
   compact_revision (null if none), waited, seconds, before and after (each with db_size_bytes and
   db_size_in_use_bytes; after is null if the server did not report it),
-  defragmented (a list of endpoint, seconds, before, after),
+  defrag (the fields of `kvtool defrag`, or null), defragmented (a list of endpoint, seconds, before, after),
   estimate (with --dry-run, otherwise null: freed_bytes, freed_percent, db_size_in_use_bytes)
   For all tenants: tenants (each with name, error and the fields above)
   For a sharded service: master and groups (each with name, error and the fields above)
@@ -107,14 +107,14 @@ pub struct CompactArgs {
     /// Do not wait for the old versions to be deleted
     #[arg(long)]
     no_wait: bool,
-    /// Defragment every endpoint afterwards
+    /// Afterwards, do what `kvtool defrag` does
     ///
-    /// Each endpoint catches up before the next one begins, and the first failure stops the process.
-    /// An etcd server serves no requests while it defragments, so its leader comes last and
-    /// transfers its leadership first. `kvtool defrag` also covers the other members, stops if one
-    /// of them is unhealthy, and clears NOSPACE.
+    /// It defragments all members that would gain enough, one at a time, and clears NOSPACE. It
+    /// stops if a member is unhealthy.
     #[arg(long, conflicts_with = "no_wait")]
     defrag: bool,
+    #[command(flatten)]
+    defrag_rules: defrag::Rules,
     /// Estimate the space freed, without compacting
     ///
     /// The estimate reads the live keys at two revisions, and samples of the history. The command
@@ -139,6 +139,7 @@ struct Report {
     seconds: f64,
     before: Size,
     after: Option<Size>,
+    defrag: Option<defrag::Report>,
     defragmented: Vec<Defragmented>,
     estimate: Option<Estimate>,
 }
@@ -166,14 +167,20 @@ struct Defragmented {
     after: Option<Size>,
 }
 
-/// What `--defrag` has achieved, and what has gone wrong.
-#[derive(Default)]
-struct Defragmentation {
-    done: Vec<Defragmented>,
-    /// The error that stopped the defragmentation before its last endpoint was done.
-    failure: Option<anyhow::Error>,
-    /// The latest failure to read an endpoint's new size, which does not stop the others.
-    size_error: Option<anyhow::Error>,
+impl Defragmented {
+    /// Returns `None` for a member that was skipped.
+    fn of(row: &defrag::Row) -> Option<Self> {
+        let size = |db_size_bytes, db_size_in_use_bytes| Size {
+            db_size_bytes,
+            db_size_in_use_bytes,
+        };
+        Some(Self {
+            endpoint: row.endpoint.clone(),
+            seconds: row.seconds?,
+            before: size(row.before_bytes?, row.in_use_before),
+            after: row.after_bytes.map(|bytes| size(bytes, row.in_use_after)),
+        })
+    }
 }
 
 /// The server's state before the compaction.
@@ -240,14 +247,12 @@ async fn run_on_tenants(mut args: CompactArgs, operator: &Dialer) -> Result<()> 
     if !wants_defragmentation {
         return Ok(());
     }
-    if args.dry_run {
-        return reach_all(operator).await;
-    }
-    let defragmentation = defragment_all(operator).await;
-    for done in &defragmentation.done {
+    let mode = Mode::new(args.dry_run, 0);
+    let (report, outcome) = defrag::run_on(&args.defrag_rules, mode, operator).await?;
+    for done in report.members.iter().filter_map(Defragmented::of) {
         progress::note(format_args!("defragmented {}", done.endpoint));
     }
-    defragmentation.failure.map_or(Ok(()), Err)
+    outcome
 }
 
 /// Compacts the cluster that `client` is connected to.
@@ -291,24 +296,24 @@ async fn run_on(
     };
 
     // The compaction cannot be undone, so later failures are returned together with its report.
-    let mut defragmentation = Defragmentation::default();
-    if args.defrag && !args.dry_run {
-        defragmentation = defragment_all(&dialer).await;
-        note_other_members(&client, defragmentation.done.len()).await;
-    }
-    if args.defrag && args.dry_run {
-        defragmentation.failure = reach_all(&dialer).await.err();
-    }
-    if initial.has_errors {
+    let mut defrag: Option<defrag::Report> = None;
+    let mut later_steps = Ok(());
+    if args.defrag {
+        let freed_bytes = estimated
+            .as_ref()
+            .map_or(0, |estimate| estimate.freed_bytes);
+        let mode = Mode::new(args.dry_run, freed_bytes);
+        match Box::pin(defrag::run_on(&args.defrag_rules, mode, &dialer)).await {
+            Ok((report, outcome)) => (defrag, later_steps) = (Some(report), outcome),
+            Err(error) => later_steps = Err(error.context("cannot defragment")),
+        }
+    } else if initial.has_errors {
         warn_of_nospace(&client).await;
     }
 
-    let (after, size_error) = match size_after(&client).await {
-        Ok(size) => (Some(size), defragmentation.size_error),
-        Err(error) => (None, Some(error)),
-    };
-    let failure = defragmentation.failure.or(size_error);
-
+    let after = size_after(&client).await;
+    let members = defrag.iter().flat_map(|report| &report.members);
+    let defragmented = members.filter_map(Defragmented::of).collect();
     let report = Report {
         endpoint: client.url().to_owned(),
         outcome,
@@ -317,11 +322,12 @@ async fn run_on(
         waited: outcome == Outcome::Compacted && !args.no_wait && args.bump_revision.is_none(),
         seconds,
         before: initial.size,
-        after,
-        defragmented: defragmentation.done,
+        after: after.as_ref().ok().copied(),
+        defrag,
+        defragmented,
         estimate: estimated,
     };
-    Ok((report, failure.map_or(Ok(()), Err)))
+    Ok((report, later_steps.and(after.map(drop))))
 }
 
 /// Fails if the server would refuse a compaction, as it does without a permission or a quorum.
@@ -339,15 +345,6 @@ async fn rehearse(client: &mut Client) -> Result<Outcome> {
     }
 }
 
-/// Fails if an endpoint does not respond, which would stop `--defrag` before its first step.
-async fn reach_all(dialer: &Dialer) -> Result<()> {
-    for endpoint in leader_last(dialer).await {
-        let reach = async { anyhow::Ok(Reached::over(dialer.connect_to(endpoint).await?).await?) };
-        reach.await.context("the defragmentation would fail")?;
-    }
-    Ok(())
-}
-
 /// Estimates the space that a compaction to `target` frees. A failure causes only a note, because
 /// the user may be allowed to compact but not to read every key.
 async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Option<Estimate> {
@@ -361,48 +358,6 @@ async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Op
             ));
             None
         }
-    }
-}
-
-/// Defragments one endpoint after the other. After a failure, the remaining endpoints are skipped.
-async fn defragment_all(dialer: &Dialer) -> Defragmentation {
-    let endpoints = leader_last(dialer).await;
-    let total = endpoints.len();
-
-    let mut defragmentation = Defragmentation::default();
-    let mut previous = None;
-    for endpoint in endpoints {
-        match defragment(dialer, endpoint, previous).await {
-            Ok((done, size_result)) => {
-                defragmentation.done.push(done);
-                if let Err(error) = size_result {
-                    defragmentation.size_error = Some(error);
-                }
-            }
-            Err(error) => {
-                let remaining = total - defragmentation.done.len();
-                let message = format!("{remaining} of {total} endpoints were not defragmented");
-                defragmentation.failure = Some(error.context(message));
-                break;
-            }
-        }
-        previous = Some(endpoint);
-    }
-    defragmentation
-}
-
-/// Prints a note if the cluster has more voters than were defragmented. This is only advice, so
-/// errors are ignored.
-async fn note_other_members(client: &Client, defragmented: usize) {
-    let members = alarm::members(client).await.unwrap_or_default();
-    let voters = members.iter().filter(|member| !member.is_learner).count();
-    let remaining = voters.saturating_sub(defragmented);
-    // Servers on FoundationDB share one copy of the data.
-    if remaining > 0 && !foundationdb::is_store_of(client).await {
-        progress::note(format_args!(
-            "{remaining} of {voters} members were not defragmented: `kvtool defrag <connection \
-             flags>` covers them all"
-        ));
     }
 }
 
@@ -505,82 +460,6 @@ async fn compact(client: &mut Client, revision: i64, physical: bool) -> Result<O
     }
 }
 
-/// What an endpoint turned out to be. Endpoints are defragmented in the order of these variants.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum EndpointRole {
-    Unreachable,
-    Follower,
-    Leader,
-}
-
-/// Returns the endpoints in defragmentation order, without learners, which reject the request. An
-/// unreachable endpoint comes first and stops the run, because the others may be needed for quorum.
-async fn leader_last(dialer: &Dialer) -> Vec<&Endpoint> {
-    let queries = dialer.endpoints().iter().map(async |endpoint| {
-        let server = Reached::over(dialer.connect_to(endpoint).await?).await?;
-        if server.status.is_learner {
-            return anyhow::Ok(None);
-        }
-        if server.role() == Role::Leader {
-            return Ok(Some(EndpointRole::Leader));
-        }
-        Ok(Some(EndpointRole::Follower))
-    });
-
-    let responses = join_all(queries).await;
-    let mut endpoints = Vec::new();
-    for (response, endpoint) in responses.into_iter().zip(dialer.endpoints()) {
-        let role = match response {
-            Ok(Some(role)) => role,
-            // The endpoint is a learner. With authentication, it shows that by rejecting the login.
-            Ok(None) => continue,
-            Err(error) if error.downcast_ref::<Status>().is_some_and(is_learner) => continue,
-            Err(_) => EndpointRole::Unreachable,
-        };
-        endpoints.push((role, endpoint));
-    }
-
-    endpoints.sort_by_key(|(role, _)| *role);
-    endpoints
-        .into_iter()
-        .map(|(_, endpoint)| endpoint)
-        .collect()
-}
-
-/// Defragments `endpoint`, once the `previous` one has caught up. If only the new size cannot be
-/// read, the endpoint counts as done, and that error is returned beside its report.
-async fn defragment(
-    dialer: &Dialer,
-    endpoint: &Endpoint,
-    previous: Option<&Endpoint>,
-) -> Result<Reported<Defragmented>> {
-    if let Some(previous) = previous {
-        steps::wait_for(dialer, previous).await?;
-    }
-
-    let url = endpoint.url();
-    let mut client = dialer.connect_to(endpoint).await?;
-    let before = server_state(&mut client).await?.size;
-    if client.lacks_kvtool_services().await
-        && let Err(error) = steps::prepare(dialer, &client).await
-    {
-        let cause = error_message(&error);
-        progress::warn(format_args!("the cluster may pause with {url}: {cause}"));
-    }
-
-    let seconds = steps::defragment(&client, url).await;
-    let seconds = seconds.with_context(|| format!("cannot defragment {url}"))?;
-
-    let after = size_after(&client).await;
-    let done = Defragmented {
-        endpoint: url.to_owned(),
-        seconds,
-        before,
-        after: after.as_ref().ok().copied(),
-    };
-    Ok((done, after.map(|_| ())))
-}
-
 fn draw(report: &Report) -> String {
     let target = report.compact_revision.unwrap_or_default();
     let Report {
@@ -612,34 +491,37 @@ fn draw(report: &Report) -> String {
         }
     };
 
-    if let Some(estimate) = &report.estimate {
-        return format!("{headline}\n{}", draw_estimate(report, estimate));
-    }
-
-    let mut sizes = table(
-        &["STEP", "ENDPOINT", "DB SIZE", "AFTER", "IN USE", "AFTER"],
-        &["DB SIZE", "AFTER", "IN USE"],
-    );
-    let mut row = |step: &str, endpoint: &str, before: Size, after: Option<Size>| {
-        sizes.add_row([
-            step.to_owned(),
-            endpoint.to_owned(),
-            bytes(before.db_size_bytes),
-            or_dash(after.map(|after| bytes(after.db_size_bytes))),
-            bytes(before.db_size_in_use_bytes),
-            or_dash(after.map(|after| bytes(after.db_size_in_use_bytes))),
-        ]);
+    let sizes = match &report.estimate {
+        Some(estimate) => draw_estimate(report, estimate),
+        None => draw_sizes(report),
     };
-    for done in &report.defragmented {
-        row("defragment", &done.endpoint, done.before, done.after);
+    match &report.defrag {
+        Some(members) => format!(
+            "{headline}\n{}\n\n{}",
+            sizes.trim_end(),
+            defrag::draw(members)
+        ),
+        None => format!("{headline}\n{sizes}"),
     }
+}
+
+fn draw_sizes(report: &Report) -> String {
+    let columns = ["STEP", "ENDPOINT", "DB SIZE", "AFTER", "IN USE", "AFTER"];
+    let mut sizes = table(&columns, &columns[2..]);
     let step = if report.defragmented.is_empty() {
         "compact"
     } else {
         "total"
     };
-    row(step, &report.endpoint, report.before, report.after);
-    format!("{headline}\n{}", sizes.draw())
+    sizes.add_row([
+        step.to_owned(),
+        report.endpoint.clone(),
+        bytes(report.before.db_size_bytes),
+        or_dash(report.after.map(|after| bytes(after.db_size_bytes))),
+        bytes(report.before.db_size_in_use_bytes),
+        or_dash(report.after.map(|after| bytes(after.db_size_in_use_bytes))),
+    ]);
+    sizes.draw()
 }
 
 fn draw_estimate(report: &Report, estimate: &Estimate) -> String {

@@ -1,7 +1,7 @@
 //! `kvtool defrag`: defragments a cluster. `survey` gathers the facts, and `plan` decides.
 
 mod plan;
-pub(super) mod steps;
+mod steps;
 mod survey;
 
 use super::each::Reported;
@@ -53,14 +53,8 @@ pub(crate) struct DefragArgs {
     /// counts the pages that a compaction has freed as in use until its next write.
     #[arg(long)]
     dry_run: bool,
-    /// Skip members that would shrink by less than this or 1 MiB
-    ///
-    /// With 0, or during a NOSPACE alarm, no member is skipped.
-    #[arg(long, value_name = "PERCENT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(..=100))]
-    min_gain: u64,
-    /// Skip unhealthy members, even if the cluster then pauses
-    #[arg(long)]
-    force: bool,
+    #[command(flatten)]
+    rules: Rules,
     /// Accepted as in etcdctl, and always in effect
     #[arg(long = "cluster", hide = true)]
     _cluster: bool,
@@ -70,22 +64,62 @@ pub(crate) struct DefragArgs {
     common: Common,
 }
 
-#[derive(Default, Serialize)]
-struct Report {
+/// Which members to defragment, here and in `compact --defrag`.
+#[derive(Debug, Args)]
+pub(super) struct Rules {
+    /// Skip members that would shrink by less than this or 1 MiB
+    ///
+    /// With 0, or during a NOSPACE alarm, no member is skipped.
+    #[arg(long, value_name = "PERCENT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(..=100))]
+    min_gain: u64,
+    /// Skip unhealthy members, even if the cluster then pauses
+    #[arg(long)]
+    force: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Mode {
+    Real,
+    /// Only plans, as if a compaction had first freed so many bytes.
+    DryRun {
+        freed_bytes: u64,
+    },
+}
+
+impl Mode {
+    pub(super) fn new(is_dry_run: bool, freed_bytes: u64) -> Self {
+        if is_dry_run {
+            Self::DryRun { freed_bytes }
+        } else {
+            Self::Real
+        }
+    }
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Report {
     dry_run: bool,
     nospace: &'static str,
     leader_moved_to: Option<String>,
-    members: Vec<Row>,
+    pub(super) members: Vec<Row>,
 }
 
-#[derive(Serialize)]
-struct Row {
+#[derive(Debug, Serialize)]
+pub(super) struct Row {
     id: String,
     name: String,
     outcome: &'static str,
-    before_bytes: Option<u64>,
-    after_bytes: Option<u64>,
-    seconds: Option<f64>,
+    pub(super) before_bytes: Option<u64>,
+    pub(super) after_bytes: Option<u64>,
+    /// Only a member that was defragmented has this.
+    pub(super) seconds: Option<f64>,
+    // `compact` reports these too.
+    #[serde(skip)]
+    pub(super) endpoint: String,
+    #[serde(skip)]
+    pub(super) in_use_before: u64,
+    #[serde(skip)]
+    pub(super) in_use_after: u64,
 }
 
 impl Row {
@@ -97,14 +131,18 @@ impl Row {
             before_bytes: member.problem.is_none().then_some(member.size),
             after_bytes: None,
             seconds: None,
+            endpoint: String::new(),
+            in_use_before: member.in_use,
+            in_use_after: member.in_use,
         }
     }
 }
 
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     let Common { client, output } = &args.common;
+    let mode = Mode::new(args.dry_run, 0);
     if args.scope.resolve(client).await? != Scope::Service {
-        let (report, outcome) = run_on(&args, Dialer::new(client)?).await?;
+        let (report, outcome) = run_on(&args.rules, mode, &Dialer::new(client)?).await?;
         return outcome.and(output.print(&report, draw));
     }
 
@@ -117,37 +155,44 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
                 .require_group(&dialer.connect().await?, name)
                 .await?;
         }
-        run_on(&args, dialer).await
+        run_on(&args.rules, mode, &dialer).await
     };
     let (reports, outcome) = all_groups::each(&service, defragment_one).await?;
     outcome.and(reports.print(output, draw))
 }
 
 /// Defragments one cluster.
-async fn run_on(args: &DefragArgs, dialer: Dialer) -> Result<Reported<Report>> {
-    let (mut cluster, mut clients) = survey(&dialer).await?;
+pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result<Reported<Report>> {
+    let (mut cluster, mut clients) = survey(dialer).await?;
     if let Some(server) = clients.values().next() {
         alarm::require_space_in_foundationdb(&server.client).await?;
     }
 
+    let is_dry_run = matches!(mode, Mode::DryRun { .. });
+    if let Mode::DryRun { freed_bytes } = mode {
+        for member in &mut cluster.members {
+            member.in_use = member.in_use.saturating_sub(freed_bytes);
+        }
+    }
+
     let next_step = |cluster: &Cluster, done: &[u64]| {
-        let step = cluster.next(done, args.min_gain, args.force);
+        let step = cluster.next(done, rules.min_gain, rules.force);
         step.map_err(|obstacle| refusal(&obstacle.to_string()))
     };
     let mut step = next_step(&cluster, &[])?;
-    if args.dry_run && step.is_some() {
-        survey::check_permission(&dialer).await?;
+    if is_dry_run && step.is_some() {
+        survey::check_permission(dialer).await?;
     }
-    if !args.dry_run && cluster.alarms.is_empty() {
+    if !is_dry_run && cluster.alarms.is_empty() {
         // The first survey has shown that it is safe to begin, but its sizes may be out of date.
         // A server that rejects writes can still be defragmented.
-        let _ = survey::refresh_sizes(&dialer).await;
-        (cluster, clients) = survey(&dialer).await?;
+        let _ = survey::refresh_sizes(dialer).await;
+        (cluster, clients) = survey(dialer).await?;
         step = next_step(&cluster, &[])?;
     }
 
     let mut report = Report {
-        dry_run: args.dry_run,
+        dry_run: is_dry_run,
         ..Report::default()
     };
     let mut done = Vec::new();
@@ -157,7 +202,7 @@ async fn run_on(args: &DefragArgs, dialer: Dialer) -> Result<Reported<Report>> {
     let steps = async {
         while let Some(Step { member, successor }) = step.take() {
             done.push(member.id);
-            if args.dry_run {
+            if is_dry_run {
                 let mut row = Row::new(&member, "planned");
                 row.after_bytes = Some(member.in_use);
                 report.members.push(row);
@@ -171,7 +216,7 @@ async fn run_on(args: &DefragArgs, dialer: Dialer) -> Result<Reported<Report>> {
             // The member has missed writes during its pause. Survey the cluster until it has
             // caught up and the plan allows another step.
             let check = async || {
-                (cluster, clients) = survey(&dialer).await?;
+                (cluster, clients) = survey(dialer).await?;
                 next_step(&cluster, &done)
             };
             step = steps::until_recovered(check).await?;
@@ -185,12 +230,12 @@ async fn run_on(args: &DefragArgs, dialer: Dialer) -> Result<Reported<Report>> {
     report.nospace = "none";
     if !cluster.alarms.is_empty() {
         report.nospace = "active";
-        if args.dry_run {
+        if is_dry_run {
             if let Some(reason) = cluster.certain_reason_to_keep_alarms() {
                 bail!(refusal(&format!("NOSPACE would stay, because {reason}")));
             }
         } else if outcome.is_ok() {
-            outcome = clear_alarms(&dialer, cluster, size_at_alarm).await;
+            outcome = clear_alarms(dialer, cluster, size_at_alarm).await;
             report.nospace = if outcome.is_ok() { "cleared" } else { "active" };
         }
     }
@@ -206,7 +251,10 @@ fn complete_rows(rows: &mut Vec<Row>, latest: &Cluster, is_complete: bool) {
         let row = Row::new(member, reason_to_skip(member, is_complete));
         let current_bytes = row.before_bytes;
         match rows.iter_mut().find(|listed| listed.id == row.id) {
-            Some(done) => done.after_bytes = done.after_bytes.or(current_bytes),
+            Some(done) => {
+                done.after_bytes = done.after_bytes.or(current_bytes);
+                done.in_use_after = member.in_use;
+            }
             None => rows.push(row),
         }
     }
@@ -233,6 +281,7 @@ async fn defragment(
     }
 
     let mut row = Row::new(member, "defragmented");
+    row.endpoint = server.client.url().to_owned();
     row.seconds = Some(steps::defragment(&server.client, &member.name).await?);
     // The response names no member, and a proxy may have failed over to another one.
     server.confirm().await?;
@@ -277,7 +326,7 @@ async fn clear_alarms(
     Ok(())
 }
 
-fn draw(report: &Report) -> String {
+pub(super) fn draw(report: &Report) -> String {
     let columns = ["MEMBER", "OUTCOME", "DB SIZE", "AFTER", "SECONDS"];
     let mut members = table(&columns, &columns[2..]);
     for row in &report.members {

@@ -129,7 +129,7 @@ impl Cluster {
     }
 
     /// Returns a healthy voter that can take over from the member `id`, if that is etcd's leader.
-    pub(super) fn successor(&self, id: u64) -> Option<Member> {
+    fn successor(&self, id: u64) -> Option<Member> {
         let is_fit = |member: &&Member| !member.is_learner && member.problem.is_none();
         let mut healthy = self.members.iter().filter(is_fit);
         let current = healthy.clone().find(|member| member.id == id)?;

@@ -103,7 +103,7 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
 
 /// Waits until a member has caught up, by making a linearizable read. The user may lack permission
 /// for the key, but the member checks that only after it has caught up, so a denial counts too.
-pub(super) async fn catch_up(client: &Client) -> Result<()> {
+async fn catch_up(client: &Client) -> Result<()> {
     match header(&mut client.clone(), "health".into()).await {
         Err(error) if is_transient(&error) => Err(error.into()),
         _ => Ok(()),
