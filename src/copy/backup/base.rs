@@ -53,9 +53,26 @@ pub(super) async fn upload(
     let encoded = spawn_blocking(encode).await?;
     let (hash, encoded) = encoded.context("cannot compress the base")?;
 
-    let upload = with_refusal(archive.store.put_multipart(&object.as_str().into())).await;
+    upload_file(
+        archive,
+        &object.as_str().into(),
+        encoded.file,
+        encoded.bytes,
+    )
+    .await?;
+    Ok((object, hex::encode(hash)))
+}
+
+/// Creates or replaces an object with the `bytes` of `file`. It appears only when it is complete.
+pub(super) async fn upload_file(
+    archive: &Archive,
+    object: &object_store::path::Path,
+    file: File,
+    bytes: u64,
+) -> Result<()> {
+    let upload = with_refusal(archive.store.put_multipart(object)).await;
     let mut upload = upload.map_err(ArchiveError::from)?;
-    let sent = send_parts(&mut *upload, encoded.file, encoded.bytes);
+    let sent = send_parts(&mut *upload, file, bytes);
 
     if let Err(error) = sent.await {
         // A failure to abort is ignored: the store is probably unreachable, and the first error
@@ -63,7 +80,7 @@ pub(super) async fn upload(
         let _ = upload.abort().await;
         return Err(error);
     }
-    Ok((object, hex::encode(hash)))
+    Ok(())
 }
 
 /// Sends the `bytes` of `file` one part at a time, and completes the upload.

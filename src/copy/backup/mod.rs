@@ -8,6 +8,7 @@
 //! later, and a backup or a restore holds more memory.
 //!
 //! - `run`, `restore`, `verify`, `prune`, `merge`: the operations.
+//! - `object`: reads and writes a snapshot in a store, outside of any archive.
 //! - `point`: finds the base and the segments for a time or a revision.
 //! - `catalog`: finds the bases and the restorable periods.
 //! - `scope`: says whether an archive holds a keyspace, all tenants or a sharded service.
@@ -34,6 +35,7 @@ mod location;
 mod log;
 mod merge;
 mod merged;
+mod object;
 mod point;
 pub(crate) mod prune;
 pub(crate) mod restore;
@@ -51,6 +53,7 @@ pub(crate) use archive::Archive;
 pub(crate) use encryption::{IdentityArgs, RecipientArgs};
 pub(crate) use error::{ArchiveError, BackupError};
 pub(crate) use location::CredentialArgs;
+pub(crate) use object::Object;
 pub(crate) use point::Target;
 pub(crate) use rollback::Rollback;
 pub(crate) use time::Time;

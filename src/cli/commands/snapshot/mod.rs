@@ -1,6 +1,7 @@
 //! `kvtool snapshot`: saves, inspects and restores snapshots in etcd's file format.
 
 pub(super) mod directory;
+mod remote;
 mod restore;
 mod save;
 mod status;
@@ -47,11 +48,17 @@ enum Action {
 pub(crate) async fn run(args: SnapshotArgs) -> Result<()> {
     match args.action {
         Action::Save(args) => interruptible(save(&args)).await,
-        Action::Status(args) => {
-            let status_task = crate::runtime::task::spawn_blocking(move || status(&args));
-            interruptible(async { status_task.await? }).await
+        Action::Status(mut args) => {
+            let fetch_and_report = async {
+                let _copy = args.remote.fetch(&mut args.file).await?;
+                crate::runtime::task::spawn_blocking(move || status(&args)).await?
+            };
+            interruptible(Box::pin(fetch_and_report)).await
         }
-        Action::Restore(args) => restore_file(*args, interrupted(REMOVAL_GRACE)).await,
+        Action::Restore(mut args) => {
+            let _copy = Box::pin(args.remote.fetch(&mut args.file)).await?;
+            restore_file(*args, interrupted(REMOVAL_GRACE)).await
+        }
     }
 }
 

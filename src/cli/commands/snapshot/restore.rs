@@ -1,5 +1,6 @@
 //! `kvtool snapshot restore`.
 
+use super::remote::RemoteArgs;
 use crate::cli::commands::restore_target::{
     NewDirectory, Target, TargetArgs, warn_if_copied_database,
 };
@@ -53,8 +54,8 @@ JSON and YAML fields:
   revision (the least that the first start gives), compacted (-1 if never), keys (live keys),
   changes, leases")]
 pub(super) struct RestoreArgs {
-    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
-    file: PathBuf,
+    /// Snapshot file, URL of an object, or - for stdin, plain or in gzip, zstd or zip
+    pub(super) file: PathBuf,
     /// Accept a file that has no integrity hash
     ///
     /// Use this to restore the database file of a stopped etcd. Give the file in its place, so that
@@ -71,6 +72,8 @@ pub(super) struct RestoreArgs {
     /// Mark all earlier revisions as compacted, even with --bump-revision 0
     #[arg(long)]
     mark_compacted: bool,
+    #[command(flatten)]
+    pub(super) remote: RemoteArgs,
     #[command(flatten)]
     output: OutputArgs,
     #[command(flatten)]

@@ -1,6 +1,7 @@
 //! `kvtool snapshot save`.
 
-use super::directory::PartialDirectory;
+use super::directory::{PartialDirectory, file_of};
+use super::remote::{RemoteArgs, is_url, temporary_file};
 use super::stopped::DataDirectory;
 use super::{create_output, etcd_quota, note_quota};
 use crate::cli::commands::all_groups::describe;
@@ -10,8 +11,10 @@ use crate::client::endpoint::ClientArgs;
 use crate::client::{Dialer, ServerKind, survey};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::snapshot::download;
-use crate::copy::upstream::tenants::{Manifest, list_available};
+use crate::copy::upstream::tenants::{MANIFEST, Manifest, list_available};
 use crate::error::UsageError;
+use crate::files::input::temp_dir;
+use crate::files::output::PartialFile;
 use crate::output::encoding::shell_word;
 use crate::output::{OutputArgs, progress};
 use crate::source::EndpointsFlag;
@@ -20,6 +23,7 @@ use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
 use std::fs::File;
+use std::io::Seek;
 use std::path::{Path, PathBuf};
 
 /// Save a snapshot of a server or of its data directory
@@ -31,6 +35,7 @@ use std::path::{Path, PathBuf};
 Examples:
   kvtool snapshot save backup.db
   kvtool snapshot save backup.db.gz --endpoints http://10.0.0.5:2379
+  kvtool snapshot save s3://backups/prod/monday.db.zst
   kvtool snapshot save backups/monday --cert operator.pem --key operator.key
   kvtool snapshot save last.db --data-dir /var/lib/kvtool --as-is
 
@@ -40,11 +45,14 @@ JSON and YAML fields:
   For all tenants: tenants (each with name, error and the fields above)
   For a sharded service: directory, keys, partitions (each with partition, group, revision, keys)")]
 pub(super) struct SaveArgs {
-    /// Output file, created only when the snapshot is complete
+    /// Output file or URL of an object, created only when the snapshot is complete
     ///
     /// A name that ends in .gz or .zst gets a compressed file, which etcdutl cannot read directly.
     /// For all tenants, this is a new directory with a snapshot of each instance, and their limits.
     /// For a sharded service, it is a new directory for `kvtool shard restore --all-groups`.
+    ///
+    /// A URL begins with s3://, gs:// or az://, and needs the same variables as an archive of `kvtool
+    /// backup`. The snapshot passes through TMPDIR, and is not encrypted.
     file: PathBuf,
     /// Read the data directory of a stopped kvtool
     ///
@@ -63,6 +71,8 @@ pub(super) struct SaveArgs {
     /// sharded service only the cluster that this server belongs to.
     #[arg(long, conflicts_with = "all_groups")]
     as_is: bool,
+    #[command(flatten)]
+    remote: RemoteArgs,
     #[command(flatten)]
     scope: ScopeArgs,
     #[command(flatten)]
@@ -105,6 +115,10 @@ impl SaveArgs {
 }
 
 pub(super) async fn save(args: &SaveArgs) -> Result<()> {
+    // A wrong URL or missing credentials are reported before the snapshot is taken.
+    if is_url(&args.file) {
+        args.remote.object(&args.file)?;
+    }
     if let Some(directory) = &args.data_dir {
         return Box::pin(save_data_dir(args, directory)).await;
     }
@@ -119,23 +133,37 @@ pub(super) async fn save(args: &SaveArgs) -> Result<()> {
     };
 
     match scope.refuse_group()? {
-        Scope::Service => {
-            let saved = Groups::open(&args.client).await?.save(&args.file).await?;
-            args.output.print(&saved, |saved| {
-                format!("saved {} with {}", saved.directory, describe(saved))
-            })
-        }
+        Scope::Service => Box::pin(save_service(args)).await,
         Scope::Tenants => {
             let manifest = list_available(&dialer.connect().await?).await?;
             let save_one = async |name: &str, file: &Path| {
-                save_from_server(file, &dialer.for_tenant(Some(name))).await
+                save_from_server(args, file, &dialer.for_tenant(Some(name))).await
             };
             save_all_tenants(args, manifest, save_one).await
         }
         Scope::Keyspace | Scope::Group(_) => {
-            args.report(&save_from_server(&args.file, &dialer).await?)
+            args.report(&save_from_server(args, &args.file, &dialer).await?)
         }
     }
+}
+
+async fn save_service(args: &SaveArgs) -> Result<()> {
+    let saved = if is_url(&args.file) {
+        args.remote.require_empty(&args.file).await?;
+        let staging =
+            tempfile::tempdir_in(temp_dir()).context("cannot create a temporary directory")?;
+        let directory = staging.path().join("snapshot");
+        let mut saved = Groups::open(&args.client).await?.save(&directory).await?;
+        args.remote.upload_directory(&directory, &args.file).await?;
+        saved.directory = args.file.display().to_string();
+        saved
+    } else {
+        Groups::open(&args.client).await?.save(&args.file).await?
+    };
+
+    args.output.print(&saved, |saved| {
+        format!("saved {} with {}", saved.directory, describe(saved))
+    })
 }
 
 /// Returns what the endpoints stand for. A member without a leader may be unable to say that. It
@@ -167,7 +195,7 @@ async fn save_data_dir(args: &SaveArgs, path: &Path) -> Result<()> {
             let saved = directory.save(name, file).await;
             saved.with_context(|| not_saved(output))
         };
-        save_with(output, write).await
+        save_with(args.remote, output, write).await
     };
 
     let requested = args.scope.requested();
@@ -200,21 +228,32 @@ async fn save_all_tenants(
     if args.as_is {
         manifest.reserved.clear();
     }
-    let directory = PartialDirectory::begin(&args.file, &manifest)?;
+    let local_directory = if is_url(&args.file) {
+        args.remote.require_empty(&args.file).await?;
+        None
+    } else {
+        Some(PartialDirectory::begin(&args.file, &manifest)?)
+    };
 
     let save_and_check = async |name: &str| {
-        let saved = save_one(name, &directory.file_of(name)).await?;
+        let saved = save_one(name, &file_of(&args.file, name)).await?;
         let outcome = args.check_current(&saved);
         Ok((saved, outcome))
     };
     let saved = all_tenants::each(&manifest, &args.output, draw_saved, save_and_check).await;
 
     // A tenant that has failed must not make the snapshots of the others unusable.
-    let finished = directory.finish();
+    let finished = match local_directory {
+        Some(directory) => directory.finish(),
+        None => {
+            let url = args.file.join(MANIFEST);
+            args.remote.upload_text(&manifest.encode()?, &url).await
+        }
+    };
     saved.and(finished)
 }
 
-async fn save_from_server(output: &Path, dialer: &Dialer) -> Result<Saved> {
+async fn save_from_server(args: &SaveArgs, output: &Path, dialer: &Dialer) -> Result<Saved> {
     let shown = output.display();
     let write = async |file: File| {
         let client = dialer.connect().await?;
@@ -238,7 +277,7 @@ async fn save_from_server(output: &Path, dialer: &Dialer) -> Result<Saved> {
 
         Ok(warn_if_outdated(dialer, &server, server_warning).await)
     };
-    save_with(output, write).await
+    save_with(args.remote, output, write).await
 }
 
 /// Returns the warning for a snapshot of `server` that may lack the latest writes.
@@ -294,17 +333,18 @@ async fn why_outdated(server: &survey::Reached) -> Option<&'static str> {
 /// An existing file is replaced only in the last step, so it survives a failure to write or to
 /// compress the new one.
 async fn save_with(
+    remote: RemoteArgs,
     output: &Path,
     write: impl AsyncFnOnce(File) -> Result<Option<String>>,
 ) -> Result<Saved> {
     let shown = output.display();
-    let mut file = create_output(output)?;
+    let mut file = Unfinished::create(output)?;
     let warning = write(file.open()?).await?;
     let etcd_quota_bytes = etcd_quota(file.open()?.metadata()?.len());
 
     if let Some(compression) = Compression::for_file(output) {
         let plain = file.open()?;
-        file = create_output(output)?;
+        file = Unfinished::create(output)?;
         let compressed = file.open()?;
         let compress_task = crate::runtime::task::spawn_blocking(move || {
             compress(&plain, &compressed, compression)
@@ -314,15 +354,45 @@ async fn save_with(
             .with_context(|| format!("cannot compress {shown}"))?;
     }
 
-    let total_size = file
-        .replace()
-        .with_context(|| format!("cannot write {shown}"))?;
+    let total_size = match file {
+        Unfinished::File(file) => file
+            .replace()
+            .with_context(|| format!("cannot write {shown}"))?,
+        Unfinished::Object(file) => Box::pin(remote.upload(file, output)).await?,
+    };
     Ok(Saved {
         file: shown.to_string(),
         total_size,
         etcd_quota_bytes,
         warning,
     })
+}
+
+/// The temporary file that becomes an output.
+enum Unfinished {
+    File(PartialFile),
+    Object(File),
+}
+
+impl Unfinished {
+    fn create(output: &Path) -> Result<Self> {
+        if is_url(output) {
+            return temporary_file().map(Self::Object);
+        }
+        create_output(output).map(Self::File)
+    }
+
+    /// Returns a handle that is at the start of the file.
+    fn open(&self) -> std::io::Result<File> {
+        match self {
+            Self::File(file) => file.open(),
+            Self::Object(file) => {
+                let mut handle = file.try_clone()?;
+                handle.rewind()?;
+                Ok(handle)
+            }
+        }
+    }
 }
 
 #[derive(Clone, Copy)]

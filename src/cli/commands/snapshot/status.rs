@@ -1,5 +1,6 @@
 //! `kvtool snapshot status`.
 
+use super::remote::RemoteArgs;
 use super::{etcd_quota, note_quota};
 use crate::bolt::BoltError;
 use crate::copy::upstream::snapshot::{corrupt, has_odd_end, open};
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 #[command(after_help = "\
 Examples:
   kvtool snapshot status backup.db -o json
+  kvtool snapshot status s3://backups/prod/monday.db.zst
 
 The exit code is 5 if the file does not match its hash, or was cut off before it. The database of a
 stopped etcd has no hash. `kvtool check --snapshot` also verifies the records.
@@ -28,8 +30,10 @@ JSON and YAML fields:
   total_size (bytes), version (storage version), etcd_quota_bytes (the least
   --quota-backend-bytes to give an etcd that is restored from it)")]
 pub(super) struct StatusArgs {
-    /// Snapshot file or - for stdin, plain or in gzip, zstd or zip
-    file: PathBuf,
+    /// Snapshot file, URL of an object, or - for stdin, plain or in gzip, zstd or zip
+    pub(super) file: PathBuf,
+    #[command(flatten)]
+    pub(super) remote: RemoteArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
