@@ -259,16 +259,21 @@ pub(super) async fn verify(
     cluster: &Cluster<'_>,
     should_stay: impl Fn(&Bytes) -> bool,
 ) -> Result<()> {
-    let _spinner = progress::status().with_message("checking that the objects stay");
-    tokio::time::sleep(REACTION_TIME).await;
-
     // With `--skip-existing`, the server may have kept its own object, which has another UID. An
     // object with a lease is not checked, because it may simply have expired.
     let may_differ = cluster.writer.existing == Existing::Skip;
-    let expected = objects
+    let expected: Vec<_> = objects
         .iter()
-        .filter(|(key, object)| !object.has_lease && should_stay(key));
-    let checks = expected.map(|(key, object)| async move {
+        .filter(|(key, object)| !object.has_lease && should_stay(key))
+        .collect();
+    if expected.is_empty() {
+        return Ok(());
+    }
+
+    let _spinner = progress::status().with_message("checking that the objects stay");
+    tokio::time::sleep(REACTION_TIME).await;
+
+    let checks = expected.into_iter().map(|(key, object)| async move {
         let uid = if may_differ { "" } else { &object.uid };
         let is_lost = !cluster.has_live_object(key, uid).await?;
         anyhow::Ok(is_lost.then_some(key))
