@@ -260,3 +260,106 @@ async fn the_apiserver_reads_what_kvtool_has_encrypted() {
             .expect(200);
     }
 }
+
+#[tokio::test]
+async fn an_edit_is_undone_under_running_controllers() {
+    const TEST: &str = "revert of an edit";
+    const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/kube-system/deployments";
+    const SECRETS: &str = "/api/v1/namespaces/kube-system/secrets";
+    let Some(program) = apiserver::find() else {
+        return skip(TEST, "there is no kube-apiserver");
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let etcd = Server::start(&Program::Kvtool, &directory.path().join("data"), &[]);
+    let encrypted = [
+        ("secrets", "aesgcm"),
+        ("pods", "aescbc"),
+        ("configmaps", "secretbox"),
+    ];
+    let keys = configure(directory.path(), encrypted);
+    let flag = format!("--encryption-provider-config={keys}");
+    let files = directory.path().join("apiserver");
+    let (api, _) = Apiserver::start(&program, &files, &etcd.endpoint(), &[&flag]).await;
+    let Some(_controllers) = api.start_controllers(&files) else {
+        return skip(TEST, "there is no kube-controller-manager");
+    };
+
+    let web = format!("{DEPLOYMENTS}/web");
+    let settled = async |replicas: u64| {
+        eventually("the controller", async || {
+            let now = api.get(&web).await.expect(200);
+            let is_observed = now["status"]["observedGeneration"] == now["metadata"]["generation"];
+            is_observed && now["status"]["replicas"] == replicas
+        })
+        .await;
+        api.get(&web).await.expect(200)
+    };
+    let revision = |object: &Value| {
+        object["metadata"]["resourceVersion"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    };
+    let containers = json!([{"name": "main", "image": "none"}]);
+    let deployment = json!({"metadata": {"name": "web"}, "spec": {
+        "replicas": 1,
+        "selector": {"matchLabels": {"app": "web"}},
+        "template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": containers}},
+    }});
+    api.create(DEPLOYMENTS, deployment).await.expect(201);
+    let secret = json!({"metadata": {"name": "login"}, "data": {"password": "Z29vZA=="}});
+    api.create(SECRETS, secret).await.expect(201);
+    let good = settled(1).await;
+    let backup = directory.path().join("backup.db").display().to_string();
+    shell(&etcd, &format!("$0 snapshot save '{backup}'"));
+
+    // The controller updates the status after the edit, which is no conflict.
+    let edited = api
+        .patch(&web, json!({"spec": {"replicas": 3}}))
+        .await
+        .expect(200);
+    settled(3).await;
+    let history = shell(&etcd, "$0 history deployment/web -n kube-system");
+    assert!(history.contains(".spec.replicas: 1 -> 3"), "{history}");
+    let revert = format!(
+        "$0 revert deployment/web -n kube-system --rev {} --if-revision {}",
+        revision(&good),
+        revision(&edited)
+    );
+    let mut watch = api.watch(&format!("{DEPLOYMENTS}?watch=true")).await;
+    shell(&etcd, &revert);
+    let event = watch
+        .find(|event| event["object"]["metadata"]["generation"] == 3)
+        .await;
+    assert_eq!(event.unwrap()["object"]["status"]["replicas"], 3);
+    assert_eq!(settled(1).await["spec"], good["spec"]);
+
+    // Another edit is one.
+    api.patch(&web, json!({"spec": {"replicas": 2}}))
+        .await
+        .expect(200);
+    let refusal = shell(&etcd, &format!("! {revert} 2>&1"));
+    assert!(refusal.contains("is not as it was"), "{refusal}");
+
+    let login = format!("{SECRETS}/login");
+    api.patch(&login, json!({"data": {"password": "YmFk"}}))
+        .await
+        .expect(200);
+    let revert = format!("$0 revert secret/login -n kube-system --source '{backup}'");
+    let refusal = shell(&etcd, &format!("! {revert} 2>&1"));
+    assert!(refusal.contains("--encryption-config"), "{refusal}");
+    let report = shell(&etcd, &format!("{revert} --encryption-config '{keys}'"));
+    assert!(
+        report.contains(".data.password") && !report.contains("Z29v"),
+        "{report}"
+    );
+    assert_eq!(
+        api.get(&login).await.expect(200)["data"]["password"],
+        "Z29vZA=="
+    );
+    let stored = shell(
+        &etcd,
+        "$0 get /registry/secrets/kube-system/login --decode kubernetes",
+    );
+    assert!(stored.contains("encrypted by aesgcm"), "{stored}");
+}

@@ -80,3 +80,23 @@ async fn what_has_no_meaning_in_a_service_fails_before_the_first_write() {
     report(&service.run(&["load", &file, "--no-leases", "-o=json"]));
     assert_eq!(contents(&service)["/b"], "1");
 }
+
+#[tokio::test]
+async fn sync_and_move_delete_keys_of_the_service() {
+    let service = Service::with_fruit().await;
+    let files = tempfile::tempdir().unwrap();
+    let file = path_in(&files, "map");
+    let load = |map: Value, flags: &[&str]| {
+        fs::write(&file, map.to_string()).unwrap();
+        report(&service.run(&[&["load", &file, "-o=json"], flags].concat()))
+    };
+
+    load(json!({"b/1": "1", "b/2": "1", "b/3": "1"}), &[]);
+    let wanted = json!({"b/1": "2", "b/4": "2"});
+    assert_eq!(load(wanted.clone(), &["--sync=b/", "--yes"])["deleted"], 2);
+    load(wanted, &["--rewrite-prefix=b/=n/", "--move"]);
+    assert_eq!(
+        contents(&service),
+        json!({"apple": "old", "melon": "new", "n/1": "2", "n/4": "2", "zebra": "old"})
+    );
+}

@@ -175,7 +175,7 @@ async fn directory_of_etcd_is_refused_while_its_log_has_newer_writes() {
 }
 
 /// Adds a user who may read `/app/`.
-async fn enable_auth_with_reader(client: &mut Client) {
+pub(super) async fn enable_auth_with_reader(client: &mut Client) {
     let name = || "reader".to_owned();
     let user = pb::AuthUserAddRequest {
         name: name(),

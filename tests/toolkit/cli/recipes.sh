@@ -54,7 +54,7 @@ recipe "Verify a backup" "no problems found"
 recipe "Find what fills the database" "carts.example.com" "MOST REWRITTEN" "/registry/clusterroles/"
 recipe "Read an object from a backup" "kind: Deployment" "replicas: 0" "password: \"(redacted)\""
 { kvtool put /app/color blue && kvtool put /app/color green && kvtool del /app/color; } >/dev/null
-recipe "See the history of a key" "green" "(deleted)" "v1 Endpoints"
+recipe "See the history of a key" "-> green" ": deleted" "apps/v1 Deployment"
 recipe "Compare a backup with the cluster" "- /registry/deployments/shop/web" "the deployments differ"
 recipe "Bring back a deleted namespace" "dry run" "create     /registry/namespaces/shop"
 kvtool diff backup.db.gz --prefix /registry/deployments/ >/dev/null || fail "no deployment is back"
@@ -62,7 +62,15 @@ kvtool diff backup.db.gz --prefix /registry/deployments/ >/dev/null || fail "no 
 kvtool del /registry/deployments/shop/web >/dev/null
 kvtool del /registry/configmaps/shop/settings >/dev/null
 recipe "Bring back a deleted object" 'restored "/registry/deployments/shop/web"' "shop/settings"
-recipe "Copy keys to another prefix or cluster" "/staging/configmaps/shop/settings"
+recipe "Undo an edit" "-> safe" "already as it was"
+kvtool del /app/mode >/dev/null
+{ kvtool put /prod/color blue && kvtool put /prod/size 1; } >/dev/null
+recipe "Copy keys to another prefix or cluster" "CREATED"
+{ kvtool put /staging/color red && kvtool put /staging/experiment on; } >/dev/null
+recipe "Make a prefix equal to its source" "- /staging/experiment" "to undo this"
+recipe "Rename a prefix" "DELETED"
+[ "$(kvtool get /preview/ --prefix --print-value-only)" = $'blue\n1' ] || fail "the copy differs"
+[ -z "$(kvtool get /staging/ --prefix)" ] || fail "the old keys are still there"
 recipe "Load keys from a file" "CREATED" "2 unchanged"
 recipe "Check a cluster or a stopped server" "1 members" "other records"
 kvtool put /registry/events/shop/a b >/dev/null

@@ -1,0 +1,178 @@
+//! Tests of `kvtool history` and `kvtool revert`.
+
+use super::undelete::cluster;
+use super::{Keyspace, kvtool, path_in, programs, succeeded};
+use crate::support::server::Program;
+use serde_json::{Value, json};
+use std::fs;
+
+fn value(keyspace: &Keyspace, key: &str) -> String {
+    keyspace
+        .run(&["get", key, "--print-value-only"])
+        .trim()
+        .to_owned()
+}
+
+/// Returns the revision and the kind of each change.
+fn changes(keyspace: &Keyspace, flags: &[&str]) -> String {
+    let history = keyspace.json(&[&["history", "/a", "-o=json"], flags].concat());
+    let describe = |row: &Value| format!("{} {}", row["revision"], row["change"].as_str().unwrap());
+    Vec::from_iter(history["versions"].as_array().unwrap().iter().map(describe)).join(", ")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_history_shows_what_each_version_changed() {
+    for program in programs("history of a key") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put("/a", r#"{"n":1}"#).await;
+        keyspace.put("/a", r#"{"n":2}"#).await;
+        keyspace.put("/a/other", "1").await;
+        keyspace.put("/a", r#"{"n":2}"#).await;
+        keyspace.delete("/a").await;
+
+        let expected = "/a\nrevision 2: created as {\"n\":1} (7 bytes)\nrevision 3: changed\n    .n: 1 -> 2\nrevision 5: written again\nrevision 6: deleted\n";
+        assert_eq!(keyspace.run(&["history", "/a"]), expected);
+        let snapshot = path_in(&keyspace.data, "saved.db");
+        keyspace.run(&["snapshot", "save", &snapshot]);
+        assert_eq!(
+            succeeded(kvtool(&["history", "/a", "--source", &snapshot])),
+            expected
+        );
+        assert_eq!(keyspace.fail(&["history", "/b"]).0, 4);
+
+        // The second round reads a large etcd, which is not asked for its whole history.
+        for _ in 0..2 {
+            assert_eq!(keyspace.run(&["history", "/a"]), expected);
+            assert_eq!(changes(&keyspace, &["--limit=1", "--at=4"]), "3 changed");
+            for number in 0..5 {
+                keyspace
+                    .put(&format!("/large/{number}"), vec![0_u8; 1 << 20])
+                    .await;
+            }
+            // A snapshot makes etcd commit, after which it reports its new size.
+            keyspace.run(&["snapshot", "save", &path_in(&keyspace.data, "flushed.db")]);
+            fs::remove_file(path_in(&keyspace.data, "flushed.db")).unwrap();
+        }
+        keyspace.compact(4).await;
+        assert_eq!(changes(&keyspace, &[]), "4 oldest, 5 changed, 6 deleted");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_revert_discards_only_the_changes_that_were_seen() {
+    for program in programs("revert") {
+        let mut keyspace = Keyspace::new(&program).await;
+        keyspace.put("/a", "good").await;
+        let snapshot = path_in(&keyspace.data, "saved.db");
+        keyspace.run(&["snapshot", "save", &snapshot]);
+        keyspace.put("/a", "bad").await;
+
+        assert_eq!(keyspace.fail(&["revert", "/a"]).0, 2);
+        let plan = keyspace.run(&["revert", "/a", "--rev=2", "--dry-run"]);
+        assert!(plan.contains("bad (3 bytes) -> good (4 bytes)"), "{plan}");
+        assert_eq!(value(&keyspace, "/a"), "bad");
+        for is_changed in [true, false] {
+            let report = keyspace.json(&["revert", "/a", "--rev=2", "-o=json"]);
+            assert_eq!(report["changed"], is_changed);
+            assert_eq!(value(&keyspace, "/a"), "good");
+        }
+
+        let seen = format!("--if-revision={}", keyspace.put("/a", "bad").await);
+        let latest = keyspace.put("/a", "theirs").await;
+        for guard in [seen.as_str(), "--force", "--if-revision=99", "--dry-run"] {
+            let (code, _, error) = keyspace.fail(&["revert", "/a", "--rev=2", guard]);
+            assert!(
+                code == 4 && error.contains(&format!("--if-revision {latest}")),
+                "{error}"
+            );
+        }
+        assert_eq!(value(&keyspace, "/a"), "theirs");
+
+        keyspace.compact(latest).await;
+        let guard = format!("--if-revision={latest}");
+        assert_eq!(keyspace.fail(&["revert", "/a", "--rev=2", &guard]).0, 4);
+        keyspace.run(&["revert", "/a", "--source", &snapshot, &guard]);
+        assert_eq!(value(&keyspace, "/a"), "good");
+
+        keyspace.delete("/a").await;
+        let (_, _, error) = keyspace.fail(&["revert", "/a", "--source", &snapshot]);
+        assert!(error.contains("undelete"), "{error}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lease_comes_back_only_while_it_exists() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put_leased("/a", "1", 7).await;
+    keyspace.put("/a", "2").await;
+    keyspace.run(&["revert", "/a", "--rev=2"]);
+    assert_eq!(keyspace.json(&["dump", "/a"])["lease"], "7");
+
+    let latest = format!("--if-revision={}", keyspace.put("/a", "2").await);
+    let revoke = kvtool::pb::etcdserverpb::LeaseRevokeRequest { id: 7 };
+    keyspace.client.lease.lease_revoke(revoke).await.unwrap();
+    let (code, _, error) = keyspace.fail(&["revert", "/a", "--rev=2", &latest]);
+    assert!(code == 4 && error.contains("lease"), "{error}");
+    keyspace.warned(&["revert", "/a", "--rev=2", &latest, "--force"]);
+    assert_eq!(value(&keyspace, "/a"), "1");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_object_keeps_what_kubernetes_has_given_it() {
+    const KEY: &str = "/registry/persistentvolumeclaims/shop/data";
+    let claim = |metadata: Value, spec: Value, phase: &str| {
+        let mut claim = json!({
+            "apiVersion": "v1", "kind": "PersistentVolumeClaim",
+            "metadata": metadata, "spec": spec, "status": {"phase": phase},
+        });
+        claim["metadata"]["name"] = json!("data");
+        claim["metadata"]["namespace"] = json!("shop");
+        claim.to_string()
+    };
+    let mut keyspace = cluster(&Program::Kvtool).await;
+    let first = claim(
+        json!({"uid": "1", "generation": 1}),
+        json!({"size": 1}),
+        "Pending",
+    );
+    let good = format!("--rev={}", keyspace.put(KEY, first).await);
+
+    for (metadata, spec, problem) in [
+        (json!({"uid": "2"}), json!({}), "another UID"),
+        (
+            json!({"uid": "1"}),
+            json!({"volumeName": "v"}),
+            "lacks the node, volume",
+        ),
+        (
+            json!({"uid": "1", "deletionTimestamp": "2027-01-01T00:00:00Z"}),
+            json!({}),
+            "being deleted",
+        ),
+    ] {
+        let seen = format!(
+            "--if-revision={}",
+            keyspace.put(KEY, claim(metadata, spec, "Bound")).await
+        );
+        let (code, _, error) = keyspace.fail(&["revert", "pvc/data", "-n=shop", &good, &seen]);
+        assert!(code == 4 && error.contains(problem), "{error}");
+    }
+
+    // A new status after the edit that the user has seen is no conflict, and is kept.
+    let edited = |phase| {
+        claim(
+            json!({"uid": "1", "generation": 5}),
+            json!({"size": 2}),
+            phase,
+        )
+    };
+    let seen = format!("--if-revision={}", keyspace.put(KEY, edited("Bound")).await);
+    keyspace.put(KEY, edited("Lost")).await;
+    keyspace.run(&["revert", "pvc/data", "-n=shop", &good, &seen]);
+    let expected = claim(
+        json!({"uid": "1", "generation": 6}),
+        json!({"size": 1}),
+        "Lost",
+    );
+    assert_eq!(value(&keyspace, KEY), expected);
+}
