@@ -6,7 +6,7 @@
 //! - `--node` and `--password-file` supply the values of other connection flags.
 //! - A connection flag falls back to its `KVTOOL_*` variable, and then to its `ETCDCTL_*` variable.
 //! - Connection and output flags may precede the subcommand.
-//! - `snapshot status` and `snapshot restore` tolerate connection flags.
+//! - `snapshot status`, `snapshot restore` and `version` tolerate connection flags.
 
 use super::node;
 use super::typed::Typed;
@@ -105,10 +105,12 @@ pub(super) fn reorder(
         && let Some(arg) = args.peek()
     {
         let word = arg.to_string_lossy().into_owned();
+        // A flag that all subcommands inherit, as in `endpoint --cluster health`, moves too.
+        let inherited = find_flag(command, &word).filter(|(flag, _)| flag.is_global_set());
         if let Some(subcommand) = command.find_subcommand(&word) {
             command = subcommand;
             ordered.extend(args.next());
-        } else if let Some((flag, has_value)) = find_flag(&shared, &word) {
+        } else if let Some((flag, has_value)) = find_flag(&shared, &word).or(inherited) {
             early_flags.extend(args.next());
             if needs_next_word(flag) && !has_value {
                 early_flags.extend(args.next());
@@ -134,7 +136,10 @@ pub(super) fn without_unused_connection_flags(
     args: Vec<OsString>,
 ) -> Vec<OsString> {
     let typed = Typed::split(root, &args);
-    if !matches!(typed.path[..], ["snapshot", "status" | "restore"]) {
+    if !matches!(
+        typed.path[..],
+        ["snapshot", "status" | "restore"] | ["version"]
+    ) {
         return args;
     }
 

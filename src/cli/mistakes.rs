@@ -8,23 +8,12 @@ use clap::ArgMatches;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
 /// The commands of etcdctl and of other tools that have another name here. The first match counts.
-const EQUIVALENTS: [(&str, &str); 20] = [
-    ("endpoint health", "`kvtool status --check`"),
-    ("endpoint hashkv", "`kvtool check`"),
-    ("endpoint", "`kvtool status`"),
+const EQUIVALENTS: [(&str, &str); 15] = [
     ("health", "`kvtool status --check`"),
     ("hashkv", "`kvtool check`"),
-    (
-        "version",
-        "`kvtool --version`, or `kvtool status` for the versions of the servers",
-    ),
-    ("compaction", "`kvtool compact --revision REVISION`"),
     ("check perf", "`kvtool bench put`"),
     ("check datascale", "`kvtool bench memory`"),
-    (
-        "make-mirror",
-        "`kvtool migrate --follow`, or `kvtool serve --follow` for a standby",
-    ),
+    ("options", "`kvtool help connection`"),
     (
         "restore",
         "`kvtool snapshot restore` or `kvtool backup restore`",
@@ -39,9 +28,6 @@ const EQUIVALENTS: [(&str, &str); 20] = [
     ("start", "`kvtool serve`"),
     ("run", "`kvtool serve`"),
 ];
-
-/// The commands that kvtool leaves to etcdctl.
-const ONLY_IN_ETCDCTL: [&str; 4] = ["user", "role", "auth", "lease"];
 
 /// The number of examples that follow a message about a missing argument.
 const EXAMPLES_MAX: usize = 2;
@@ -87,13 +73,7 @@ fn other_command(typed: &Typed<'_>) -> Option<String> {
         return None;
     }
 
-    if let Some(message) = equivalent(is_typed) {
-        return Some(message);
-    }
-    let name = ONLY_IN_ETCDCTL.into_iter().find(|name| is_typed(name))?;
-    Some(format!(
-        "there is no command `{name}`: use `etcdctl {name}`, which works with kvtool's servers too"
-    ))
+    equivalent(is_typed)
 }
 
 /// Says in one sentence what is missing, and shows examples that have it. Each of `missing` is in

@@ -96,6 +96,10 @@ enum CliCommand {
     Defrag(Box<commands::defrag::DefragArgs>),
     Alarm(Box<commands::alarm::AlarmArgs>),
     InspectKeyspace(Box<inspect::InspectArgs>),
+    Lease(Box<commands::lease::LeaseArgs>),
+    User(Box<commands::auth::user::UserArgs>),
+    Role(Box<commands::auth::role::RoleArgs>),
+    Auth(Box<commands::auth::AuthArgs>),
     Instance(instance::InstanceArgs),
     Member(member::MemberArgs),
     MoveLeader(member::MoveLeaderArgs),
@@ -109,6 +113,12 @@ enum CliCommand {
     Resync(Box<commands::resync::ResyncArgs>),
     Shard(Box<shard::ShardArgs>),
     Bench(bench::BenchArgs),
+    Endpoint(Box<commands::endpoint::EndpointArgs>),
+    Compaction(Box<commands::compaction::CompactionArgs>),
+    MakeMirror(Box<commands::make_mirror::MakeMirrorArgs>),
+    Downgrade(Box<commands::downgrade::DowngradeArgs>),
+    Version(commands::version::VersionArgs),
+    #[command(alias = "completion")]
     Completions(completions::CompletionsArgs),
 }
 
@@ -282,7 +292,11 @@ fn run(matches: &ArgMatches) -> Result<()> {
     let is_server = matches!(subcommand, CliCommand::Serve(_));
     let reports_health = matches!(
         subcommand,
-        CliCommand::Doctor(_) | CliCommand::Status(_) | CliCommand::Top(_) | CliCommand::Shard(_)
+        CliCommand::Doctor(_)
+            | CliCommand::Endpoint(_)
+            | CliCommand::Status(_)
+            | CliCommand::Top(_)
+            | CliCommand::Shard(_)
     );
     let early_warning =
         (!is_server && !reports_health).then(|| runtime.spawn(causes::warn_early()));
@@ -339,6 +353,15 @@ fn run(matches: &ArgMatches) -> Result<()> {
             CliCommand::Resync(args) => commands::resync::run(*args).await,
             CliCommand::Shard(args) => shard::run(*args).await,
             CliCommand::Bench(args) => bench::run(args).await,
+            CliCommand::Lease(args) => interruptible(commands::lease::run(*args)).await,
+            CliCommand::User(args) => interruptible(commands::auth::user::run(*args)).await,
+            CliCommand::Role(args) => interruptible(commands::auth::role::run(*args)).await,
+            CliCommand::Auth(args) => interruptible(commands::auth::run(*args)).await,
+            CliCommand::Endpoint(args) => interruptible(commands::endpoint::run(*args)).await,
+            CliCommand::Compaction(args) => interruptible(commands::compaction::run(*args)).await,
+            CliCommand::MakeMirror(args) => interruptible(commands::make_mirror::run(*args)).await,
+            CliCommand::Downgrade(args) => interruptible(commands::downgrade::run(*args)).await,
+            CliCommand::Version(args) => commands::version::run(&args),
             CliCommand::Completions(args) => completions::run(&args),
         }
     });

@@ -8,7 +8,7 @@ use crate::files::input::STDIN;
 use clap::{Arg, ArgMatches, Command, ValueHint};
 
 /// The flags for which `-` is standard input or output, in whichever command has them.
-const PIPE_FLAGS: [&str; 2] = ["snapshot", "audit-log"];
+const PIPE_FLAGS: [&str; 3] = ["snapshot", "audit-log", "new-user-password-file"];
 /// The commands for whose positional arguments `-` is standard input.
 const PIPE_COMMANDS: [&str; 4] = [
     "kvtool load",

@@ -320,6 +320,13 @@ impl ClientArgs {
         }
     }
 
+    /// Returns an endpoint as `--endpoints` spells it, or else its URL.
+    pub(crate) fn spelling_of<'a>(&'a self, endpoint: &'a Endpoint) -> &'a str {
+        let mut given = self.endpoints.iter().map(|text| text.trim());
+        let found = given.find(|text| self.url(text) == endpoint.url());
+        found.unwrap_or(endpoint.url())
+    }
+
     /// Adds the parts of a URL that etcdctl lets users omit: the scheme, and the slashes before a
     /// socket path.
     fn url(&self, text: &str) -> String {

@@ -9,6 +9,7 @@
 // - `diagnosis`: finds out why a server does not serve requests.
 // - `foundationdb`: asks a server for the state of its FoundationDB cluster.
 // - `kine`: adapts requests to kine, and corrects its responses.
+// - `leases`: looks up and renews leases.
 // - `login`: obtains tokens, and shares them between connections.
 // - `metrics`: fetches and parses a server's Prometheus metrics.
 // - `scan`: scans a key range at one revision.
@@ -28,6 +29,7 @@ pub(crate) mod errors;
 pub(crate) mod foundationdb;
 pub(crate) mod host_url;
 pub(crate) mod kine;
+mod leases;
 mod login;
 pub(crate) mod metrics;
 pub(crate) mod scan;
@@ -58,10 +60,7 @@ use crate::pb::etcdserverpb::kv_client::KvClient;
 use crate::pb::etcdserverpb::lease_client::LeaseClient;
 use crate::pb::etcdserverpb::maintenance_client::MaintenanceClient;
 use crate::pb::etcdserverpb::watch_client::WatchClient;
-use crate::pb::etcdserverpb::{
-    LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, RangeRequest, ResponseHeader, StatusRequest,
-    StatusResponse,
-};
+use crate::pb::etcdserverpb::{RangeRequest, ResponseHeader, StatusRequest, StatusResponse};
 use crate::pb::kvtool::admin::v1::clients_client::ClientsClient;
 use crate::pb::kvtool::admin::v1::standby_client::StandbyClient;
 use crate::pb::kvtool::admin::v1::{GetStandbyRequest, StandbyRecord, StandbyStatus};
@@ -197,18 +196,6 @@ impl Client {
         let summary = header.and_then(|value| prost::Message::decode(value.to_bytes().ok()?).ok());
         let details = Details::of(response.metadata());
         Ok((response.into_inner(), StatusMetadata { summary, details }))
-    }
-
-    /// Returns the TTLs of a lease, and its keys if `keys` is set. A lease that does not exist has
-    /// a granted TTL of 0.
-    pub(crate) async fn look_up_lease(
-        &self,
-        id: i64,
-        keys: bool,
-    ) -> Result<LeaseTimeToLiveResponse, Status> {
-        let request = self.request(LeaseTimeToLiveRequest { id, keys });
-        let response = self.lease.clone().lease_time_to_live(request).await?;
-        Ok(response.into_inner())
     }
 }
 

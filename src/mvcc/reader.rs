@@ -151,6 +151,11 @@ impl KeyspaceReader {
         Ok((records, next))
     }
 
+    pub(crate) async fn leases(&self) -> Result<Vec<(i64, LeaseRecord)>> {
+        let view = self.store.view(Consistency::Linearizable).await?;
+        super::lease::all(&view, &self.layout).await
+    }
+
     /// Returns the granted TTL of each lease, or 0 if the lease does not exist.
     pub(crate) async fn lease_ttls(&self, ids: &[i64]) -> Result<Vec<i64>> {
         let keys: Vec<Bytes> = ids.iter().map(|id| self.layout.lease(*id)).collect();

@@ -27,14 +27,16 @@ use topics::TOPICS;
 
 /// The heading of each job, and its subcommands.
 #[rustfmt::skip]
-const JOBS: [(&str, &str); 8] = [
+const JOBS: [(&str, &str); 10] = [
     ("Diagnose (kvtool or any etcd)", "status top doctor check inspect-keyspace bench"),
     ("Read and write keys (kvtool or any etcd)", "get put del watch dump load diff"),
-    ("Coordinate scripts (kvtool or any etcd)", "txn lock elect"),
+    ("Coordinate scripts (kvtool or any etcd)", "txn lock elect lease"),
+    ("Control access (kvtool or any etcd)", "user role auth"),
     ("Maintain and scale (kvtool or any etcd)", "compact defrag alarm member move-leader shard"),
     ("Back up and bring back (kvtool or any etcd)", "snapshot backup history revert undelete"),
     ("Move or fail over (from kvtool or any etcd, to kvtool)", "migrate promote resync"),
     ("Run a server (kvtool only)", "serve instance force-new-cluster enable-compression"),
+    ("Run scripts that were written for etcdctl", "endpoint compaction make-mirror downgrade version"),
     ("Set up a shell", "completions"),
 ];
 

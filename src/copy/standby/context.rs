@@ -16,7 +16,7 @@ use tokio::sync::{mpsc, watch};
 
 pub(super) const NO_PASSWORD: &str = "clients need no password despite --follow-user, because a \
     standby has the users of its source, and authentication is disabled: add the user root and run \
-    `etcdctl auth enable <connection flags>`, on the source or after the promotion";
+    `kvtool auth enable --user root <connection flags>`, on the source or after the promotion";
 
 /// One member of a standby.
 pub(super) struct Standby<'a> {

@@ -4,8 +4,7 @@ use super::continuity::Mismatch;
 use super::{Result, SourceError, Upstream, if_supported};
 use crate::bolt::Database;
 use crate::client::kine::ttl_of;
-use crate::client::{LEASES_AT_ONCE, ServerKind, is_too_many, is_unsupported};
-use crate::error::retry::Backoff;
+use crate::client::{LEASES_AT_ONCE, ServerKind, is_unsupported};
 use crate::mvcc::keyspace::AuthState;
 use crate::mvcc::snapshot::{Lease, UNKNOWN_LEASE_SECONDS};
 use crate::pb::etcdserverpb::{AuthStatusRequest, LeaseLeasesRequest};
@@ -145,14 +144,7 @@ impl Upstream<'_> {
     /// Returns the TTLs of leases. A lease that expires during the call has no time left.
     async fn leases(&self, ids: &[i64]) -> Result<Vec<Lease>> {
         let lookups = stream::iter(ids).map(async |&id| {
-            let mut backoff = Backoff::endless();
-            let lease = loop {
-                match self.client.look_up_lease(id, false).await {
-                    // A tenant may have more leases than its rate limit allows requests per second.
-                    Err(status) if is_too_many(&status) => backoff.pause().await,
-                    lease => break lease?,
-                }
-            };
+            let lease = self.client.look_up_lease_within_rate(id, false).await?;
             Ok::<_, SourceError>(Lease {
                 id,
                 ttl_seconds: lease.granted_ttl,

@@ -10,7 +10,12 @@ const PASSWORD_BYTES_MAX: usize = 64 << 10;
 
 /// Returns the first line of a file.
 pub(crate) fn read(path: &Path) -> io::Result<String> {
-    let file = text::stream(File::open(path)?)?;
+    first_line(File::open(path)?)
+}
+
+/// Returns the first line of a file that is open, or of a pipe.
+pub(crate) fn first_line(file: impl Read + Send + 'static) -> io::Result<String> {
+    let file = text::stream(file)?;
     let mut line = Vec::new();
     BufReader::new(file.take(PASSWORD_BYTES_MAX as u64 + 1)).read_until(b'\n', &mut line)?;
     if line.len() > PASSWORD_BYTES_MAX {

@@ -22,6 +22,7 @@ mod tokens;
 
 pub use change::new_secret;
 pub use password::{COSTS, Passwords};
+pub(crate) use rules::ROOT;
 pub use rules::{Need, Rules, RulesCache, has_role};
 pub(crate) use tokens::unconfirmed;
 pub use tokens::{Jwt, TokenError, TokenOptions, Tokens};

@@ -89,11 +89,14 @@ impl Passwords {
     ///
     /// Returns `TooManyRequests` if the user's queue is full.
     pub async fn verify(&self, user: &str, password: Vec<u8>, hash: Bytes) -> Result<bool> {
-        let verify = move || {
-            let hash = std::str::from_utf8(&hash).unwrap_or_default();
-            bcrypt::verify(password, hash).unwrap_or(false)
-        };
-        self.work(user, verify).await
+        self.work(user, move || Self::matches(&password, &hash))
+            .await
+    }
+
+    /// Like [`verify`](Self::verify), on the caller's thread.
+    pub(crate) fn matches(password: &[u8], hash: &[u8]) -> bool {
+        let hash = std::str::from_utf8(hash).unwrap_or_default();
+        bcrypt::verify(password, hash).unwrap_or(false)
     }
 
     fn queue(&self, user: &str) -> &Arc<Semaphore> {

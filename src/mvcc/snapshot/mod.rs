@@ -59,14 +59,14 @@ const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";
 
 /// A lease, as etcd stores it.
 #[derive(Clone, PartialEq, prost::Message)]
-struct StoredLease {
+pub(crate) struct StoredLease {
     #[prost(int64, tag = "1")]
-    id: i64,
+    pub(crate) id: i64,
     #[prost(int64, tag = "2")]
-    ttl: i64,
+    pub(crate) ttl: i64,
     /// The remaining TTL, or 0 if it was not checkpointed.
     #[prost(int64, tag = "3")]
-    remaining_ttl: i64,
+    pub(crate) remaining_ttl: i64,
 }
 
 impl From<BoltError> for Error {

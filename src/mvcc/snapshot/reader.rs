@@ -8,6 +8,7 @@ use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, bucket, corr
 use crate::bolt::{BoltError, Database};
 use crate::error::{Error, Result};
 use crate::mvcc::keyspace::{KeyRange, Revision};
+use crate::pb::authpb::User;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
@@ -181,16 +182,37 @@ impl SnapshotReader {
 
     /// Returns the granted TTL of every lease.
     pub(crate) fn leases(&self) -> Result<HashMap<i64, i64>> {
-        let mut ttls = HashMap::new();
+        let leases = self.stored_leases()?.into_iter();
+        Ok(leases.map(|lease| (lease.id, lease.ttl)).collect())
+    }
+
+    pub(crate) fn stored_leases(&self) -> Result<Vec<StoredLease>> {
+        let mut stored = Vec::new();
         if let Some(leases) = self.database.bucket(bucket::LEASE)? {
             leases.walk::<Error>(|_, record, _| {
                 let lease = StoredLease::decode(record);
-                let lease = lease.map_err(|_| corrupt_file("invalid lease record"))?;
-                ttls.insert(lease.id, lease.ttl);
+                stored.push(lease.map_err(|_| corrupt_file("invalid lease record"))?);
                 Ok(())
             })?;
         }
-        Ok(ttls)
+        Ok(stored)
+    }
+
+    /// Returns the hash of a user's password, which is empty if there is no such user or password.
+    pub(crate) fn password_hash(&self, name: &str) -> Result<Bytes> {
+        let mut hash = Bytes::new();
+        if let Some(users) = self.database.bucket(bucket::AUTH_USERS)? {
+            users.walk::<Error>(|key, record, _| {
+                if key == name.as_bytes() {
+                    let user = User::decode(record);
+                    hash = user
+                        .map_err(|_| corrupt_file("invalid user record"))?
+                        .password;
+                }
+                Ok(())
+            })?;
+        }
+        Ok(hash)
     }
 
     /// Returns the active alarms.

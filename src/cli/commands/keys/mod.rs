@@ -3,7 +3,7 @@
 pub(crate) mod del;
 pub(crate) mod get;
 pub(crate) mod lock;
-mod print;
+pub(super) mod print;
 pub(crate) mod put;
 pub(super) mod service;
 pub(crate) mod txn;
@@ -26,7 +26,7 @@ use tonic::Status;
 
 /// A key or a range of keys.
 #[derive(Debug, Args)]
-struct RangeArgs {
+pub(super) struct RangeArgs {
     /// The key, or the start of the range
     #[arg(value_name = "KEY")]
     start: OsString,
@@ -43,7 +43,7 @@ struct RangeArgs {
 
 impl RangeArgs {
     /// Returns a request for the selected keys.
-    fn request(&self) -> Result<RangeRequest, UsageError> {
+    pub(super) fn request(&self) -> Result<RangeRequest, UsageError> {
         let key = self.start.as_bytes();
         let KeyRange { start, end } = match &self.range_end {
             Some(end) if *end > self.start => KeyRange::between(key, end.as_bytes()),
@@ -127,7 +127,7 @@ fn operation(request: request_op::Request) -> RequestOp {
 }
 
 /// Parses the TTL of a lease, in seconds or with a unit.
-fn parse_ttl(text: &str) -> Result<i64, String> {
+pub(super) fn parse_ttl(text: &str) -> Result<i64, String> {
     let ttl = crate::units::duration::parse_with_default_unit(text, "s")?;
     match i64::try_from(ttl.as_secs()) {
         Ok(seconds @ 1..) if ttl.subsec_nanos() == 0 => Ok(seconds),
@@ -136,6 +136,6 @@ fn parse_ttl(text: &str) -> Result<i64, String> {
 }
 
 /// Parses the ID of a lease, which is hexadecimal.
-fn parse_lease(id: &str) -> Result<i64, std::num::ParseIntError> {
+pub(super) fn parse_lease(id: &str) -> Result<i64, std::num::ParseIntError> {
     u64::from_str_radix(id, 16).map(u64::cast_signed)
 }

@@ -167,7 +167,7 @@ impl Printer {
 }
 
 /// Removes the fields that are zero or empty, as Go's encoder does.
-pub(super) fn without_defaults(mut object: Value) -> Value {
+pub(crate) fn without_defaults(mut object: Value) -> Value {
     let defaults = [json!(null), json!(0), json!(false), json!(""), json!([])];
     if let Value::Object(fields) = &mut object {
         fields.retain(|_, value| !defaults.contains(value));
@@ -175,7 +175,7 @@ pub(super) fn without_defaults(mut object: Value) -> Value {
     object
 }
 
-pub(super) fn header(header: Option<ResponseHeader>) -> Value {
+pub(crate) fn header(header: Option<ResponseHeader>) -> Value {
     let Some(header) = header else {
         return Value::Null;
     };

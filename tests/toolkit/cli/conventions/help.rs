@@ -79,11 +79,8 @@ fn a_wrong_or_incomplete_command_is_told_what_to_type() {
         ("compact", "needs --revision, --keep-last, --older-than or"),
         ("compact", "\n  kvtool compact --keep-last "),
         ("put", "needs KEY\n\nFor example:\n  kvtool put "),
-        ("user add alice", "`etcdctl user`"),
-        ("-w json lease list", "`etcdctl lease`"),
-        ("endpoint health", "`kvtool status --check`"),
-        ("endpoint status", "`kvtool status`"),
-        ("version", "`kvtool --version`"),
+        ("-w json health", "`kvtool status --check`"),
+        ("options", "`kvtool help connection`"),
         ("check perf", "`kvtool bench put`"),
     ] {
         let (code, out, error) = failed(kvtool(&Vec::from_iter(line.split(' '))));

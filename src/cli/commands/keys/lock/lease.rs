@@ -13,12 +13,11 @@ use crate::client::diagnosis::requiring_leader;
 use crate::client::errors::status_message;
 use crate::error::Error;
 use crate::output::progress;
-use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest};
+use crate::pb::etcdserverpb::{LeaseGrantRequest, LeaseRevokeRequest};
 use anyhow::{Context, Result};
-use futures_util::{StreamExt, stream};
 use std::time::Duration;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
-use tonic::{Request, Status};
+use tonic::Status;
 
 // These times are in percent of the TTL.
 const RENEW_AT: u32 = 20;
@@ -105,9 +104,9 @@ impl<'a> Lease<'a> {
     async fn renew(&mut self, problem: &mut String) -> Option<Instant> {
         loop {
             let sent_at = Instant::now();
-            let attempt = send_renewal(self.connection.client.clone(), self.id);
+            let attempt = self.connection.client.renew_lease(self.id);
             match timeout(self.share(ATTEMPT_TIMEOUT), attempt).await {
-                Ok(Ok(ttl)) => return (ttl > 0).then_some(sent_at),
+                Ok(Ok(renewal)) => return (renewal.ttl > 0).then_some(sent_at),
                 Ok(Err(status)) => *problem = status_message(&status),
                 Err(_) => {}
             }
@@ -137,16 +136,5 @@ impl<'a> Lease<'a> {
                 "cannot revoke the lease {id:x}, so the next contender waits until it expires"
             )),
         }
-    }
-}
-
-/// Renews a lease once, and returns its TTL, which is 0 if it is gone.
-async fn send_renewal(mut client: Client, id: i64) -> Result<i64, Status> {
-    let requests = stream::iter([LeaseKeepAliveRequest { id }]).chain(stream::pending());
-    let request = requiring_leader(Request::new(requests));
-    let mut responses = client.lease.lease_keep_alive(request).await?.into_inner();
-    match responses.message().await? {
-        Some(response) => Ok(response.ttl),
-        None => Err(Status::unavailable("the server closed the stream")),
     }
 }
