@@ -2,9 +2,10 @@
 
 use super::Problem::{self, Certain, Likely, Possible};
 use super::resource::{Resource, Schema};
-use crate::cli::commands::load::cluster::{Cluster, unless_denied};
+use crate::cli::commands::load::cluster::Cluster;
 use crate::cli::commands::load::objects::Objects;
 use crate::cli::commands::load::writer::Existing;
+use crate::cli::commands::unless_denied;
 use crate::kubernetes::form::{Encoding, Form};
 use crate::kubernetes::key::Parts;
 use crate::kubernetes::kinds::{self, Definition};
