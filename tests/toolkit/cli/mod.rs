@@ -1,6 +1,7 @@
 //! Runs the client subcommands against `kvtool serve` and, if one is installed, a real etcd.
 #![allow(clippy::unwrap_used)]
 
+mod access;
 mod check;
 mod compact;
 mod config;
@@ -20,9 +21,12 @@ mod history;
 mod inspect;
 mod kine;
 mod kubernetes;
+mod leases;
+mod like_etcdctl;
 mod load;
 mod load_formats;
 mod lookalikes;
+mod mirror;
 mod namespaces;
 mod operands;
 mod pages;
@@ -65,8 +69,17 @@ struct Keyspace {
 
 impl Keyspace {
     async fn new(program: &Program) -> Self {
+        Self::with_flags(program, &[]).await
+    }
+
+    /// With the default cost, a login to a debug build can time out on a busy machine.
+    async fn with_cheap_passwords(program: &Program) -> Self {
+        Self::with_flags(program, &["--bcrypt-cost", "4"]).await
+    }
+
+    async fn with_flags(program: &Program, flags: &[&str]) -> Self {
         let data = TempDir::new().unwrap();
-        let server = Server::start(program, data.path(), &[]);
+        let server = Server::start(program, data.path(), flags);
         let client = Client::connect(&server.endpoint()).await.unwrap();
         Self {
             server,

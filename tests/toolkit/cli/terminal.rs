@@ -9,7 +9,7 @@ use std::io::{Read, Write};
 use std::process::{Child, Command, Stdio};
 
 /// Runs kvtool in a terminal that util-linux's `script` provides. Returns `None` without `script`.
-fn in_terminal(keyspace: &Keyspace, args: &str) -> Option<Child> {
+pub(super) fn in_terminal(keyspace: &Keyspace, args: &str) -> Option<Child> {
     let line = format!("stty cols 80 rows 30; exec timeout --foreground 60 \"$PROGRAM\" {args}");
     let child = Command::new("script")
         .args(["-qefc", &line, "/dev/null"])

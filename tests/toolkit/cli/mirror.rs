@@ -1,0 +1,92 @@
+//! Tests of `kvtool make-mirror`.
+
+use super::{Keyspace, piped, programs};
+use crate::support::client::Client;
+use crate::support::server::{Program, Server};
+use crate::support::wait::block_until;
+use std::io::{BufRead, BufReader};
+use std::process::Child;
+
+/// A running mirror, which ends with the test.
+struct Mirror(Child);
+
+impl Mirror {
+    /// Starts the command, and waits for the end of its first copy.
+    fn start(source: &Keyspace, destination: &Keyspace, flags: &[&str]) -> Self {
+        let mut command = source.command(&["make-mirror", &destination.server.endpoint()]);
+        command.args(flags);
+        let mut mirror = Self(piped(command));
+
+        let mut line = String::new();
+        let stdout = mirror.0.stdout.as_mut().unwrap();
+        BufReader::new(stdout).read_line(&mut line).unwrap();
+        assert!(line.starts_with("copied "), "{line}");
+        mirror
+    }
+}
+
+impl Drop for Mirror {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+fn wait_for(keyspace: &Keyspace, prefix: &str, expected: &str) {
+    block_until(expected, || {
+        keyspace.run(&["get", prefix, "--prefix"]) == expected
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mirror_copies_a_prefix_and_follows_it_across_a_restart() {
+    for program in programs("make-mirror") {
+        let mut source = Keyspace::new(&program).await;
+        let destination = Keyspace::new(&program).await;
+        for key in ["/a/1", "/a/2", "/a/3", "/other"] {
+            source.put(key, "old").await;
+        }
+        let flags = ["--prefix=/a/", "--dest-prefix=/a/b/", "--max-txn-ops=2"];
+        let _mirror = Mirror::start(&source, &destination, &flags);
+        let copied = destination.run(&["get", "", "--prefix"]);
+        assert_eq!(copied, "/a/b/1\nold\n/a/b/2\nold\n/a/b/3\nold\n");
+
+        source.run(&["del", "/a/", "--prefix"]);
+        source.put("/a/2", "new").await;
+        wait_for(&destination, "", "/a/b/2\nnew\n");
+
+        let port = source.server.port();
+        source.server.terminate();
+        source.server = Server::start_at(&program, source.data.path(), port, &[]);
+        source.client = Client::connect(&source.server.endpoint()).await.unwrap();
+        source.put("/a/4", "later").await;
+        wait_for(&destination, "", "/a/b/2\nnew\n/a/b/4\nlater\n");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_mirror_refuses_a_loop_a_gap_and_a_user_without_a_password() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    for value in ["1", "2", "3"] {
+        keyspace.put("/a/1", value).await;
+    }
+    keyspace.compact(4).await;
+
+    let itself = keyspace.server.endpoint();
+    for (flags, code, cause) in [
+        ("--prefix=/a/", 4, "is the source"),
+        ("--prefix=/a/ --dest-prefix=/a/b/", 4, "is the source"),
+        ("--prefix=/a/ --no-dest-prefix", 4, "is the source"),
+        ("--prefix=/a/ --dest-prefix=/b/ --rev=2", 4, "has compacted"),
+        ("--dest-user=root", 2, "no password"),
+    ] {
+        let args = [vec!["make-mirror", &itself], flags.split(' ').collect()].concat();
+        let (found, _, error) = keyspace.fail(&args);
+        assert!(found == code && error.contains(cause), "{flags}: {error}");
+    }
+    let leases = keyspace.run(&["lease", "list", "-o", "simple"]);
+    assert_eq!(leases, "found 0 leases\n");
+
+    let _mirror = Mirror::start(&keyspace, &keyspace, &["--prefix=/a/", "--dest-prefix=/b/"]);
+    wait_for(&keyspace, "", "/a/1\n3\n/b/1\n3\n");
+}
