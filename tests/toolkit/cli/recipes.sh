@@ -52,6 +52,7 @@ kvtool dump --snapshot backup.db.gz | grep -v '^{"key":"[^"]*/shop[/"]' | kvtool
 recipe "Read, write and watch keys" "hello" "PUT" "kind: Namespace"
 recipe "Verify a backup" "no problems found"
 recipe "Find what fills the database" "carts.example.com" "MOST REWRITTEN" "/registry/clusterroles/"
+recipe "See the leases and their keys" "/registry/masterleases/"
 recipe "Read an object from a backup" "kind: Deployment" "replicas: 0" "password: \"(redacted)\""
 { kvtool put /app/color blue && kvtool put /app/color green && kvtool del /app/color; } >/dev/null
 recipe "See the history of a key" "-> green" ": deleted" "apps/v1 Deployment"
