@@ -141,6 +141,11 @@ impl Raft {
         driver.recover(committed)?;
         *handle.status.usage.lock() = local.usage().unwrap_or_default();
         local.start_reclaimer(path)?;
+        if local.shared().engine()?.has_old_layout() {
+            tracing::info!(
+                "the data has an older, slower layout: `kvtool defrag --min-gain 0` converts it"
+            );
+        }
         driver.spawn(inbox)?;
 
         Ok(Self {
