@@ -40,8 +40,9 @@ impl Capabilities {
         packs: true,
         is_partitioned: true,
         is_remote: true,
-        // FoundationDB recommends transactions of at most 1 MB.
-        large_batch_bytes: 1_000_000,
+        // FoundationDB recommends 1 MB. But an instance commits one batch at a time, so only a
+        // larger one works off a backlog faster. This holds about a thousand pods.
+        large_batch_bytes: 3_000_000,
         ..Self::MEMORY
     };
 }

@@ -29,7 +29,8 @@ use tokio::sync::broadcast;
 /// the oldest ones.
 const WAITING_BATCHES: usize = 8;
 /// Batches with more record bytes than this are not relayed, and must be read from the store.
-const BATCH_BYTES_MAX: usize = 1 << 20;
+/// A full batch of the sequencer stays below it, unless its last request is very large.
+const BATCH_BYTES_MAX: usize = 4 << 20;
 /// Batches up to this size are sent in full even if a summary would do, so that a new watcher on
 /// the receiver sees the next change immediately.
 const SMALL_BATCH_BYTES: usize = 4096;

@@ -196,15 +196,15 @@ async fn put_writes_a_small_value_twice_and_a_blob_once() {
     server.instance.close().await;
 }
 
-/// A single request may exceed the recommended size, and is then committed whole.
+/// A single request may exceed that size, and is then committed whole.
 #[tokio::test]
-async fn transactions_stay_near_one_megabyte() {
-    const NEAR_BYTES: usize = 1_100_000;
+async fn transactions_stay_near_three_megabytes() {
+    const NEAR_BYTES: usize = 3_100_000;
     let Some(cluster) = Cluster::get("sizes of transactions") else {
         return;
     };
     let options = Options {
-        max_request_bytes: 4 << 20,
+        max_request_bytes: 8 << 20,
         request_timeout: FOREVER,
         ..Options::default()
     };
@@ -219,7 +219,7 @@ async fn transactions_stay_near_one_megabyte() {
     };
     largest();
     // The second value is staged.
-    for (puts, length) in [(1000, 4096), (1, 3 << 20)] {
+    for (puts, length) in [(1000, 8192), (1, 7 << 20)] {
         server.put_all(puts, &value(length)).await;
         let bytes = largest();
         assert!((NEAR_BYTES / 2..NEAR_BYTES).contains(&bytes), "{bytes} B");
@@ -227,7 +227,7 @@ async fn transactions_stay_near_one_megabyte() {
     let put = |number| RequestOp {
         request: Some(request_op::Request::RequestPut(PutRequest {
             key: key(number),
-            value: value(30_000),
+            value: value(50_000),
             ..PutRequest::default()
         })),
     };
@@ -236,7 +236,7 @@ async fn transactions_stay_near_one_megabyte() {
         ..TxnRequest::default()
     };
     server.instance.txn(request).await.unwrap();
-    assert!(largest() > 3_000_000);
+    assert!(largest() > 5_000_000);
     server.instance.close().await;
 }
 

@@ -6,10 +6,10 @@ use crate::error::Error;
 use crate::mvcc::Options;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, LeaseRevokeRequest, PutRequest};
+use crate::store::Store;
 use crate::store::capabilities::Capabilities;
 use crate::store::memory::Memory;
 use crate::store::testing::faulty::{Fault, Faulty, Rates};
-use crate::store::{Limits, Store};
 use futures_util::future::join_all;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -144,13 +144,9 @@ async fn cached_lease_is_not_used_after_its_revocation() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn commit_of_a_megabyte_holds_300_pods() {
-    let limits = Limits {
-        batch_bytes: 2_000_000,
-        ..Memory::new().limits()
-    };
-    let server = distant(&Memory::with_limits(limits), NO_ROOM).await;
-    let pods = samples(Resource::Pod).iter().cycle().take(900).enumerate();
+async fn commit_to_foundationdb_holds_1000_pods() {
+    let server = distant_with(Capabilities::FOUNDATIONDB, &Memory::new(), NO_ROOM).await;
+    let pods = samples(Resource::Pod).iter().cycle().take(1000).enumerate();
     let writes = pods.map(async |(number, pod)| {
         let request = PutRequest {
             key: format!("/registry/pods/default/pod-{number}").into(),
@@ -159,7 +155,7 @@ async fn commit_of_a_megabyte_holds_300_pods() {
         server.instance.put(request).await.unwrap()
     });
     let writes = tokio::task::coop::unconstrained(join_all(writes));
-    assert_cost(&server, 3, 1, writes).await;
+    assert_cost(&server, 1, 1, writes).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -321,10 +321,15 @@ impl Sequencer {
     fn batch_limits(&self) -> BatchLimits {
         let store = &self.context.job.store;
         let bytes = MAX_BATCH_BYTES.min(self.context.batch_bytes_max);
+        // The events hold each value, and the one that it replaces.
+        let mut expanded_bytes = self.context.publisher.buffer_bytes() / 2;
+        if !store.capabilities().is_remote {
+            expanded_bytes = expanded_bytes.min(MAX_BATCH_BYTES);
+        }
         BatchLimits {
             requests: self.max_requests,
             bytes: bytes.min(store.target_batch_bytes()),
-            expanded_bytes: MAX_BATCH_BYTES.min(self.context.publisher.buffer_bytes() / 2),
+            expanded_bytes,
             batch_bytes: store.limits().batch_bytes,
             has_replicas: self.context.job.has_replicas(),
         }
