@@ -16,6 +16,7 @@ job_fails failed
 tests 'kvtool get /app/color && kvtool put /app/color green'
 job "Seed a server" blue
 
+tests 'kvtool put /app/color green --ttl 1h'
 job "Compare a prefix with a golden file"
 job "Compare a prefix with a golden file" "2 unchanged"
 tests 'kvtool put /app/color red'
