@@ -541,3 +541,29 @@ async fn snapshot_has_the_whole_service_unless_a_part_is_asked_for() {
     assert_fails(&save_part(&stopped, &[]), 2, "--own-keyspace");
     report(&save_part(&stopped, &["--own-keyspace"]));
 }
+
+#[tokio::test]
+async fn snapshot_of_a_service_in_an_object_store_has_all_its_files() {
+    let Some(store) = support::s3::S3::start("a service in S3") else {
+        return;
+    };
+    let service = Service::with_fruit().await;
+    let save = || {
+        let mut command = store.reach(support::kvtool());
+        command.args(["snapshot", "save", "s3://bucket/all", "-ojson"]);
+        command
+            .args(["--endpoints", &service.plane.0])
+            .output()
+            .unwrap()
+    };
+    let saved = report(&save());
+    assert_eq!(saved["directory"], "s3://bucket/all");
+    assert_fails(&save(), 2, "there are objects below");
+
+    assert!(store.file("all/configuration.json").exists());
+    let partitions = store.file("all/partitions").read_dir().unwrap();
+    assert_eq!(
+        partitions.count(),
+        saved["partitions"].as_array().unwrap().len()
+    );
+}

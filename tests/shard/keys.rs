@@ -103,3 +103,11 @@ async fn options_that_a_service_lacks_fail_before_any_change() {
     assert_fails(&run(&service, "del apple zebra"), 2, "--range");
     assert_eq!(service.contents().await, fruit());
 }
+
+#[tokio::test]
+async fn a_ttl_or_a_condition_is_not_dropped_in_silence() {
+    let service = Service::with_fruit().await;
+    for flag in ["--ttl=60", "--if-absent"] {
+        assert_fails(&service.run(&["put", "a", "1", flag]), 2, "sharded service");
+    }
+}

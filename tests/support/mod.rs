@@ -26,6 +26,8 @@ pub mod raft_cluster;
 pub mod random;
 pub mod recorder;
 pub mod report;
+#[cfg(feature = "backup")]
+pub mod s3;
 pub mod seed;
 pub mod server;
 pub mod sync_fault;

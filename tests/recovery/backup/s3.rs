@@ -1,6 +1,7 @@
 //! Real S3 servers on loopback.
 
 use super::*;
+use crate::support::s3::S3;
 use crate::support::server::free_port;
 use crate::support::skip;
 use crate::support::wait::block_until;
@@ -93,17 +94,11 @@ impl SeaweedFs {
 
 #[test]
 fn store_that_ignores_conditional_writes_is_refused() {
-    if !is_installed("rclone") {
+    let Some(store) = S3::start("backup to S3") else {
         return;
-    }
-    let (data, port) = (tempfile::tempdir().unwrap(), free_port());
-    fs::create_dir(data.path().join("bucket")).unwrap();
-    let mut command = Command::new("rclone");
-    command.args(["serve", "s3", text(data.path()), "--auth-key=test,secret"]);
-    command.arg(format!("--addr=127.0.0.1:{port}"));
-    let _server = Server::launch(command, ([127, 0, 0, 1], port).into());
+    };
     let (archive, source) = (
-        archive_at(port),
+        archive_at(store.port()),
         format!("--endpoints=127.0.0.1:{}", free_port()),
     );
     // Without the flag, the command would first ask the missing source what it stands for.

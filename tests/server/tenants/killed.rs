@@ -39,6 +39,33 @@ async fn snapshots_have_a_manifest_only_when_all_are_saved() {
     });
 }
 
+#[cfg(feature = "backup")]
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn snapshots_in_an_object_store_get_a_folder_of_their_own() {
+    let Some(store) = support::s3::S3::start("tenants in S3") else {
+        return;
+    };
+    let site = with_two_tenants().await;
+    let save = ["snapshot", "save", "s3://bucket/all"];
+    for code in [0, 2] {
+        let output = store.reach(site.operator(&save)).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+    }
+
+    assert!(store.file("all/tenants.json").exists());
+    let snapshot = store.file(&format!("all/tenants/{}.db", site.name("two")));
+    let mut dump = support::kvtool();
+    let output = dump
+        .args(["dump", "--snapshot"])
+        .arg(snapshot)
+        .output()
+        .unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("two"),
+        "{output:?}"
+    );
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn migrated_directory_has_a_store_only_when_all_are_copied() {
     let site = with_two_tenants().await;

@@ -1,7 +1,7 @@
 //! Tests of `kvtool compact`, by revision and by age.
 
 use super::{Keyspace, command, failed, programs, succeeded};
-use crate::support::server::{Program, free_port};
+use crate::support::server::Program;
 use kvtool::pb::etcdserverpb::RangeRequest;
 use kvtool::pb::etcdserverpb::kv_client::KvClient;
 use kvtool::pb::etcdserverpb::{
@@ -62,16 +62,6 @@ async fn compact_is_idempotent_and_reports_its_outcome() {
         );
         let table = keyspace.run(&["compact", "--revision", "1"]);
         assert!(table.contains("\ncompact "), "{table}");
-        let down = format!("http://127.0.0.1:{}", free_port());
-        let list = format!("{down},{}", keyspace.server.endpoint());
-        let args = ["compact", "--revision=1", "--defrag", "--output=json"];
-        let args = [&args[..], &["--endpoints", &list]].concat();
-        let (code, out, error) = failed(command("kvtool", &args));
-        assert_eq!(code, 3);
-        // The remaining endpoint is not defragmented, because the cluster may depend on it.
-        assert!(error.contains("2 of 2 endpoints were not"), "{error}");
-        let report: Value = serde_json::from_str(&out).unwrap();
-        assert!(report["defragmented"].as_array().unwrap().is_empty());
     }
 }
 

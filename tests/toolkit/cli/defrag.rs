@@ -60,12 +60,14 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
         let row = rows.find(|row| row["leader"] == true).unwrap();
         row["endpoint"].as_str().unwrap().to_owned()
     };
-    for (given, count) in [(leader(), 1), (urls.clone(), 3)] {
-        let report = json(&["compact", "--keep-last=0", "--defrag"], &given);
-        let done = report["defragmented"].as_array().unwrap();
-        assert_eq!(done.len(), count);
-        assert_ne!(done[count - 1]["endpoint"], leader(), "the leader paused");
-    }
+    let compact = ["compact", "--keep-last=0", "--defrag"];
+    assert_eq!(run(&compact)[0].matches("little-to-gain").count(), 3);
+    let old_leader = leader();
+    let report = json(&[&compact[..], &["--min-gain=0"]].concat(), &url);
+    let done = report["defragmented"].as_array().unwrap();
+    assert_eq!(done.len(), 3);
+    assert_eq!(done[2]["endpoint"], old_leader, "the leader comes last");
+    assert_ne!(leader(), old_leader, "the leader paused");
 
     // At first, a defragmentation alone may free enough.
     eventually("an alarm that stays", async || {
@@ -82,17 +84,14 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
     let (code, _, error) = failed(command(&["defrag"]));
     assert!(code == 4 && error.contains("kvtool doctor"), "{error}");
     assert!(!error.contains("kvtool compact"), "{error}");
-    let [_, notes] = run(&["compact", "--keep-last=0", "--defrag"]);
-    assert!(
-        notes.contains("2 of 3 members") && notes.contains("NOSPACE"),
-        "{notes}"
-    );
+    let [_, notes] = run(&["compact", "--keep-last=0"]);
+    assert!(notes.contains("NOSPACE"), "{notes}");
     assert_eq!(
         run(&["defrag", "--dry-run"])[0].matches("planned").count(),
         3
     );
     assert!(!works(&["put", "a", "1"]));
-    let report: Value = serde_json::from_str(&run(&["defrag", "-o=json"])[0]).unwrap();
+    let report = json(&compact, &url)["defrag"].take();
     assert_eq!(report["nospace"], "cleared");
     assert!(report["leader_moved_to"].is_string(), "{report}");
     for member in report["members"].as_array().unwrap() {
@@ -109,8 +108,12 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
     assert!(code == 4 && error.contains("m2 is unhealthy"), "{error}");
     let [table, _] = run(&["defrag", "--min-gain=0", "--force"]);
     assert_eq!(table.matches("defragmented").count(), 2);
-    let [_, notes] = run(&["compact", "--keep-last=0", "--defrag"]);
-    assert!(notes.contains("m2 is not known to be healthy"), "{notes}");
+    run(&["put", "a", "3"]);
+    let (code, out, error) = failed(command(&compact));
+    assert!(code == 4 && error.contains("m2 is unhealthy"), "{error}");
+    assert!(out.starts_with("compacted to"), "{out}");
+    assert!(!works(&[&compact[..], &["--dry-run"]].concat()));
+    run(&[&compact[..], &["--force"]].concat());
 }
 
 #[tokio::test(flavor = "multi_thread")]

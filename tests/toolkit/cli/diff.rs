@@ -6,6 +6,24 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_golden_file_matches_keys_with_other_leases() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put_leased("a", "1", 7).await;
+    let golden = path_in(&keyspace.data, "golden.jsonl");
+    std::fs::write(&golden, keyspace.run(&["dump"])).unwrap();
+
+    keyspace.put_leased("a", "1", 8).await;
+    assert_eq!(keyspace.fail(&["diff", &golden]).0, 1);
+    keyspace.run(&["diff", &golden, "--ignore-lease-ids"]);
+
+    keyspace.put("a", "1").await;
+    assert_eq!(keyspace.fail(&["diff", &golden, "--ignore-lease-ids"]).0, 1);
+    keyspace.run(&["diff", &golden, "--ignore-leases"]);
+    keyspace.put("a", "2").await;
+    assert_eq!(keyspace.fail(&["diff", &golden, "--ignore-leases"]).0, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn diff_lists_keys_and_fields() {
     for program in programs("diff") {
         let mut keyspace = Keyspace::new(&program).await;

@@ -179,7 +179,7 @@ async fn token_may_expire_while_a_subcommand_runs() {
     });
     let login = ["--user", "root:secret", "--endpoints", &endpoint];
     let subcommands = [
-        &["compact", "--keep-last", "99", "--defrag"][..],
+        &["compact", "--keep-last", "99", "--defrag", "--min-gain=0"][..],
         &["inspect-keyspace", "--versions", "--growth", "200ms"],
     ];
     let running = subcommands.map(|args| {

@@ -25,9 +25,12 @@ mod leases;
 mod like_etcdctl;
 mod load;
 mod load_formats;
+mod lock;
 mod lookalikes;
 mod mirror;
 mod namespaces;
+#[cfg(feature = "backup")]
+mod object_store;
 mod operands;
 mod pages;
 mod process;
@@ -39,6 +42,7 @@ mod survey;
 mod sync;
 mod terminal;
 mod top;
+mod txn;
 mod undelete;
 mod verdicts;
 
@@ -173,6 +177,21 @@ fn command(program: &str, args: &[&str]) -> Command {
 
 fn kvtool(args: &[&str]) -> Command {
     command("kvtool", args)
+}
+
+/// Returns a command of etcdctl 3.7 for the server of `keyspace`, or reports a skip.
+fn etcdctl(keyspace: &Keyspace, args: &[&str]) -> Option<Command> {
+    let program = std::env::var_os("KVTOOL_TEST_ETCDCTL").unwrap_or_else(|| "etcdctl37".into());
+    if support::server::version_of(program.as_ref(), "version").is_none() {
+        support::skip("against etcdctl", "no etcdctl 3.7; set KVTOOL_TEST_ETCDCTL");
+        return None;
+    }
+
+    let mut command = support::clean(program);
+    command.args(["--endpoints", &keyspace.server.endpoint()]);
+    command.args(["--dial-timeout=30s", "--command-timeout=30s"]);
+    command.args(args).stdin(Stdio::null());
+    Some(command)
 }
 
 /// Returns the path of a file in `directory`.

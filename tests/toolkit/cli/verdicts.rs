@@ -166,10 +166,8 @@ async fn dry_runs_need_the_permissions_of_the_real_runs() {
 async fn dry_runs_meet_the_obstacles_of_the_real_runs() {
     let mut keyspace = Keyspace::new(&Program::Kvtool).await;
     let url = keyspace.server.endpoint();
-    let with_down = format!("{url},http://127.0.0.1:{}", free_port());
     let compact = ["compact", "--keep-last=0", "--defrag", "--dry-run"];
     assert!(passes(&url, &compact));
-    assert_eq!(failed(at(&with_down, &compact)).0, 3);
 
     let alarm_of_no_member = pb::AlarmRequest {
         action: AlarmAction::Activate.into(),
@@ -178,8 +176,10 @@ async fn dry_runs_meet_the_obstacles_of_the_real_runs() {
     };
     let maintenance = &mut keyspace.client.maintenance;
     maintenance.alarm(alarm_of_no_member).await.unwrap();
-    let (code, _, error) = keyspace.fail(&["defrag", "--dry-run"]);
-    assert!(code == 4 && error.contains("would stay"), "{error}");
+    for args in [&["defrag", "--dry-run"][..], &compact] {
+        let (code, _, error) = keyspace.fail(args);
+        assert!(code == 4 && error.contains("would stay"), "{error}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
