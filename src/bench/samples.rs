@@ -27,9 +27,15 @@ impl Resource {
         &samples(self)[rng.random_range(0..samples(self).len())]
     }
 
-    /// Returns the average size of a value in bytes.
+    /// Returns the average size of a value in bytes. The help shows it, so every command would have
+    /// to decompress the samples if it were calculated.
     pub fn value_bytes(self) -> usize {
-        samples(self).iter().map(Bytes::len).sum::<usize>() / samples(self).len()
+        match self {
+            Self::Lease => 576,
+            Self::Node => 6706,
+            Self::Pod => 14_988,
+            Self::Event => 625,
+        }
     }
 }
 
@@ -51,4 +57,23 @@ static SAMPLES: LazyLock<[Vec<Bytes>; Resource::COUNT]> = LazyLock::new(|| {
 /// Returns the stored values of a resource.
 pub fn samples(resource: Resource) -> &'static [Bytes] {
     &SAMPLES[resource as usize]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sizes_are_those_of_the_samples() {
+        for resource in [
+            Resource::Lease,
+            Resource::Node,
+            Resource::Pod,
+            Resource::Event,
+        ] {
+            let values = samples(resource);
+            let total: usize = values.iter().map(Bytes::len).sum();
+            assert_eq!(resource.value_bytes(), total / values.len(), "{resource:?}");
+        }
+    }
 }

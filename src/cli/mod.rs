@@ -142,7 +142,31 @@ pub fn main() -> ExitCode {
 
 /// Returns the complete command tree.
 fn command() -> Command {
-    help::prepare(habits::with_aliases(Cli::command()))
+    with_help_and_aliases(Cli::command())
+}
+
+/// Returns the part of the command tree that `args` need. If they name a subcommand, the others
+/// keep only their names, because preparing them all takes longer than a short command itself.
+fn command_for(args: &[OsString]) -> Command {
+    let root = Cli::command();
+    let words = habits::reorder(&root, args.iter().cloned());
+    let Some(named) = words.get(1).and_then(|word| root.find_subcommand(word)) else {
+        return with_help_and_aliases(root);
+    };
+
+    let named = named.get_name().to_owned();
+    with_help_and_aliases(root.mut_subcommands(|subcommand| {
+        if subcommand.get_name() == named {
+            return subcommand;
+        }
+        // clap keeps the name for the life of the process.
+        let name: &'static str = subcommand.get_name().to_owned().leak();
+        Command::new(name)
+    }))
+}
+
+fn with_help_and_aliases(root: Command) -> Command {
+    help::prepare(habits::with_aliases(root))
 }
 
 /// Returns the variables that `command` and its subcommands read in place of flags.
@@ -167,7 +191,8 @@ fn prepare(
 /// Parses a command line. It is parsed again after `--node` has been expanded into connection
 /// flags, and after a password has been read from a file or from etcdctl's variable.
 fn parse(args: impl Iterator<Item = OsString>) -> Result<ArgMatches, UsageError> {
-    let (command, mut args) = prepare(command(), args)?;
+    let args = Vec::from_iter(args);
+    let (command, mut args) = prepare(command_for(&args), args.into_iter())?;
     let mut matches = matches_or_help(&command, &args)?;
     pipes::check(&command, &matches)?;
     mistakes::refuse_command_as_source(&matches)?;
@@ -418,5 +443,19 @@ mod tests {
     #[test]
     fn clap_command_tree_is_valid() {
         command().debug_assert();
+    }
+
+    #[test]
+    fn only_the_named_subcommand_is_prepared() {
+        let prepared = |line: &str| {
+            let root = command_for(&Vec::from_iter(line.split(' ').map(OsString::from)));
+            ["get", "put"].map(|name| {
+                let subcommand = root.find_subcommand(name).expect("every name stays");
+                subcommand.get_arguments().next().is_some()
+            })
+        };
+        assert_eq!(prepared("kvtool get put"), [true, false]);
+        assert_eq!(prepared("kvtool --user get put a b"), [false, true]);
+        assert_eq!(prepared("kvtool --help get"), [true, true]);
     }
 }
