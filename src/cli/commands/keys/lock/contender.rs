@@ -5,9 +5,10 @@ use super::connection::Connection;
 use super::lease::{Lease, Loss};
 use crate::cli::commands::keys::{condition, operation};
 use crate::cli::commands::refusal;
-use crate::client::Dialer;
 use crate::client::scan::KeyRange;
+use crate::client::{Dialer, is_denied};
 use crate::error::UsageError;
+use crate::error::retry::COMMAND_PAUSE;
 use crate::output::encoding::printable_key;
 use crate::output::progress;
 use crate::pb::etcdserverpb::compare::{CompareResult, TargetUnion};
@@ -18,6 +19,7 @@ use anyhow::{Context, Result};
 use bytes::Bytes;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
+use tonic::Status;
 
 /// Returns a request for the oldest key of a lock, or with `Descend` for its newest.
 pub(super) fn keys_of(name: &OsStr, order: SortOrder) -> Result<RangeRequest, UsageError> {
@@ -178,16 +180,24 @@ impl Place<'_> {
         }
     }
 
+    /// Waits until the key is gone, or may no longer be read. Any other error says nothing about the
+    /// lock, and the lease decides how long an outage may last.
     async fn until_gone(&mut self) -> anyhow::Error {
+        let is_inconclusive = |status: &Status| !is_denied(status);
         loop {
-            let seen = match self.read_own().await {
-                Ok(response) => response.header,
+            match self.read_own().await {
+                Ok(seen) => {
+                    let key = self.put.key.clone();
+                    self.connection
+                        .wait_for_change(key, Bytes::new(), seen.header)
+                        .await;
+                }
+                Err(error) if error.downcast_ref().is_some_and(is_inconclusive) => {
+                    tokio::time::sleep(COMMAND_PAUSE).await;
+                    self.connection.fail_over().await;
+                }
                 Err(error) => return error,
-            };
-            let key = self.put.key.clone();
-            self.connection
-                .wait_for_change(key, Bytes::new(), seen)
-                .await;
+            }
         }
     }
 }
