@@ -1,6 +1,6 @@
 //! Creates and ends the resources that the instances of a server share.
 
-use super::memory_balance;
+use super::{allocator, memory_balance};
 use crate::logs::audit_log;
 use crate::mvcc::Resources;
 use crate::mvcc::offload::Threads;
@@ -61,7 +61,9 @@ impl OwnedResources {
             .runtimes
             .iter()
             .map(|runtime| runtime.handle().clone());
-        let runtimes = started.chain([Handle::current()]).collect();
+        let runtimes = Vec::from_iter(started.chain([Handle::current()]));
+        let release_task = allocator::release_while_quiet(runtimes.clone());
+        owned.shared.disk.spawn(release_task);
         owned.shared.disk.spawn(keep_blocking_threads(runtimes));
 
         if let Some(plan) = settings.memory_plan {

@@ -14,7 +14,7 @@
 use super::Shared;
 use super::engine::Engine;
 use super::tree::{Measurement, entry_bytes};
-use crate::runtime::timers;
+use crate::runtime::{heap, timers};
 use crate::store::apply::ChangeSet;
 use parking_lot::Mutex;
 use std::io;
@@ -273,5 +273,6 @@ fn run(shared: &Weak<Shared>, wakeups: &mpsc::Receiver<()>) {
             let had_work = shared.shrink();
             shrunk_at = had_work.then_some(started);
         }
+        heap::release_if_requested();
     }
 }

@@ -385,6 +385,7 @@ impl Driver {
         self.shorten_log()?;
         self.drop_cancelled_reads();
         self.discard_stale_snapshot();
+        crate::runtime::heap::release_if_requested();
         Ok(())
     }
 
