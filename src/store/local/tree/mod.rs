@@ -23,6 +23,7 @@ mod shrink;
 mod shutdown;
 mod snapshots;
 mod split;
+mod stale_blocks;
 pub(crate) mod unjournaled;
 mod watermark;
 

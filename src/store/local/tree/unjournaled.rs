@@ -32,6 +32,7 @@ use super::process_limits::{block_bytes, is_memory_low};
 use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
 use super::split::Pinned;
+use super::stale_blocks::StaleBlocks;
 use super::watermark::Watermark;
 use super::{
     BlockCache, Descriptors, L0_STALL_TABLES, SEALED_MEMTABLES_MAX, Snapshot, Trees, blobs,
@@ -117,6 +118,7 @@ struct Shared {
     views: Arc<Views>,
     /// The tables that new views read. The lock keeps older ones from replacing newer ones.
     pinned: Mutex<Option<Arc<Pinned>>>,
+    stale_blocks: StaleBlocks,
     /// Held while writing, and while a memtable is sealed.
     writing: Mutex<()>,
     work: Mutex<Work>,
@@ -380,6 +382,7 @@ impl Tree {
             seqno,
             views: Arc::new(Views::new(visible)),
             pinned: Mutex::default(),
+            stale_blocks: StaleBlocks::default(),
             writing: Mutex::new(()),
             work: Mutex::default(),
             changed: Condvar::new(),
@@ -866,6 +869,10 @@ impl Shared {
     fn release_old_versions(&self) {
         self.publish_tables();
         self.trees.release_before(self.views.oldest());
+
+        let cache = &self.trees.main.tree_config().cache;
+        let file_bytes = self.trees.sum(AbstractTree::disk_space);
+        self.stale_blocks.evict_if_shrunk(cache, file_bytes);
     }
 
     /// Makes new views read the engine's newest tables, and updates the copies of its state in
