@@ -31,7 +31,7 @@ use super::merged::Contents;
 use super::process_limits::{block_bytes, is_memory_low};
 use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
-use super::split::Pinned;
+use super::split::{Pinned, Placement};
 use super::stale_blocks::StaleBlocks;
 use super::watermark::Watermark;
 use super::{
@@ -87,6 +87,9 @@ const L0_HARD_LIMIT_TABLES: usize = 200;
 const BLOB_THRESHOLD_BYTES: u32 = 1024 + 64;
 /// The same size for appended keys, whose tables are rarely rewritten.
 const APPENDED_BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
+/// The size of the blocks of appended keys. They are mostly read in long scans, whose cost for each
+/// block exceeds that for its bytes if it has only a few records.
+const APPENDED_BLOCK_BYTES: u32 = 16 << 10;
 /// Target size of a blob file. Smaller files let garbage be freed sooner.
 const BLOB_FILE_BYTES: u64 = 16 << 20;
 /// Maximum fraction of the blob files that one compaction rewrites. Most compactions do not check
@@ -240,12 +243,16 @@ fn blob_options(
 fn open_lsm_tree(
     data: &Path,
     is_ordered: bool,
-    blob_threshold_bytes: u32,
+    placement: Placement,
     seqno: &SequenceNumberCounter,
     cache: &Arc<Cache>,
     files: &Arc<DescriptorTable>,
     shutdown: &ShutdownSignal,
 ) -> fjall::Result<AnyTree> {
+    let (block_bytes, blob_threshold_bytes) = match placement {
+        Placement::Appended => (APPENDED_BLOCK_BYTES, APPENDED_BLOB_THRESHOLD_BYTES),
+        Placement::Main | Placement::Either => (block_bytes(), BLOB_THRESHOLD_BYTES),
+    };
     let bits_per_key = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
     let rare_false_positives = BloomConstructionPolicy::FalsePositiveRate(0.0001);
     // Only level 0 has whole filters and indexes, which are faster than partitioned ones. Its tables
@@ -272,7 +279,7 @@ fn open_lsm_tree(
         Config::new(data, seqno.clone(), SequenceNumberCounter::default())
             .use_cache(cache.clone())
             .use_descriptor_table(Some(files.clone()))
-            .data_block_size_policy(BlockSizePolicy::all(block_bytes()))
+            .data_block_size_policy(BlockSizePolicy::all(block_bytes))
             .data_block_restart_interval_policy(RestartIntervalPolicy::new([10, 16]))
             .filter_policy(FilterPolicy::new([
                 FilterPolicyEntry::Bloom(rare_false_positives),
@@ -354,18 +361,18 @@ impl Tree {
             }
         }
 
-        let open_tree = |data, is_ordered, blob_bytes| {
+        let open_tree = |data, is_ordered, placement| {
             open_lsm_tree(
-                data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
+                data, is_ordered, placement, &seqno, &cache, &files, &shutdown,
             )
         };
         let (appended, watermark) = if is_split {
-            let tree = open_tree(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES)?;
+            let tree = open_tree(&appended, true, Placement::Appended)?;
             (Some(tree), Some(Watermark::open(&watermark)?))
         } else {
             (None, None)
         };
-        let main = open_tree(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
+        let main = open_tree(data, is_ordered, Placement::Main)?;
         let trees = Trees {
             main,
             appended,
