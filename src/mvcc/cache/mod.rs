@@ -50,6 +50,9 @@ const FILLS_MAX: usize = 64;
 const FILL_CHANGES_MAX: usize = 16 * 1024;
 /// Maximum size of those changes. A fill lasts as long as its client takes to read.
 const FILL_BYTES_MAX: usize = 8 << 20;
+/// A read of only keys stops adding items once their inline values have this size. Nobody has asked
+/// for those values, and copying them would evict others. It is small in unit tests.
+const UNWANTED_BYTES_MAX: usize = if cfg!(test) { 64 << 10 } else { 8 << 20 };
 
 /// The live versions of keys at one revision. See the module documentation.
 pub struct Cache {
@@ -108,6 +111,8 @@ pub struct Fill {
     id: Option<u64>,
     /// The bytes offered so far, by which the fill is limited to half the cache's capacity.
     added_bytes: AtomicUsize,
+    /// The bytes of inline values offered so far, if the read returns only keys.
+    unwanted_bytes: Option<AtomicUsize>,
 }
 
 impl Cache {
@@ -413,6 +418,7 @@ impl Cache {
             cache: self.clone(),
             id,
             added_bytes: AtomicUsize::new(0),
+            unwanted_bytes: None,
         }
     }
 }
@@ -421,6 +427,21 @@ impl Fill {
     /// Returns whether this fill adds items as well as counts.
     pub fn adds_items(&self) -> bool {
         self.id.is_some()
+    }
+
+    /// Marks this as the fill of a read that returns no values.
+    pub fn limit_values(&mut self) {
+        self.unwanted_bytes = Some(AtomicUsize::new(0));
+    }
+
+    /// Counts the values of `items`, and returns whether too many unwanted ones came before them.
+    fn exceeds_value_limit(&self, items: &[Item]) -> bool {
+        let Some(unwanted_bytes) = &self.unwanted_bytes else {
+            return false;
+        };
+        let values = items.iter().filter_map(|(_, item)| item.value.inline());
+        let bytes = values.map(Bytes::len).sum();
+        unwanted_bytes.fetch_add(bytes, Ordering::Relaxed) > UNWANTED_BYTES_MAX
     }
 
     /// Adds `items`, which are all live keys of `range` at `revision`. `range` must lie within the
@@ -443,7 +464,8 @@ impl Fill {
             .iter()
             .map(|(key, current)| size_bytes(key, current))
             .sum();
-        if self.added_bytes.fetch_add(bytes, Ordering::Relaxed) > capacity_bytes / 2 {
+        let is_full = self.added_bytes.fetch_add(bytes, Ordering::Relaxed) > capacity_bytes / 2;
+        if is_full || self.exceeds_value_limit(items) {
             return;
         }
 

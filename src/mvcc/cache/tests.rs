@@ -468,3 +468,21 @@ fn caches_of_a_server_share_one_limit_and_a_busy_one_gets_what_others_leave() {
     assert!(caches.divide(usize::MAX, TOTAL_BYTES) <= TOTAL_BYTES / 10 * 11);
     assert!(caches.divide(0, TOTAL_BYTES) == 0 && all[0].is_enabled());
 }
+
+#[test]
+fn read_of_only_keys_caches_few_values() {
+    let key = |number: usize| Bytes::from(format!("{number:05}"));
+    let cached_items = |value_bytes: usize| {
+        let cache = Arc::new(Cache::new(1 << 30, 1));
+        let mut fill = cache.fill(&KeyRange::Span(key(0), None));
+        fill.limit_values();
+        for number in 0..100 {
+            let value = Value::Inline(vec![b'v'; value_bytes].into());
+            let page = KeyRange::Span(key(number), Some(key(number + 1)));
+            fill.cover(1, &page, &[(key(number), Current { value, ..put(1) })]);
+        }
+        cache.coverage().items
+    };
+    assert_eq!(cached_items(10), 100);
+    assert_eq!(cached_items(UNWANTED_BYTES_MAX / 4), 5);
+}

@@ -425,9 +425,14 @@ impl Instance {
         } = &*self.inner;
         // Only a read of the newest revision adds to the cache. Its fill must exist before the view
         // is opened, or it could miss changes.
-        let fill = self
+        let mut fill = self
             .is_newest(request)
             .then(|| publisher.cache.fill(&range));
+        if let Some(fill) = &mut fill
+            && (request.keys_only || request.count_only)
+        {
+            fill.limit_values();
+        }
         // A list at an older revision can start from the cached keys, and then reads only the
         // history of those that have changed. The snapshot is taken first, because it must not be
         // newer than the view.

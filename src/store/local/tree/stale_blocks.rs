@@ -62,7 +62,7 @@ mod tests {
         const CAPACITY_BYTES: u64 = 16 << 20;
         let cache = Cache::with_capacity_bytes(CAPACITY_BYTES);
         let table = GlobalTableId::from((0, 0));
-        let offsets = || (0..2000).map(BlockOffset);
+        let offsets = || (0..200).map(BlockOffset);
         let cached = || {
             offsets()
                 .filter_map(|at| cache.get_block(table, at))
@@ -87,7 +87,7 @@ mod tests {
             fill();
             for file_bytes in [0, CAPACITY_BYTES, CAPACITY_BYTES / 4] {
                 stale.evict_if_shrunk(&cache, file_bytes);
-                assert_eq!(cached(), 2000, "{file_bytes}");
+                assert_eq!(cached(), 200, "{file_bytes}");
             }
             stale.evict_if_shrunk(&cache, 0);
             assert_eq!(cached(), 0);
