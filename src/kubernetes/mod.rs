@@ -79,22 +79,38 @@ impl Envelope {
     }
 }
 
+/// Whether a decoded object has the record of which client set which field.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ManagedFields {
+    Kept,
+    /// kubectl omits the record by default. It is often the larger part of an object.
+    Omitted,
+}
+
 /// Decodes a value, or returns `None` if it does not look like one of Kubernetes'.
 pub(crate) fn decode(value: &[u8]) -> Option<Decoded> {
+    decode_with(value, ManagedFields::Kept)
+}
+
+/// Like [`decode`], with a choice about the managed fields.
+pub(crate) fn decode_with(value: &[u8], managed: ManagedFields) -> Option<Decoded> {
     let mut decoded = if value.starts_with(compression::MAGIC) {
-        decode_frame(value)
+        decode_frame(value, managed)
     } else {
-        decode_stored(value)?
+        decode_stored(value, managed)?
     };
     if let Decoded::Object { object, .. } = &mut decoded {
         served::convert(object);
+        if managed == ManagedFields::Omitted {
+            hide_managed_fields(object);
+        }
     }
     Some(decoded)
 }
 
 /// Decodes a compressed value. One that cannot be read is an envelope, since it may be a Secret.
-fn decode_frame(frame: &[u8]) -> Decoded {
-    let error = match compression::expand(frame).map(|plain| decode_stored(&plain)) {
+fn decode_frame(frame: &[u8], managed: ManagedFields) -> Decoded {
+    let error = match compression::expand(frame).map(|plain| decode_stored(&plain, managed)) {
         Ok(Some(Decoded::Encrypted(_)) | None) => "the compressed value is not an object",
         Ok(Some(decoded)) => return decoded,
         Err(error) => error,
@@ -107,9 +123,9 @@ fn decode_frame(frame: &[u8]) -> Decoded {
 }
 
 /// Decodes a value that is not compressed: protobuf, an encrypted value, JSON or CBOR.
-fn decode_stored(value: &[u8]) -> Option<Decoded> {
+fn decode_stored(value: &[u8], managed: ManagedFields) -> Option<Decoded> {
     if let Some(envelope) = value.strip_prefix(protobuf::MAGIC) {
-        return Some(protobuf::decode(envelope));
+        return Some(protobuf::decode(envelope, managed));
     }
 
     if let Some(rest) = value.strip_prefix(ENCRYPTED) {
@@ -179,7 +195,7 @@ pub(crate) fn set_resource_version(object: &mut Value, revision: i64) {
 }
 
 /// Removes the record of which client set which field, as kubectl does by default.
-pub(crate) fn hide_managed_fields(object: &mut Value) {
+fn hide_managed_fields(object: &mut Value) {
     if let Some(Value::Object(metadata)) = object.get_mut("metadata") {
         metadata.remove("managedFields");
     }

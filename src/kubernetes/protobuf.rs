@@ -4,7 +4,7 @@
 //! quantities and some other types have their own forms. Functions here return `None` for malformed
 //! input.
 
-use super::{Decoded, Envelope, document, schema};
+use super::{Decoded, Envelope, ManagedFields, document, schema};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use humantime::Rfc3339Timestamp;
@@ -113,7 +113,7 @@ fn integer(field: &[Wire<'_>]) -> Option<i64> {
 }
 
 /// Decodes an envelope and the object in it.
-pub(super) fn decode(encoded: &[u8]) -> Decoded {
+pub(super) fn decode(encoded: &[u8], managed: ManagedFields) -> Decoded {
     let Some((api_version, kind, body)) = open_envelope(encoded) else {
         let envelope = Envelope {
             bytes: encoded.len(),
@@ -123,7 +123,11 @@ pub(super) fn decode(encoded: &[u8]) -> Decoded {
         return Decoded::Envelope(envelope);
     };
 
-    let mut decoder = Decoder::default();
+    let mut decoder = Decoder {
+        depth: 0,
+        unknown_fields: 0,
+        managed,
+    };
     let message = schema::message(&format!("{api_version}.{kind}"));
     let error = match message.map(|message| decoder.message(message, body)) {
         Some(Some(mut object)) => {
@@ -198,10 +202,10 @@ pub(super) fn text_field(message: &[u8], number: u64) -> Option<String> {
     text(&Fields::parse(message)?.get(number))
 }
 
-#[derive(Default)]
 struct Decoder {
     depth: usize,
     unknown_fields: usize,
+    managed: ManagedFields,
 }
 
 impl Decoder {
@@ -222,8 +226,7 @@ impl Decoder {
         let mut object = Map::new();
         for field in known {
             let occurrences = fields.get(field.number);
-            // Most fields are absent.
-            if field.omits_empty && occurrences.is_empty() {
+            if (field.omits_empty && occurrences.is_empty()) || self.is_unwanted(field) {
                 continue;
             }
             match self.value(field.kind, &occurrences)? {
@@ -240,6 +243,12 @@ impl Decoder {
 
         self.depth -= 1;
         Some(object)
+    }
+
+    /// Returns whether the caller would remove a field of the current message anyway.
+    fn is_unwanted(&self, field: &schema::Field) -> bool {
+        // The object itself has the depth 1, and its metadata 2.
+        self.managed == ManagedFields::Omitted && self.depth == 2 && field.name == "managedFields"
     }
 
     /// Decodes the occurrences of a field. Without any, returns the empty value of its type. `kind`

@@ -126,7 +126,10 @@ fn has_manifest(text: &str) -> bool {
         rest.is_some_and(|rest| !rest.starts_with(char::is_alphanumeric))
     };
     let has_field = |field| values_of(text, field).next().is_some();
-    values_of(text, "kind").any(is_secret) && (has_field("data") || has_field("stringData"))
+    // The first test is fast, and rules out nearly all texts.
+    text.contains("Secret")
+        && values_of(text, "kind").any(is_secret)
+        && (has_field("data") || has_field("stringData"))
 }
 
 fn has_encoded_manifest(text: &str) -> bool {

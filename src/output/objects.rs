@@ -1,6 +1,6 @@
 //! The flags that select which parts of a Kubernetes object are shown.
 
-use crate::kubernetes::{self, Decoded, Envelope, secrets};
+use crate::kubernetes::{self, Decoded, Envelope, ManagedFields, secrets};
 use crate::pb::mvccpb::KeyValue;
 use clap::Args;
 
@@ -21,7 +21,7 @@ pub(crate) struct ObjectArgs {
 impl ObjectArgs {
     /// Decodes a record as kubectl would show it, or returns `None` if it is not Kubernetes'.
     pub(crate) fn decode(self, kv: &KeyValue) -> Option<Decoded> {
-        let Some(mut decoded) = kubernetes::decode(&kv.value) else {
+        let Some(mut decoded) = kubernetes::decode_with(&kv.value, self.managed_fields()) else {
             if self.hides(kv) {
                 return Some(Decoded::Envelope(Envelope::withheld(&kv.value)));
             }
@@ -30,14 +30,19 @@ impl ObjectArgs {
 
         if let Decoded::Object { object, .. } = &mut decoded {
             kubernetes::set_resource_version(object, kv.mod_revision);
-            if !self.show_managed_fields {
-                kubernetes::hide_managed_fields(object);
-            }
             if !self.show_secrets {
                 secrets::redact(object);
             }
         }
         Some(decoded)
+    }
+
+    pub(crate) fn managed_fields(self) -> ManagedFields {
+        if self.show_managed_fields {
+            ManagedFields::Kept
+        } else {
+            ManagedFields::Omitted
+        }
     }
 
     /// Returns whether a value must not be shown as it is stored.

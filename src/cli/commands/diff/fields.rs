@@ -50,13 +50,8 @@ pub(super) fn compare(a: &KeyValue, b: &KeyValue, objects: ObjectArgs) -> Vec<Fi
 
 /// Returns the real and the redacted form of a value.
 fn parse(kv: &KeyValue, objects: ObjectArgs) -> Option<(Value, Value)> {
-    let real = match kubernetes::decode(&kv.value) {
-        Some(Decoded::Object { mut object, .. }) => {
-            if !objects.show_managed_fields {
-                kubernetes::hide_managed_fields(&mut object);
-            }
-            object
-        }
+    let real = match kubernetes::decode_with(&kv.value, objects.managed_fields()) {
+        Some(Decoded::Object { object, .. }) => object,
         Some(_) => return None,
         None if objects.hides(kv) => return None,
         None => serde_json::from_slice(&kv.value).ok()?,
