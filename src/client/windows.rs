@@ -8,9 +8,10 @@
 //!
 //! - A window with a few pages of keys is read to its end.
 //! - In a window with more keys, the next one is as deep as the page that has just been read.
-//! - If a window has no more than a page, the next one is halfway up to the window around it.
+//! - If a window has at most half a page, the next one is wider. The steps grow while windows are
+//!   empty, but go at most halfway to the depth of the window around them.
 //!
-//! Typical keys are walked fewer than ten times, in fewer than two requests for each full page.
+//! Typical keys are walked about six times, in about two requests for each full page.
 //! Windows with too many keys only get deeper, so at worst a key is walked once for each of its bits.
 //! The counts only steer: a server that reports wrong ones still yields every key.
 
@@ -20,7 +21,9 @@ use crate::pb::etcdserverpb::RangeResponse;
 use bytes::Bytes;
 
 /// The most pages for which a window is not divided.
-const WINDOW_PAGES_MAX: u64 = 8;
+const WINDOW_PAGES_MAX: u64 = 4;
+/// The bits by which a window is first widened.
+const FIRST_STEP_BITS: usize = 3;
 
 /// The position of a scan among its windows.
 pub(super) struct Windows {
@@ -28,8 +31,10 @@ pub(super) struct Windows {
     open: Vec<Window>,
     /// The depth of the next new window, in bits.
     depth: usize,
-    /// The number of unread keys above which a window is divided.
-    keys_max: u64,
+    /// The bits by which the depth is lowered next.
+    step: usize,
+    /// The number of keys in a full page.
+    page_keys: u64,
 }
 
 struct Window {
@@ -46,7 +51,8 @@ impl Windows {
                 unread_keys: 0,
             }],
             depth: 0,
-            keys_max: WINDOW_PAGES_MAX.saturating_mul(page_keys as u64),
+            step: FIRST_STEP_BITS,
+            page_keys: page_keys as u64,
         }
     }
 
@@ -57,7 +63,7 @@ impl Windows {
             start: start.clone(),
             end: innermost.end.clone(),
         };
-        if innermost.unread_keys > self.keys_max
+        if self.are_too_many(innermost.unread_keys)
             && let Some(end) = window_end(start, self.depth)
             && range.contains(&end)
         {
@@ -70,27 +76,43 @@ impl Windows {
     pub(super) fn advance(&mut self, range: KeyRange, page: &RangeResponse) -> Bytes {
         let KeyRange { end, .. } = range;
         let was_open = self.open.pop_if(|window| window.end == end).is_some();
-        let page_keys = page.kvs.len() as u64;
+        let keys = page.kvs.len() as u64;
         for window in &mut self.open {
-            window.unread_keys = window.unread_keys.saturating_sub(page_keys);
+            window.unread_keys = window.unread_keys.saturating_sub(keys);
+        }
+        if keys > 0 {
+            self.step = FIRST_STEP_BITS;
         }
 
         if !page.more {
-            if !was_open && let Some(outer) = self.open.last() {
-                self.depth = self.depth.midpoint(common_bits(&end, &outer.end));
+            if !was_open && keys <= self.page_keys / 2 {
+                self.widen(&end);
             }
             return end;
         }
 
-        let unread_keys = (page.count.max(0) as u64).saturating_sub(page_keys);
+        let unread_keys = (page.count.max(0) as u64).saturating_sub(keys);
         self.open.push(Window { end, unread_keys });
         let Some((first, last)) = page.kvs.first().zip(page.kvs.last()) else {
             return range.start;
         };
-        if unread_keys > self.keys_max {
+        if self.are_too_many(unread_keys) {
             self.depth = common_bits(&first.key, &last.key);
         }
         successor(&last.key)
+    }
+
+    fn are_too_many(&self, keys: u64) -> bool {
+        keys > self.page_keys.saturating_mul(WINDOW_PAGES_MAX)
+    }
+
+    /// Lowers the depth for the window that begins at `start`.
+    fn widen(&mut self, start: &[u8]) {
+        let outer = self.open.last();
+        let outer_depth = outer.map_or(0, |outer| common_bits(start, &outer.end));
+        let halfway = self.depth.midpoint(outer_depth);
+        self.depth = halfway.max(self.depth.saturating_sub(self.step));
+        self.step = self.step.saturating_add(self.step.div_ceil(4));
     }
 }
 
@@ -188,9 +210,9 @@ mod tests {
         for (row, shape) in shapes.into_iter().enumerate() {
             let keys = BTreeSet::from_iter((0..KEYS).map(shape));
             let cost = scan(&keys, KeyRange::prefix(b""), PAGE_KEYS, |n| n as i64);
-            assert!(cost.walked_keys < 12 * keys.len(), "{row}: {cost:?}");
+            assert!(cost.walked_keys < 8 * keys.len(), "{row}: {cost:?}");
             assert!(
-                cost.requests < 3 * keys.len() / PAGE_KEYS,
+                cost.requests < 7 * keys.len() / PAGE_KEYS,
                 "{row}: {cost:?}"
             );
         }
