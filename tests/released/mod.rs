@@ -7,6 +7,7 @@
 use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
 use kvtool::pb::etcdserverpb::AuthUserGetRequest;
 use serde_json::Value;
@@ -133,7 +134,7 @@ async fn released_data_directories_open_whole() {
     }
 }
 
-/// A member that was restored from a snapshot has one tree and no blob files.
+/// A member that 0.8.0 has restored from a snapshot has one tree and no blob files.
 #[test]
 fn restored_member_opens_whole() {
     let directory = unpacked("e86da0c5/restored.data.tar.gz");
@@ -143,6 +144,72 @@ fn restored_member_opens_whole() {
 
     let server = serve(&["--data-dir"], data);
     assert_dump(&server, &newest_revision(&expected), &expected);
+}
+
+/// Returns whether a data directory has blob files and a separate tree for the history.
+fn has_present_layout(data: &Path) -> bool {
+    let folders = ["data/blobs", "data/appended/tables"];
+    folders.iter().all(|folder| {
+        let files = std::fs::read_dir(data.join(folder));
+        files.is_ok_and(|mut files| files.next().is_some())
+    })
+}
+
+#[test]
+fn defrag_and_restore_produce_the_present_layout() {
+    for (name, store) in [("restored", "raft"), ("local", "local")] {
+        let directory = unpacked(&format!("e86da0c5/{name}.data.tar.gz"));
+        let old = directory.path().join(format!("{name}.data"));
+        let expected = unzipped(&format!("e86da0c5/{name}.dump.jsonl.gz"));
+        let flags = ["--store", store, "--data-dir"];
+        let run = |args: &[&str]| output(support::kvtool().current_dir(&directory).args(args));
+
+        let server = serve(&flags, &old);
+        let endpoints = format!("--endpoints={}", server.endpoint());
+        // Random digits, so that the value is large even if it is compressed.
+        let mut random = Random::new(1);
+        let large = String::from_iter((0..500).map(|_| random.next().to_string()));
+        run(&["put", "large", &large, &endpoints]);
+        assert!(!has_present_layout(&old));
+        run(&["defrag", "--min-gain=0", &endpoints]);
+        assert!(has_present_layout(&old), "{name}");
+        run(&["snapshot", "save", "saved.db", &endpoints]);
+        drop(server);
+
+        let new = directory.path().join("new");
+        run(&[
+            "snapshot",
+            "restore",
+            "saved.db",
+            "--store",
+            store,
+            "--data-dir=new",
+        ]);
+        assert!(has_present_layout(&new), "{name}");
+        for data in [old, new] {
+            assert_dump(&serve(&flags, data), &newest_revision(&expected), &expected);
+        }
+    }
+}
+
+/// The sample is a `--store local` that was killed. Its second key is only in the log.
+#[test]
+fn data_format_5_opens_on_both_backends() {
+    let expected = concat!(
+        r#"{"key":"flushed","value":"1","mod_revision":2}"#,
+        "\n",
+        r#"{"key":"logged","value":"1","mod_revision":3}"#,
+        "\n",
+    );
+    for store in ["local", "raft"] {
+        let directory = unpacked("formats/data-5.tar.gz");
+        let data = directory.path().join("local.data");
+        assert_offline(&["--data-dir", data.to_str().unwrap()], expected);
+        for _ in 0..2 {
+            let server = serve(&["--store", store, "--data-dir"], &data);
+            assert_dump(&server, "3", expected);
+        }
+    }
 }
 
 /// A large delete between the two puts raised the format of this Raft member's keyspace.

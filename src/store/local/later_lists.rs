@@ -68,19 +68,21 @@ pub(in crate::store) fn current_files(directory: &Path) -> io::Result<Vec<PathBu
 pub(in crate::store) fn applied_index(directory: &Path) -> Option<u64> {
     let main_tree = trees(directory).ok()?.pop()?;
 
-    let mut highest = None;
+    let mut records = Vec::new();
     for path in intact_tables(&main_tree).ok()?? {
         let table = super::flushed::open_table(&path).ok()?;
         let record = table.get(POINT_KEY, SeqNo::MAX, Filter::get_hash(POINT_KEY));
-        if let Some(record) = record.ok()?
-            // The position of a cluster with very many members may be in a blob file.
-            && record.key.value_type == lsm_tree::ValueType::Value
-        {
-            let mut point: &[u8] = record.value.as_ref();
-            highest = highest.max(point.try_get_u64().ok());
-        }
+        records.extend(record.ok()?);
     }
-    highest
+
+    // An older record may have a higher index, in the log of a standalone store.
+    let newest = records.into_iter().max_by_key(|record| record.key.seqno)?;
+    // The position of a cluster with very many members may be in a blob file.
+    if newest.key.value_type != lsm_tree::ValueType::Value {
+        return None;
+    }
+    let mut point: &[u8] = newest.value.as_ref();
+    point.try_get_u64().ok()
 }
 
 /// Returns the index of the last log entry whose flush has begun, if that is recorded.
