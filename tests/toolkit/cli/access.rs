@@ -101,6 +101,14 @@ async fn ensure_gives_one_prefix_and_changes_only_what_differs() {
         assert!(keyspace.allows("shop:two", "get /shop/a"));
         assert!(!keyspace.allows("shop:two", "put /shop/a 2"));
 
+        // A server would accept these passwords, and store none.
+        keyspace.ensure("worker --prefix /work/ --no-password");
+        for command in ["ensure worker --prefix /work/", "passwd worker"] {
+            let line = format!("user {command} --new-user-password one {ROOT}");
+            let (code, _, error) = keyspace.fail(&words(&line));
+            assert!(code == 4 && error.contains("cannot get one"), "{error}");
+        }
+
         // An interrupted run may have left only the user.
         keyspace.as_root("user add jobs:one");
         let changes = keyspace.ensure("jobs --prefix /jobs/ --new-user-password one");

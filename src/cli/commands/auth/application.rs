@@ -4,9 +4,9 @@
 //! that was interrupted. That also spares clients new logins: a changed password ends the user's
 //! tokens, and any change ends all signed tokens.
 
-use super::password::OptionalPasswordArgs;
+use super::password::{CANNOT_GET_PASSWORD, OptionalPasswordArgs};
 use super::permissions::describe_keys;
-use super::requests::{self, unless};
+use super::requests::{self, Login, unless};
 use super::role::Access;
 use crate::cli::commands::refusal;
 use crate::cli::commands::reply::{Reply, shown};
@@ -173,10 +173,14 @@ impl Existing {
             requests::add_user(client, name, password).await?;
             changes.push("add-user");
         } else if let Some(password) = password {
-            let tried = requests::try_password(client, name, password).await;
-            if tried.context("cannot check the user's password")? != Some(true) {
-                requests::set_password(client, name, password).await?;
-                changes.push("set-password");
+            let login = requests::log_in(client, name, password).await;
+            match login.context("cannot check the user's password")? {
+                Login::Accepted => {}
+                Login::NoPassword => bail!(refusal(CANNOT_GET_PASSWORD)),
+                Login::Rejected | Login::Disabled => {
+                    requests::set_password(client, name, password).await?;
+                    changes.push("set-password");
+                }
             }
         }
 

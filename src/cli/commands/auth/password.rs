@@ -9,6 +9,9 @@ use clap::{Args, ValueHint};
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
+pub(super) const CANNOT_GET_PASSWORD: &str =
+    "the user was added with --no-password, and cannot get one: delete it, and add it again";
+
 #[derive(Debug, Args)]
 pub(super) struct NewPasswordArgs {
     /// File whose first line is the password [default: a prompt, or standard input]

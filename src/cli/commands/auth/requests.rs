@@ -26,28 +26,35 @@ pub(super) async fn status(client: &Client) -> Result<pb::AuthStatusResponse, St
     match client.auth.clone().auth_status(request).await {
         // etcd 3.4 has no such request, but the error of a login shows the state.
         Err(status) if status.code() == Code::Unimplemented => Ok(pb::AuthStatusResponse {
-            enabled: try_password(client, "", "").await?.is_some(),
+            enabled: log_in(client, "", "").await? != Login::Disabled,
             ..Default::default()
         }),
         response => Ok(response?.into_inner()),
     }
 }
 
-/// Returns whether a user has this password, or `None` if authentication is disabled. A server then
-/// checks no passwords.
-pub(super) async fn try_password(
-    client: &Client,
-    user: &str,
-    password: &str,
-) -> Result<Option<bool>, Status> {
+/// What a server says to a user's name and password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Login {
+    Accepted,
+    Rejected,
+    /// The user was added without a password. A server accepts one later, but does not store it.
+    NoPassword,
+    /// Authentication is disabled, so the server checks no passwords.
+    Disabled,
+}
+
+/// Tries a password. The client keeps its own user.
+pub(super) async fn log_in(client: &Client, user: &str, password: &str) -> Result<Login, Status> {
     let request = client.request(pb::AuthenticateRequest {
         name: user.to_owned(),
         password: password.to_owned(),
     });
     match client.auth.clone().authenticate(request).await {
-        Ok(_) => Ok(Some(true)),
-        Err(status) if is(&status, &Error::AuthFailed) => Ok(Some(false)),
-        Err(status) if is(&status, &Error::AuthNotEnabled) => Ok(None),
+        Ok(_) => Ok(Login::Accepted),
+        Err(status) if is(&status, &Error::AuthFailed) => Ok(Login::Rejected),
+        Err(status) if is(&status, &Error::NoPasswordUser) => Ok(Login::NoPassword),
+        Err(status) if is(&status, &Error::AuthNotEnabled) => Ok(Login::Disabled),
         Err(status) => Err(status),
     }
 }

@@ -1,9 +1,11 @@
 //! `kvtool user`: manages users and their roles.
 
 use super::application::{self, EnsureArgs};
-use super::password::{NewPasswordArgs, OptionalPasswordArgs};
-use super::{requests, role};
+use super::password::{CANNOT_GET_PASSWORD, NewPasswordArgs, OptionalPasswordArgs};
+use super::requests::{self, Login};
+use super::role;
 use crate::cli::commands::member::Common;
+use crate::cli::commands::refusal;
 use crate::cli::commands::reply::{Reply, lines, shown};
 use crate::client::{Client, Dialer};
 use crate::error::UsageError;
@@ -189,9 +191,7 @@ pub(crate) async fn run(UserArgs { action }: UserArgs) -> Result<()> {
         }
         Action::Passwd { name, password, .. } => {
             let password = password.read(name)?;
-            let client = dialer.connect().await?;
-            let header = requests::set_password(&client, name, &password).await?;
-            Reply::done("Password updated".to_owned(), header)
+            change_password(&dialer.connect().await?, name, &password).await?
         }
         Action::GrantRole { name, role, .. } => {
             let header = requests::grant_role(&dialer.connect().await?, name, role).await?;
@@ -231,6 +231,16 @@ fn name_and_password<'a>(
         (_, Some(password)) => Ok((name, Some(password.to_owned()))),
         (_, None) => Ok((name, flags.read(name)?)),
     }
+}
+
+async fn change_password(client: &Client, name: &str, password: &str) -> Result<Reply> {
+    let header = requests::set_password(client, name, password).await?;
+    // Only a login shows whether the server has ignored the change. If it fails for another reason,
+    // the change has still been made.
+    if let Ok(Login::NoPassword) = requests::log_in(client, name, password).await {
+        bail!(refusal(CANNOT_GET_PASSWORD));
+    }
+    Ok(Reply::done("Password updated".to_owned(), header))
 }
 
 async fn get(client: &Client, name: &str) -> Result<Reply> {
