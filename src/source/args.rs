@@ -166,7 +166,7 @@ impl SourceArgs {
     }
 
     /// Returns the source that the flags select. Fails if some of them do not apply to it.
-    pub(crate) fn location(&self) -> Result<Location, UsageError> {
+    fn location(&self) -> Result<Location, UsageError> {
         let location = self.selected(None)?;
         let is_store = matches!(location, Location::Store(..) | Location::EtcdDirectory(_));
         if !is_store && self.fdb != FdbArgs::default() {

@@ -196,6 +196,8 @@ async fn follow_back(
             }
             response => response?.into_inner().kvs.pop(),
         };
+        // An old kine takes the key as an SQL pattern, and may return another key.
+        found = found.filter(|kv| kv.key == before.key);
         found_at = before.revision;
     }
     Ok(versions)

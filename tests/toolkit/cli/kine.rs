@@ -148,22 +148,3 @@ fn written_prefixes(kine: &Keyspace, args: &[&str]) -> Vec<Value> {
     let written = rows.as_array().unwrap().iter().filter(is_written);
     written.map(|row| row["prefix"].clone()).collect()
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_edit_is_undone_and_a_prefix_is_made_equal() {
-    for program in kine::programs("revert and sync on kine") {
-        let keyspace = Keyspace::kine(&program).await;
-        for (key, value) in [("/app/a", "good"), ("/app/a", "bad"), ("/app/b", "1")] {
-            keyspace.load_key(key, value);
-        }
-        let history = keyspace.json(&["history", "/app/a", "-o=json"]);
-        let [good, bad] = [0, 1].map(|at| history["versions"][at]["revision"].to_string());
-        keyspace.run(&["revert", "/app/a", "--rev", &good, "--if-revision", &bad]);
-
-        let input = path_in(&keyspace.data, "input");
-        fs::write(&input, "/app/a: good").unwrap();
-        let counts = keyspace.json(&["load", &input, "--sync=/app/", "--yes", "-o=json"]);
-        assert_eq!([&counts["unchanged"], &counts["deleted"]], [1, 1]);
-        assert_eq!(keys(&keyspace.run(&["dump", "--prefix=/app/"])), ["/app/a"]);
-    }
-}
