@@ -42,6 +42,8 @@ async fn a_full_etcd_cluster_accepts_writes_after_compact_and_defrag() {
             .await
             .unwrap();
     }
+    let [plan, _] = run(&["compact", "--keep-last=0", "--defrag", "--dry-run"]);
+    assert_eq!(plan.matches("planned").count(), 3, "{plan}");
     run(&["compact", "--keep-last=0"]);
     assert_eq!(run(&["defrag"])[0].matches("defragmented").count(), 3);
 

@@ -247,7 +247,7 @@ async fn run_on_tenants(mut args: CompactArgs, operator: &Dialer) -> Result<()> 
     if !wants_defragmentation {
         return Ok(());
     }
-    let mode = Mode::new(args.dry_run, 0);
+    let mode = Mode::new(args.dry_run, None);
     let (report, outcome) = defrag::run_on(&args.defrag_rules, mode, operator).await?;
     for done in report.members.iter().filter_map(Defragmented::of) {
         progress::note(format_args!("defragmented {}", done.endpoint));
@@ -299,10 +299,10 @@ async fn run_on(
     let mut defrag: Option<defrag::Report> = None;
     let mut later_steps = Ok(());
     if args.defrag {
-        let freed_bytes = estimated
+        let in_use = estimated
             .as_ref()
-            .map_or(0, |estimate| estimate.freed_bytes);
-        let mode = Mode::new(args.dry_run, freed_bytes);
+            .map(|estimate| estimate.db_size_in_use_bytes);
+        let mode = Mode::new(args.dry_run, in_use);
         match Box::pin(defrag::run_on(&args.defrag_rules, mode, &dialer)).await {
             Ok((report, outcome)) => (defrag, later_steps) = (Some(report), outcome),
             Err(error) => later_steps = Err(error.context("cannot defragment")),

@@ -80,16 +80,16 @@ pub(super) struct Rules {
 #[derive(Clone, Copy)]
 pub(super) enum Mode {
     Real,
-    /// Only plans, as if a compaction had first freed so many bytes.
+    /// Only plans, as if a compaction had first left so many bytes in use, if that is known.
     DryRun {
-        freed_bytes: u64,
+        in_use: Option<u64>,
     },
 }
 
 impl Mode {
-    pub(super) fn new(is_dry_run: bool, freed_bytes: u64) -> Self {
+    pub(super) fn new(is_dry_run: bool, in_use: Option<u64>) -> Self {
         if is_dry_run {
-            Self::DryRun { freed_bytes }
+            Self::DryRun { in_use }
         } else {
             Self::Real
         }
@@ -140,7 +140,7 @@ impl Row {
 
 pub(crate) async fn run(args: DefragArgs) -> Result<()> {
     let Common { client, output } = &args.common;
-    let mode = Mode::new(args.dry_run, 0);
+    let mode = Mode::new(args.dry_run, None);
     if args.scope.resolve(client).await? != Scope::Service {
         let (report, outcome) = run_on(&args.rules, mode, &Dialer::new(client)?).await?;
         return outcome.and(output.print(&report, draw));
@@ -169,9 +169,12 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
     }
 
     let is_dry_run = matches!(mode, Mode::DryRun { .. });
-    if let Mode::DryRun { freed_bytes } = mode {
+    if let Mode::DryRun {
+        in_use: Some(in_use),
+    } = mode
+    {
         for member in &mut cluster.members {
-            member.in_use = member.in_use.saturating_sub(freed_bytes);
+            member.in_use = member.in_use.min(in_use);
         }
     }
 

@@ -23,6 +23,7 @@ use std::os::unix::ffi::OsStringExt;
 #[derive(Debug, Args)]
 #[command(
     group = clap::ArgGroup::new("role").required(true),
+    override_usage = "kvtool elect [OPTIONS] <NAME> <PROPOSAL|--listen>",
     after_help = "\
 Examples:
   kvtool elect scheduler node-1

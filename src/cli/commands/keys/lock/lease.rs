@@ -118,7 +118,6 @@ impl<'a> Lease<'a> {
     /// Revokes the lease, which deletes its key. A failure is no error, because the lease expires.
     pub(super) async fn revoke(mut self) {
         let id = self.id;
-        // A holder without a command signals its loss by exiting, so this must not delay that.
         let give_up_at = self.renewed_at + self.share(GIVE_UP_AT);
         let deadline = give_up_at.min(Instant::now() + RELEASE_TIMEOUT);
         let send = |mut client: Client| async move {

@@ -19,6 +19,7 @@ use super::parse_ttl;
 use super::print::{PrintArgs, Printer};
 use crate::cli::commands::child::{EndSignals, exit_code, report_not_started};
 use crate::cli::commands::serve::Inherited;
+use crate::cli::exit::print_error;
 use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::error::Interrupted;
@@ -123,7 +124,11 @@ async fn hold_until_signal(client: &ClientArgs, print: &PrintArgs, claim: Claim<
         printer.range(&held.response)?;
         tokio::select! {
             biased;
-            loss = contender.until_lost() => Err(loss.cause.context("no longer the holder")),
+            loss = contender.until_lost() => {
+                // A script learns of the loss through this exit, so no diagnosis may delay it.
+                let error = loss.cause.context("no longer the holder");
+                std::process::exit(print_error(Err(error), None).into())
+            }
             _ = signals.next() => Ok(()),
         }
     };
