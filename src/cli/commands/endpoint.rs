@@ -113,13 +113,13 @@ const STATUS_COLUMNS: &[&str] = &[
 ];
 
 /// What is printed about one endpoint.
-struct Answer {
+struct Row {
     line: String,
     cells: Vec<String>,
     json: Value,
 }
 
-impl Answer {
+impl Row {
     fn new(cells: Vec<String>, json: Value) -> Self {
         let line = cells.join(", ");
         Self { line, cells, json }
@@ -146,17 +146,17 @@ pub(crate) async fn run(EndpointArgs { cluster, question }: EndpointArgs) -> Res
         };
         question.ask(&dialer, endpoint, url)
     });
-    let mut answers = Vec::new();
+    let mut rows = Vec::new();
     let mut failures = 0;
-    for (answer, problem) in join_all(asked).await {
-        answers.extend(answer);
+    for (row, problem) in join_all(asked).await {
+        rows.extend(row);
         if let Some(problem) = problem {
             progress::note(problem);
             failures += 1;
         }
     }
 
-    let printed = print(&answers, question.columns(), common.output);
+    let printed = print(&rows, question.columns(), common.output);
     let count = endpoints.len();
     ensure!(
         failures == 0,
@@ -193,11 +193,11 @@ impl Question {
         dialer: &Dialer,
         endpoint: &Endpoint,
         url: &str,
-    ) -> (Option<Answer>, Option<String>) {
+    ) -> (Option<Row>, Option<String>) {
         let started = Instant::now();
         let connected = dialer.connect_to(endpoint);
 
-        let answer = match self {
+        let row = match self {
             Self::Health { .. } => {
                 let checked = async { check_health(connected.await?).await }.await;
                 let error = checked.err().map(|error| error_message(&error));
@@ -209,8 +209,8 @@ impl Question {
             Self::Status { .. } => async { status(url, connected.await?).await }.await,
             Self::Hashkv { rev, .. } => async { hash(url, connected.await?, *rev).await }.await,
         };
-        match answer {
-            Ok(answer) => (Some(answer), None),
+        match row {
+            Ok(row) => (Some(row), None),
             Err(error) => (None, Some(format!("{url}: {}", error_message(&error)))),
         }
     }
@@ -230,7 +230,7 @@ async fn check_health(mut client: Client) -> Result<()> {
     Ok(())
 }
 
-fn health(url: &str, started: Instant, error: Option<String>) -> Answer {
+fn health(url: &str, started: Instant, error: Option<String>) -> Row {
     let took = format!("{:.3}ms", started.elapsed().as_secs_f64() * 1e3);
     let is_healthy = error.is_none();
     let mut json = json!({"endpoint": url, "health": is_healthy, "took": took});
@@ -242,10 +242,10 @@ fn health(url: &str, started: Instant, error: Option<String>) -> Answer {
 
     let error = error.unwrap_or_default();
     let cells = vec![url.to_owned(), is_healthy.to_string(), took, error];
-    Answer { line, cells, json }
+    Row { line, cells, json }
 }
 
-async fn status(url: &str, client: Client) -> Result<Answer> {
+async fn status(url: &str, client: Client) -> Result<Row> {
     let (status, _) = client.status().await?;
     let id = status.header.unwrap_or_default().member_id;
     let downgrade = status.downgrade_info.clone().unwrap_or_default();
@@ -284,10 +284,10 @@ async fn status(url: &str, client: Client) -> Result<Answer> {
         "downgradeInfo": downgrade,
     }));
     let json = json!({"Endpoint": url, "Status": fields});
-    Ok(Answer::new(cells.into(), json))
+    Ok(Row::new(cells.into(), json))
 }
 
-async fn hash(url: &str, mut client: Client, revision: Option<i64>) -> Result<Answer> {
+async fn hash(url: &str, mut client: Client, revision: Option<i64>) -> Result<Row> {
     // The server reads its whole history, so the request has no timeout.
     let revision = revision.unwrap_or_default();
     let response = client.maintenance.hash_kv(HashKvRequest { revision }).await;
@@ -303,20 +303,20 @@ async fn hash(url: &str, mut client: Client, revision: Option<i64>) -> Result<An
         "compact_revision": hashed.compact_revision, "hash_revision": hashed.hash_revision,
     }));
     let json = json!({"Endpoint": url, "HashKV": fields});
-    Ok(Answer::new(cells, json))
+    Ok(Row::new(cells, json))
 }
 
-fn print(answers: &[Answer], columns: &[&str], style: Style) -> Result<()> {
+fn print(rows: &[Row], columns: &[&str], style: Style) -> Result<()> {
     let text = if style == Style::Table {
         let mut table = table(columns, &[]);
-        for answer in answers {
-            table.add_row(&answer.cells);
+        for row in rows {
+            table.add_row(&row.cells);
         }
         table.draw()
     } else {
-        let lines = answers.iter().map(|answer| answer.line.as_str());
+        let lines = rows.iter().map(|row| row.line.as_str());
         Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n")
     };
-    let json = answers.iter().map(|answer| answer.json.clone()).collect();
+    let json = rows.iter().map(|row| row.json.clone()).collect();
     Reply { text, json }.print(&style.output())
 }

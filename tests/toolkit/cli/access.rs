@@ -201,6 +201,7 @@ async fn a_password_is_the_first_line_of_a_file_or_a_pipe() {
     assert!(with_input(passwd(), "from a pipe\n").status.success());
     // A command that fails earlier in the pipe must not empty the password.
     assert_eq!(with_input(passwd(), "").status.code(), Some(2));
+    assert_eq!(with_input(passwd(), "padded \r\n").status.code(), Some(2));
     assert!(keyspace.allows("a:from a pipe", "user get a"));
     assert_eq!(keyspace.fail(&["user", "add", "b:", ROOT]).0, 2);
 }

@@ -89,7 +89,7 @@ pub(super) async fn ensure(dialer: &Dialer, args: &EnsureArgs) -> Result<Reply> 
     let mut text = format!(
         "User {} may {} the keys that begin with {}",
         shown(name),
-        access.verbs(),
+        access.in_words(),
         shown(prefix)
     );
     if changes.is_empty() {
@@ -135,7 +135,7 @@ impl Existing {
         })
     }
 
-    /// Fails if the user would have more than the `wanted` keys. Somebody may depend on those, so
+    /// Fails if the user would have more than the `wanted` keys. A client may depend on those, so
     /// the command does not revoke them.
     fn refuse_other_keys(&self, name: &str, wanted: &Permission) -> Result<()> {
         let quoted = shell_word(name);

@@ -39,7 +39,7 @@ impl NewPasswordArgs {
 
         let path = self.new_user_password_file.as_deref();
         if let Some(path) = path.filter(|path| *path != Path::new(STDIN)) {
-            return password::read(path).map_err(|error| {
+            return password::read(path).and_then(unpadded).map_err(|error| {
                 let path = path.display();
                 UsageError::new(format!("--new-user-password-file {path}: {error}")).into()
             });
@@ -48,9 +48,10 @@ impl NewPasswordArgs {
         if io::stdin().is_terminal() {
             return prompt_twice(user);
         }
-        password::first_line(io::stdin()).map_err(|error| {
+        let line = password::first_line(io::stdin());
+        line.and_then(unpadded).map_err(|error| {
             UsageError::new(format!(
-                "standard input has no password ({error}): pipe one in, or give \
+                "standard input has no usable password ({error}): pipe one in, or give \
                  --new-user-password-file"
             ))
             .into()
@@ -80,6 +81,17 @@ impl OptionalPasswordArgs {
         }
         self.password.read(user).map(Some)
     }
+}
+
+/// Refuses a line with spaces around it, which cannot be seen and are rarely meant. Windows writes
+/// one for `echo secret > file`.
+fn unpadded(line: String) -> io::Result<String> {
+    if line.trim() != line {
+        return Err(io::Error::other(
+            "the first line begins or ends with a space; if that is meant, use --new-user-password",
+        ));
+    }
+    Ok(line)
 }
 
 fn prompt_twice(user: &str) -> Result<String> {

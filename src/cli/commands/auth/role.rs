@@ -149,7 +149,7 @@ impl Access {
         }
     }
 
-    pub(super) fn verbs(self) -> &'static str {
+    pub(super) fn in_words(self) -> &'static str {
         match self {
             Self::Read => "read",
             Self::Write => "write",
