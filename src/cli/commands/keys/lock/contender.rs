@@ -134,7 +134,7 @@ impl Place<'_> {
             max_create_revision: self.created_at.unwrap_or_default() - 1,
             ..self.newest.clone()
         };
-        let line = progress::timed(String::new());
+        let line = progress::timed("waiting".to_owned());
         loop {
             let found = self.connection.read(&older).await?;
             let Some(ahead) = found.kvs.first() else {
