@@ -80,7 +80,7 @@ impl Job {
     }
 
     /// Passes signals on until the command ends. One that ends by itself may leave processes behind,
-    /// such as a server that it has started. One that was told to stop may not.
+    /// such as a server that it has started. One that got a signal may not.
     pub(super) async fn wait(&mut self, signals: &mut EndSignals) -> io::Result<ExitStatus> {
         let mut was_signalled = false;
         let status = loop {
