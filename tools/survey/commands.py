@@ -107,6 +107,17 @@ HASH = "etcdutl hashkv copy.db"
 COPY = "cp ../data.db copy.db"
 DUMP = "kvtool dump --prefix /app/config/ >config.jsonl"
 REVISION = "kvtool status -o json | jq '.[0].revision' >revision"
+COMPACT = "etcdctl compaction $(<revision) --physical"
+PUT = "etcdctl put /new/$NEW value"
+TXN = r"""printf 'mod("%s") = "0"\n\nput %s value\n\n\n' $NEW $NEW >txn.txt"""
+USER = "etcdctl user add $NEW --no-password"
+ROLE = "etcdctl role add $NEW"
+GRANT = "etcdctl role grant-permission $NEW read /app/"
+# The keys are copied in order, so the watch waits for the last one.
+MIRROR = """
+    etcdctl make-mirror $HOST:2479 --prefix /app/blobs/ &
+    ETCDCTL_ENDPOINTS=$HOST:2479 KVTOOL_ENDPOINTS=$HOST:2479 etcdctl watch /app/blobs/~ --rev 1
+"""
 START_BACKUP = """
     kvtool backup run archive --interval 50ms &
     until kvtool backup restore archive none.db --dry-run; do sleep 0.1; done
@@ -171,22 +182,59 @@ command("migrate", "kvtool migrate --data-dir $NEW", "etcdctl snapshot save $NEW
 etcdctl("alarm-list", "alarm list")
 etcdctl("alarm-disarm", "alarm disarm")
 etcdctl("member-list", "member list")
+etcdctl("version", "version")
+etcdctl("endpoint-health", "endpoint health")
+etcdctl("endpoint-status", "endpoint status")
+etcdctl("endpoint-hashkv", "endpoint hashkv", 1)
+etcdctl("downgrade-validate", "downgrade validate 3.6")
+command("history", "kvtool history /app/last-write", ON_ETCD)
+etcdctl("lease-list", "lease list", 1)
+etcdctl("lease-timetolive", "lease timetolive 1 --keys")
+etcdctl("lease-keep-alive", "lease keep-alive 1 --once")
+etcdctl("auth-status", "auth status")
+command("auth-permissions", "kvtool auth permissions", ON_ETCD)
+etcdctl("user-list", "user list")
+etcdctl("user-get", "user get app")
+etcdctl("role-list", "role list")
+etcdctl("role-get", "role get app")
 command("enable-compression", "kvtool enable-compression --yes", None)
 command("compact-dry-run", "kvtool compact --keep-last 1 --dry-run", ON_ETCD)
 etcdctl("put", "put /new/$NEW value")
-etcdctl("del", "del /new/$NEW", before="etcdctl put /new/$NEW value")
-command("undelete", "kvtool undelete /new/$NEW", ON_ETCD, before="etcdctl put /new/$NEW value && etcdctl del /new/$NEW")
+command("put-with-ttl", "kvtool put /new/$NEW value --ttl 1h", "etcdctl put /new/$NEW value --lease $(etcdctl lease grant 3600 | cut -d' ' -f2)", QUICK)
+etcdctl("del", "del /new/$NEW", before=PUT)
+etcdctl("txn", "txn <txn.txt", before=TXN)
+etcdctl("lock", "lock $NEW -- true")
+etcdctl("elect", "elect $NEW proposal", until=b"proposal")
+etcdctl("lease-grant", "lease grant 3600")
+etcdctl("lease-revoke", "lease revoke $(<id)", before="etcdctl lease grant 3600 | cut -d' ' -f2 >id")
+etcdctl("user-add", "user add $NEW:password", 1)
+etcdctl("user-passwd", "user passwd $NEW --interactive=false <<<password", 1, before=USER)
+etcdctl("user-grant-role", "user grant-role $NEW app", before=USER)
+etcdctl("user-revoke-role", "user revoke-role $NEW app", before=f"{USER} && etcdctl user grant-role $NEW app")
+etcdctl("user-delete", "user delete $NEW", before=USER)
+etcdctl("role-add", "role add $NEW")
+etcdctl("role-grant-permission", "role grant-permission $NEW read /app/", before=ROLE)
+etcdctl("role-revoke-permission", "role revoke-permission $NEW /app/", before=f"{ROLE} && {GRANT}")
+etcdctl("role-delete", "role delete $NEW", before=ROLE)
+command("user-ensure", "kvtool user ensure $NEW --prefix /app/ <<<password", f"etcdctl user add $NEW:password && {ROLE} && {GRANT} && etcdctl user grant-role $NEW $NEW")
+command("revert", "kvtool revert /new/$NEW --rev $(<revision) --if-revision $(($(<revision) + 1))", ON_ETCD, before=f"{PUT}\n {REVISION}\n {PUT}2")
+command("undelete", "kvtool undelete /new/$NEW", ON_ETCD, before=f"{PUT} && etcdctl del /new/$NEW")
 command("bench-put", "kvtool bench put --total 2000 --ignore-quota", ON_ETCD)
 command("load-unchanged", "kvtool load config.jsonl", ON_ETCD, before=DUMP)
 command("load", "kvtool load config.jsonl --rewrite-prefix /app/=/copy/", ON_ETCD, before=DUMP)
+command("load-sync", "kvtool load config.jsonl --rewrite-prefix /app/=/sync/ --sync /sync/ --yes", ON_ETCD, before=f"{DUMP}\n kvtool load config.jsonl --rewrite-prefix /app/=/sync/ && sed -i '2~10s/\"key\":\"[^\"]*/&2/' config.jsonl")
+command("load-move", "kvtool load blobs.jsonl --rewrite-prefix /app/blobs/=/moved/ --move", ON_ETCD, before="kvtool dump --prefix /app/blobs/ >blobs.jsonl", spoils=True)
 command("del-prefix", "kvtool del /app/ --prefix", "etcdctl del /app/ --prefix", spoils=True)
-command("compact", "kvtool compact --revision $(<revision) --defrag", "etcdctl compaction $(<revision) --physical && etcdctl defrag", before=REVISION, spoils=True)
-command("defrag", "kvtool defrag --min-gain 0", "etcdctl defrag", before=f"{REVISION}\n etcdctl compaction $(<revision) --physical", spoils=True)
+command("compact", "kvtool compact --revision $(<revision)", COMPACT, before=REVISION, spoils=True)
+command("defrag", "kvtool defrag --min-gain 0", "etcdctl defrag", before=f"{REVISION}\n {COMPACT}", spoils=True)
 etcdctl("member-update", "member update $(<id) --peer-urls http://$HOST:2580", 1, setup=MEMBER + ADD_LEARNER)
 etcdctl("member-remove", "member remove $(<id)", 1, setup=MEMBER + ADD_LEARNER, spoils=True)
 command("member-join", JOIN.replace("etcdctl", "kvtool"), JOIN, spoils=True)
 command("move-leader", "kvtool move-leader $(<id)", "etcdctl move-leader $(<id)", QUICK, setup=TWO_MEMBERS, before=LEAD_WITH_A)
 etcdctl("get-as-user", f"get /app/last-write {ROOT_USER}", setup=AUTH)
+etcdctl("auth-disable", f"auth disable {ROOT_USER}", 1, setup=AUTH, spoils=True)
+etcdctl("auth-enable", f"auth enable {ROOT_USER}", 1, spoils=True)
+command("make-mirror", MIRROR.replace("etcdctl", "kvtool"), MIRROR, before=f"etcdctl put /app/blobs/~ last\n {server('b', 2479)}\n ready 2479", until=b"last", spoils=True)
 
 command("backup-run", START_BACKUP, ON_ETCD, spoils=True)
 command("backup-list", "kvtool backup list archive", None, setup=ARCHIVE)
