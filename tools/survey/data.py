@@ -14,7 +14,7 @@ from typing import Any
 
 Fields = dict[str, Any]
 ROOT = Path(__file__).resolve().parents[2]
-USUAL_KEYS = 5000
+USUAL_KEYS = 2500
 KEY_COUNTS = [USUAL_KEYS, 10 * USUAL_KEYS]
 SEED = 1
 VALUE_BYTES_MAX = 256 << 10
@@ -60,7 +60,7 @@ class Data:
         prefixes = self.random.choices(list(PREFIXES), list(PREFIXES.values()), k=count)
         self.keys = [self.new_key(prefix) for prefix in prefixes]
         self.application_keys = [key for key in self.keys if key.startswith(b"/app/")]
-        self.leases = range(1, self.scaled(500) + 1)
+        self.leases = range(1, self.scaled(250) + 1)
 
     def scaled(self, usual: int) -> int:
         """Returns an amount that grows with the data."""
