@@ -78,9 +78,8 @@ async fn failed_restore_frees_its_space_beside_another_instance() {
     let restore = [&restore[..], &target, &["--instance=other"]].concat();
     let (done, output) = run(KVTOOL, &restore);
     assert!(!done && output.contains("invalid revision"), "{output}");
-    // The storage engine keeps its newest journal, which has up to 64 MiB.
     let bytes = size_of_files(&copy);
-    assert!(bytes < 100 * MIB, "{bytes}");
+    assert!(bytes < 10 * MIB, "{bytes}");
 }
 
 #[test]
