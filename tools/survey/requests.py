@@ -96,7 +96,7 @@ def rest(
         words = {
             "key": quote(side.data.key(), safe=""),
             "new": side.data.name(),
-            "page": side.data.scaled(500),
+            "page": side.data.scaled(400),
         }
         named = {
             name.replace("_", "-"): text.format(**words)
@@ -109,7 +109,7 @@ def rest(
 
 
 def page(side: Side) -> Fields:
-    return APP | {"limit": side.data.scaled(500)}
+    return under("/app/config/") | {"limit": side.data.scaled(400)}
 
 
 def new_pair(side: Side) -> Fields:
@@ -337,7 +337,7 @@ etcd("Maintenance.MoveLeader maintenance/transfer-leadership", "move-leader", se
 sharded("data/get", data("Data.Get", lambda side: {"key": side.data.key()}), "grpc/get")
 sharded("rest/get", rest("GET /v1/kv/{key}"), "json/get")
 sharded("data/scan", data("Data.Scan", {"prefix": b"/app/"}), "grpc/list", 2)
-sharded("rest/page", rest("GET /v1/kv?prefix=/app/&limit={page}"), "json/page", 5)
+sharded("rest/page", rest("GET /v1/kv?prefix=/app/config/&limit={page}"), "json/page", 5)
 sharded("data/changes", data("Data.Changes", {"after": {"partition": 1}}, FIRST_RESPONSE), "grpc/watch-create", 20)
 sharded("data/locate", data("Data.Locate", {}), None)
 sharded("rest/shards", rest("GET /v1/shards"), None)
