@@ -183,8 +183,8 @@ fn replaced_files_are_reloaded_despite_equal_mtime() {
         ..Options::default()
     });
     let tls = tls.unwrap();
-    let before = tls.reload_if_changed().0;
-    assert!(Arc::ptr_eq(&before, &tls.reload_if_changed().0));
+    let before = tls.reload_if_changed().0.usual;
+    assert!(Arc::ptr_eq(&before, &tls.reload_if_changed().0.usual));
     exchange();
-    assert!(!Arc::ptr_eq(&before, &tls.reload_if_changed().0));
+    assert!(!Arc::ptr_eq(&before, &tls.reload_if_changed().0.usual));
 }
