@@ -90,7 +90,7 @@ async fn kvtool_and_etcdctl_take_a_lock_in_turn() {
         let mut first = Running::start(keyspace.command(&["lock", "l", "--ttl=600"]));
         assert!(first.line().starts_with("l/"));
 
-        let [held, log] = ["held", "log"].map(|name| path_in(&keyspace.data, name));
+        let [held, log] = ["held", "turns"].map(|name| path_in(&keyspace.data, name));
         let mut waiting = Vec::new();
         for number in 0..6 {
             let script = format!(
@@ -137,7 +137,7 @@ async fn kvtool_and_etcdctl_take_a_lock_in_turn() {
 async fn a_holder_that_is_cut_off_stops_its_command_before_the_next_starts() {
     for program in programs("a lost lock") {
         let keyspace = Keyspace::new(&program).await;
-        let log = path_in(&keyspace.data, "log");
+        let log = path_in(&keyspace.data, "turns");
         let (endpoint, link) = relay(&keyspace.server).await;
         let script = format!(
             "(trap 'echo warned' TERM; echo started
