@@ -24,7 +24,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 /// Maximum bytes of committed entries queued during a write stall. A follower then accepts no more
-/// entries, and at twice this size the thread blocks. A leader rarely reaches this limit, because its
+/// entries, and at twice this size the driver blocks. A leader rarely reaches this limit, because its
 /// callers wait for their responses.
 const UNAPPLIED_BYTES_MAX: usize = 32 << 20;
 
@@ -38,7 +38,7 @@ pub(super) enum Stall {
     Queue,
     /// Lets the memtable grow beyond its size.
     Overfill,
-    /// Blocks the thread.
+    /// Blocks the driver.
     Wait,
 }
 

@@ -21,7 +21,7 @@ const QUEUE_REQUESTS: usize = 1024;
 /// The capacity of the driver's queue of peer messages. Further messages are dropped.
 const QUEUE_MESSAGES: usize = 1024;
 
-/// A request to the driver thread.
+/// A request to the driver.
 pub(in crate::store::raft) enum DriverRequest {
     /// Proposes a batch.
     Apply(Batch, oneshot::Sender<ApplyResult>),
