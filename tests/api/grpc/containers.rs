@@ -6,7 +6,7 @@ use crate::support::cgroup::Cgroup;
 use crate::support::client::Client;
 use crate::support::mount::Mount;
 use crate::support::server::{Etcd, Program, Server};
-use crate::support::wait::TIMEOUT;
+use crate::support::wait::{TIMEOUT, block_until};
 use crate::support::{self, env_number, needs, note, repeat_on};
 use futures_util::future::join_all;
 use kvtool::pb::etcdserverpb::SnapshotRequest;
@@ -196,6 +196,32 @@ async fn connections_beyond_the_file_limit_are_closed_logged_and_counted() {
     drop(served);
     while connect().await.is_none() {}
     assert!(metric(&server, "kvtool_connections_refused_total") >= 2.0);
+}
+
+#[test]
+fn emptied_server_returns_its_memory() {
+    let directory = TempDir::new().unwrap();
+    let server = Server::start(&Program::Kvtool, directory.path(), &["--max-memory=2GiB"]);
+    let anonymous_mib = || server.memory_kib("RssAnon").unwrap() >> 10;
+    let run = |line: &str| {
+        let mut command = support::kvtool();
+        command.args(line.split(' '));
+        let output = command.args(["--endpoints", &server.endpoint()]).output();
+        let output = output.unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+    };
+    let at_start = anonymous_mib();
+
+    run("bench put --value-size 60000 --key-space 2000 --total 2000 --sequential --clients 8");
+    // A hash reads all values through the block cache.
+    run("endpoint hashkv");
+    assert!(anonymous_mib() > at_start + 120, "{}", anonymous_mib());
+
+    for line in ["del bench/ --prefix", "put a 1", "put a 2"] {
+        run(line);
+    }
+    run("compact --keep-last 1 --defrag");
+    block_until("the memory is returned", || anonymous_mib() < at_start + 40);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
