@@ -119,8 +119,8 @@ const QUESTIONS: &[&str] = &[
 ];
 
 /// The JSON fields that differ between two servers or two runs. Only their presence is compared.
-const VARYING: &str = "cluster_id member_id raft_term ID id ttl took dbSize dbSizeInUse raftIndex \
-                       raftAppliedIndex";
+const VARYING: &str = "cluster_id member_id raft_term ID id ttl took dbSize dbSizeInUse \
+                       dbSizeQuota raftIndex raftAppliedIndex";
 
 struct Side {
     program: PathBuf,
