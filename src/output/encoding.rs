@@ -87,6 +87,10 @@ impl Serialize for Name {
 /// Formats bytes for display on one line. Control characters and invalid UTF-8 are escaped, and the
 /// result is truncated to `max_chars`.
 pub fn printable(bytes: &[u8], max_chars: usize) -> String {
+    // A character has at most four bytes, and one more character shows that there is a rest.
+    let needed_bytes = max_chars.saturating_add(1).saturating_mul(4);
+    let bytes = &bytes[..bytes.len().min(needed_bytes)];
+
     let mut line = String::new();
     for chunk in bytes.utf8_chunks() {
         for c in chunk.valid().chars() {
@@ -97,10 +101,6 @@ pub fn printable(bytes: &[u8], max_chars: usize) -> String {
             }
         }
         line.extend(chunk.invalid().escape_ascii().map(char::from));
-        // A character has at most four bytes, so the rest would be truncated anyway.
-        if line.len() > max_chars.saturating_mul(4) {
-            break;
-        }
     }
 
     match line.char_indices().nth(max_chars) {
@@ -166,5 +166,7 @@ mod tests {
         assert_eq!(printable(b"a\nb\x1b[0m\xff\\", 99), r"a\nb\u{1b}[0m\xff\\");
         assert_eq!(printable("h\u{e9}llo".as_bytes(), 3), "h\u{e9}l...");
         assert_eq!(printable(&[b'x'; 3], 3), "xxx");
+        let wide = "\u{1f600}".repeat(5);
+        assert_eq!(printable(wide.as_bytes(), 1), "\u{1f600}...");
     }
 }

@@ -99,6 +99,10 @@ fn render_value(value: &Value) -> String {
 pub fn one_line(value: impl Serialize) -> String {
     // Serializing strings and numbers cannot fail.
     let json = serde_json::to_string(&value).unwrap_or_default();
+    if json.is_ascii() && !json.contains('\u{7f}') {
+        return json;
+    }
+
     let mut line = String::with_capacity(json.len());
     for c in json.chars() {
         match c {
@@ -182,6 +186,7 @@ mod tests {
         assert_eq!(yaml(&output).unwrap(), lines.join("\n"));
         let texts = [
             "2001-01-01",
+            "a\u{7f}",
             "12345678901e9999",
             " it's \"a\\b\" ",
             "a\r\n- b: c #d\n",
