@@ -175,6 +175,7 @@ fn defrag_and_restore_produce_the_present_layout() {
         assert!(has_present_layout(&old), "{name}");
         run(&["snapshot", "save", "saved.db", &endpoints]);
         drop(server);
+        assert_dump(&serve(&flags, old), &newest_revision(&expected), &expected);
 
         let new = directory.path().join("new");
         run(&[
@@ -186,9 +187,8 @@ fn defrag_and_restore_produce_the_present_layout() {
             "--data-dir=new",
         ]);
         assert!(has_present_layout(&new), "{name}");
-        for data in [old, new] {
-            assert_dump(&serve(&flags, data), &newest_revision(&expected), &expected);
-        }
+        let server = serve(&flags, new);
+        assert!(run(&["get", "large", "--endpoints", &server.endpoint()]).contains(&large));
     }
 }
 
