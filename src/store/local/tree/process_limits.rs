@@ -41,12 +41,6 @@ pub(super) fn is_memory_low() -> bool {
     memory_limit_bytes() <= 256 << 20
 }
 
-/// Returns the size of a table's blocks. A table's index holds one whole key for each block, so
-/// larger blocks make it smaller.
-pub(super) fn block_bytes() -> u32 {
-    if is_memory_low() { 16 << 10 } else { 4 << 10 }
-}
-
 /// The file descriptors of a tree.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Descriptors {

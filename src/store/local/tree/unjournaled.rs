@@ -28,10 +28,10 @@ use super::major_compaction::{
 use super::measurement::Measurement;
 use super::memtable::Memtable;
 use super::merged::Contents;
-use super::process_limits::{block_bytes, is_memory_low};
+use super::process_limits::is_memory_low;
 use super::shutdown::ShutdownSignal;
 use super::snapshots::Views;
-use super::split::{Pinned, Placement};
+use super::split::Pinned;
 use super::stale_blocks::StaleBlocks;
 use super::watermark::Watermark;
 use super::{
@@ -87,9 +87,9 @@ const L0_HARD_LIMIT_TABLES: usize = 200;
 const BLOB_THRESHOLD_BYTES: u32 = 1024 + 64;
 /// The same size for appended keys, whose tables are rarely rewritten.
 const APPENDED_BLOB_THRESHOLD_BYTES: u32 = 64 << 10;
-/// The size of the blocks of appended keys. They are mostly read in long scans, whose cost for each
-/// block exceeds that for its bytes if it has only a few records.
-const APPENDED_BLOCK_BYTES: u32 = 16 << 10;
+/// The size of a table's blocks. With the usual 4 KiB, scans of large records would take two thirds
+/// longer, and the index, which has one whole key for each block, would be four times as large.
+const BLOCK_BYTES: u32 = 16 << 10;
 /// Target size of a blob file. Smaller files let garbage be freed sooner.
 const BLOB_FILE_BYTES: u64 = 16 << 20;
 /// Maximum fraction of the blob files that one compaction rewrites. Most compactions do not check
@@ -243,16 +243,12 @@ fn blob_options(
 fn open_lsm_tree(
     data: &Path,
     is_ordered: bool,
-    placement: Placement,
+    blob_threshold_bytes: u32,
     seqno: &SequenceNumberCounter,
     cache: &Arc<Cache>,
     files: &Arc<DescriptorTable>,
     shutdown: &ShutdownSignal,
 ) -> fjall::Result<AnyTree> {
-    let (block_bytes, blob_threshold_bytes) = match placement {
-        Placement::Appended => (APPENDED_BLOCK_BYTES, APPENDED_BLOB_THRESHOLD_BYTES),
-        Placement::Main | Placement::Either => (block_bytes(), BLOB_THRESHOLD_BYTES),
-    };
     let bits_per_key = |bits| FilterPolicyEntry::Bloom(BloomConstructionPolicy::BitsPerKey(bits));
     let rare_false_positives = BloomConstructionPolicy::FalsePositiveRate(0.0001);
     // Only level 0 has whole filters and indexes, which are faster than partitioned ones. Its tables
@@ -279,7 +275,7 @@ fn open_lsm_tree(
         Config::new(data, seqno.clone(), SequenceNumberCounter::default())
             .use_cache(cache.clone())
             .use_descriptor_table(Some(files.clone()))
-            .data_block_size_policy(BlockSizePolicy::all(block_bytes))
+            .data_block_size_policy(BlockSizePolicy::all(BLOCK_BYTES))
             .data_block_restart_interval_policy(RestartIntervalPolicy::new([10, 16]))
             .filter_policy(FilterPolicy::new([
                 FilterPolicyEntry::Bloom(rare_false_positives),
@@ -361,18 +357,18 @@ impl Tree {
             }
         }
 
-        let open_tree = |data, is_ordered, placement| {
+        let open_tree = |data, is_ordered, blob_bytes| {
             open_lsm_tree(
-                data, is_ordered, placement, &seqno, &cache, &files, &shutdown,
+                data, is_ordered, blob_bytes, &seqno, &cache, &files, &shutdown,
             )
         };
         let (appended, watermark) = if is_split {
-            let tree = open_tree(&appended, true, Placement::Appended)?;
+            let tree = open_tree(&appended, true, APPENDED_BLOB_THRESHOLD_BYTES)?;
             (Some(tree), Some(Watermark::open(&watermark)?))
         } else {
             (None, None)
         };
-        let main = open_tree(data, is_ordered, Placement::Main)?;
+        let main = open_tree(data, is_ordered, BLOB_THRESHOLD_BYTES)?;
         let trees = Trees {
             main,
             appended,
