@@ -34,6 +34,7 @@ def script(text: str, setup: str, before: str = "", until: bytes | None = None) 
         side.run(before)
         return side.output(text)
 
+    # The label names the programs with their subcommands.
     programs = re.findall(
         r"\b(?:kvtool|etcdctl|etcdutl)(?: [a-z][a-z-]+){1,2}(?!\S)|\betcd(?= -)", text
     )
