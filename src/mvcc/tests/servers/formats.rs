@@ -88,16 +88,20 @@ async fn servers_raise_the_format_at_the_same_time_while_commits_fail() {
 #[tokio::test(start_paused = true)]
 async fn start_outlasts_commits_of_the_format_that_time_out() {
     for last in [Fault::UnknownLost, Fault::UnknownApplied] {
-        let store = Store::Memory(Memory::shared());
-        create(&store, 2).await;
-        let faulty = Faulty::new(store.clone(), 0, Rates::default());
-        faulty.delay_commits(Duration::from_secs(6));
-        // The first two batches register the server.
-        let lost = Some(Fault::UnknownLost);
-        faulty.script([None, None, lost, lost, Some(last)]);
-        let server = Server::open_faulty(faulty, Some(LEADS), Options::default()).await;
-        assert_eq!(server.instance.stats().unknown.get(), 3, "{last:?}");
-        assert_eq!(formats(&store).await, (Some(FORMAT), FORMAT), "{last:?}");
+        // Other batches register the server first, so each position is tried.
+        let mut timeouts_of_sequencer = 0;
+        for position in 0..8 {
+            let store = Store::Memory(Memory::shared());
+            create(&store, 2).await;
+            let faulty = Faulty::new(store.clone(), 0, Rates::default());
+            faulty.delay_commits(Duration::from_secs(6));
+            faulty.script(std::iter::repeat_n(None, position));
+            faulty.script([Some(Fault::UnknownLost), Some(last)]);
+            let server = Server::open_faulty(faulty, Some(LEADS), Options::default()).await;
+            assert_eq!(formats(&store).await, (Some(FORMAT), FORMAT), "{position}");
+            timeouts_of_sequencer += server.instance.stats().unknown.get();
+        }
+        assert!(timeouts_of_sequencer >= 2, "{last:?}");
     }
 }
 
