@@ -91,7 +91,7 @@ async fn watch(client: &mut Client) -> Streaming<WatchResponse> {
 
 /// Keys on both sides give the keys of a test their own blocks.
 async fn pad(client: &mut Client, prefix: &str) {
-    for number in 0..8 {
+    for number in 0..24 {
         put(
             client,
             format!("{prefix}{number}"),
