@@ -79,8 +79,8 @@ async fn tables_reach_the_last_level_without_a_merge() {
     load(&mut loader, 2_500).await;
     loader.finish().await.unwrap();
     for tree in trees() {
-        // A merge would have used further IDs.
-        let written = tree.get_next_table_id() as usize;
+        // IDs start at 1, and a merge would have used further ones.
+        let written = tree.get_next_table_id() as usize - 1;
         assert!(written >= 2);
         assert_eq!(tree.level_table_count(6), Some(written));
     }
