@@ -26,11 +26,11 @@ pub(super) struct StaleBlocks {
 }
 
 impl StaleBlocks {
-    /// Evicts all blocks if the files were large enough to fill half of `cache`, and their present
-    /// `file_bytes` would fill less than an eighth. Those files are quickly read again.
+    /// Evicts all blocks if the files were large enough to fill `cache`, and their present
+    /// `file_bytes` would fill less than half of it. Those files are quickly read again.
     pub(super) fn evict_if_shrunk(&self, cache: &Cache, file_bytes: u64) {
         let largest_bytes = self.largest_bytes.fetch_max(file_bytes, Relaxed);
-        if largest_bytes < cache.capacity() / 2 || file_bytes >= cache.capacity() / 8 {
+        if largest_bytes < cache.capacity() || file_bytes >= cache.capacity() / 2 {
             return;
         }
         self.largest_bytes.store(file_bytes, Relaxed);
@@ -85,7 +85,7 @@ mod tests {
         let stale = StaleBlocks::default();
         for _ in 0..2 {
             fill();
-            for file_bytes in [0, CAPACITY_BYTES, CAPACITY_BYTES / 4] {
+            for file_bytes in [0, CAPACITY_BYTES, CAPACITY_BYTES / 2] {
                 stale.evict_if_shrunk(&cache, file_bytes);
                 assert_eq!(cached(), 200, "{file_bytes}");
             }
