@@ -17,9 +17,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// The nap of one spare worker, which limits how long a single worker serves a burst.
+/// How often one spare worker checks whether it is needed.
 const SHORT_NAP: Duration = Duration::from_millis(10);
-/// The nap of all further ones. It is longer, because each nap costs two thread switches.
+/// The longest nap. All further spare workers sleep that long, because each check costs a switch.
 const LONG_NAP: Duration = Duration::from_millis(100);
 /// How often the load is measured.
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
@@ -53,15 +53,29 @@ fn before_parking(shared: &Arc<Mutex<Workers>>) {
     runtime.spawn(async move {
         // Another worker may have tasks of its own, which would have to wait for the nap.
         if thread::current().id() == spare {
-            thread::sleep(length);
+            nap(&shared, length);
         }
         shared.lock().end_nap(length);
     });
 }
 
+/// Sleeps in steps of `length`, for at most [`LONG_NAP`], while the other workers keep up.
+fn nap(shared: &Mutex<Workers>, length: Duration) {
+    let started = Instant::now();
+    loop {
+        let parks_before = shared.lock().parks;
+        thread::sleep(length);
+        if started.elapsed() >= LONG_NAP || !shared.lock().have_kept_up(parks_before) {
+            return;
+        }
+    }
+}
+
 /// The load of a runtime, and what its workers do.
 struct Workers {
     parked: usize,
+    /// How often a worker has run out of tasks.
+    parks: u64,
     naps: usize,
     has_short_nap: bool,
     is_load_light: bool,
@@ -74,6 +88,7 @@ impl Workers {
     fn new(now: Instant, cpu_time: Duration) -> Self {
         Self {
             parked: 0,
+            parks: 0,
             naps: 0,
             has_short_nap: false,
             is_load_light: false,
@@ -98,6 +113,7 @@ impl Workers {
     fn park(&mut self, worker_count: usize) -> Option<Duration> {
         let is_spare = self.parked > 0 && self.naps + 1 < worker_count;
         self.parked += 1;
+        self.parks += 1;
         if !is_spare || !self.is_load_light {
             return None;
         }
@@ -105,6 +121,11 @@ impl Workers {
         self.naps += 1;
         let had_short_nap = std::mem::replace(&mut self.has_short_nap, true);
         Some(if had_short_nap { LONG_NAP } else { SHORT_NAP })
+    }
+
+    /// Returns whether some worker has been without tasks since [`parks`](Self::parks) had this value.
+    fn have_kept_up(&self, parks_before: u64) -> bool {
+        self.is_load_light && (self.parked > 0 || self.parks > parks_before)
     }
 
     fn end_nap(&mut self, length: Duration) {
@@ -133,6 +154,17 @@ mod tests {
             assert_eq!(workers.park(2), None, "the other worker may be blocked");
             assert_eq!(workers.park(2), expected, "{cpus}");
         }
+    }
+
+    #[test]
+    fn nap_ends_if_the_other_worker_stays_busy() {
+        let mut workers = at_load(0.2);
+        assert!(!workers.have_kept_up(0));
+        workers.park(2);
+        assert!(workers.have_kept_up(1), "it is still parked");
+        workers.parked -= 1;
+        assert!(workers.have_kept_up(0));
+        assert!(!workers.have_kept_up(1));
     }
 
     #[test]
