@@ -291,8 +291,8 @@ fn main_for(program: &'static str) -> ExitCode {
     execute(prefix.into_iter().chain(args()))
 }
 
-/// Creates the tokio runtime of a server or of another command.
-fn runtime(is_server: bool) -> Result<Runtime> {
+/// Creates the tokio runtime.
+fn runtime() -> Result<Runtime> {
     // mimalloc requests huge pages, which took 19 of an idle server's 34 MiB and made no
     // benchmark measurably faster (ADR 8). The error from a kernel without huge pages is harmless.
     #[cfg(target_os = "linux")]
@@ -302,12 +302,7 @@ fn runtime(is_server: bool) -> Result<Runtime> {
     if let Some(limit_bytes) = crate::server::process::memory_limit::detect() {
         crate::store::local::fit_memtables(limit_bytes);
     }
-    let runtime = if is_server {
-        crate::runtime::naps::runtime()
-    } else {
-        Runtime::new()
-    };
-    runtime.context("cannot start the runtime")
+    Runtime::new().context("cannot start the runtime")
 }
 
 /// Runs the subcommand on a new runtime.
@@ -315,11 +310,11 @@ fn run(matches: &ArgMatches) -> Result<()> {
     let Cli { subcommand } = Cli::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     // The runtime already changes what a child process would inherit.
     let inherited = serve::Inherited::of_this_process();
-    let is_server = matches!(subcommand, CliCommand::Serve(_));
-    let runtime = runtime(is_server)?;
+    let runtime = runtime()?;
 
     // A request to a cluster without a quorum just hangs, so a background task names the cause
     // while the command waits. A server does not need that, nor does a command that reports health.
+    let is_server = matches!(subcommand, CliCommand::Serve(_));
     let reports_health = matches!(
         subcommand,
         CliCommand::Doctor(_)

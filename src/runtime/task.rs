@@ -10,7 +10,6 @@ use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::{Arc, LazyLock};
 use std::task::{Context, Poll};
-use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::Semaphore;
 use tokio::task::{JoinError, JoinHandle, JoinSet};
 
@@ -30,21 +29,6 @@ pub(crate) fn spawn_blocking<T: Send + 'static>(
 ) -> BlockingHandle<T> {
     let work: Box<dyn FnOnce() -> AnyOutput + Send> = Box::new(|| Box::new(work()));
     BlockingHandle(tokio::task::spawn_blocking(work), PhantomData)
-}
-
-/// Returns the current runtime, if it has worker threads.
-pub(crate) fn workers() -> Option<Handle> {
-    let runtime = Handle::try_current().ok();
-    runtime.filter(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread)
-}
-
-/// Runs `work`, which may block, on the caller's thread. If that is a worker, another thread first
-/// takes over its other tasks.
-pub(crate) fn blocking<T>(work: impl FnOnce() -> T) -> T {
-    match workers() {
-        Some(_) => tokio::task::block_in_place(work),
-        None => work(),
-    }
 }
 
 tokio::task_local! {

@@ -602,7 +602,7 @@ impl EtcdConfig {
             .discovery
             .validate(&layers.get(table::INITIAL_CLUSTER).text)?;
 
-        let runtime = super::runtime(true)?;
+        let runtime = super::runtime()?;
         let name = &settings.options.name;
         let cluster = settings.cluster.as_ref();
         let single_member =

@@ -4,8 +4,9 @@
 //! 60 MiB, which an idle thread never returns.
 #![allow(unsafe_code)]
 
-use crate::runtime::{cpu_time, heap};
+use crate::runtime::heap;
 use mimalloc as _;
+use rustix::time::{ClockId, clock_gettime};
 use std::ffi::{c_int, c_long};
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -56,4 +57,8 @@ pub(super) async fn release_while_quiet(runtimes: Vec<Handle>) {
             runtime.spawn_blocking(heap::release);
         }
     }
+}
+
+fn cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default()
 }

@@ -14,7 +14,6 @@ use super::staging::Staged;
 use super::tree::unjournaled::{MEMTABLE_BYTES, memtable_bytes};
 use super::tree::{BlockCache, Snapshot, Tree, flush_journal, has_journal, spare_bytes};
 use super::{errors, journal};
-use crate::runtime::task::blocking;
 use crate::stats::Histogram;
 use crate::store::apply::{Base, ChangeSet};
 use crate::store::{DISK_LATENCY_BUCKETS, StoreError, Usage};
@@ -36,9 +35,6 @@ pub(super) const COMMIT_KEY: &[u8] = b"\x00c";
 /// The last Raft log position applied to a cluster member's state. The log may hold further
 /// entries.
 pub(in crate::store) const POINT_KEY: &[u8] = b"\x00p";
-
-/// How many keys of a range are read in one blocking step.
-const KEYS_PER_READ: usize = 1024;
 
 /// An open engine. Dropping it stops its threads and then releases the directory.
 pub(in crate::store) struct Engine {
@@ -501,15 +497,12 @@ impl Engine {
     }
 }
 
-/// Reads the latest values. A read of the tables holds up no other task of the caller's thread.
+/// Reads the latest values.
 impl Base for Engine {
     type Error = fjall::Error;
 
     fn get(&self, key: &Bytes) -> fjall::Result<Option<Bytes>> {
-        match self.tree.get_unflushed(key) {
-            Some(value) => Ok(value),
-            None => blocking(|| self.record(key)),
-        }
+        self.record(key)
     }
 
     fn keys(&self, start: &Bytes, end: &Bytes) -> impl Iterator<Item = fjall::Result<Bytes>> {
@@ -517,16 +510,6 @@ impl Base for Engine {
             Bound::Included(start.as_ref()),
             Bound::Excluded(end.as_ref()),
         );
-        let mut keys = blocking(|| self.tree.keys(range)).fuse();
-        let next_keys = move || {
-            let read: fjall::Result<Vec<Bytes>> =
-                blocking(|| keys.by_ref().take(KEYS_PER_READ).collect());
-            match read {
-                Ok(read) if read.is_empty() => None,
-                Ok(read) => Some(Vec::from_iter(read.into_iter().map(Ok))),
-                Err(error) => Some(vec![Err(error)]),
-            }
-        };
-        std::iter::from_fn(next_keys).flatten()
+        self.tree.keys(range)
     }
 }

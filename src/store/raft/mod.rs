@@ -1,7 +1,7 @@
 //! A store that is replicated across several servers with Raft.
 //!
 //! - `protocol`: the rules of a member, without I/O.
-//! - `running`: the log on disk, the driver and the interface to the network.
+//! - `running`: the log on disk, the driver's thread and the interface to the network.
 //! - `directory`: the data directory of a member that does not run.
 //! - `standalone`: a store without a cluster, which a sole member writes.
 //! - `sim`: deterministic, single-threaded simulations of a cluster.
@@ -300,8 +300,8 @@ impl Raft {
         has_shut_down.then_some(failure)
     }
 
-    /// Sends a request to the driver and waits for the response. The error is the reason why the
-    /// driver has ended.
+    /// Sends a request to the driver thread and waits for the response. The error is the reason the
+    /// thread exited.
     async fn call_driver<T>(
         &self,
         request: DriverRequest,
@@ -417,7 +417,7 @@ impl Raft {
     ///
     /// Fails if the store has already stopped.
     pub async fn close(&self) -> Result<(), StoreError> {
-        // Stop table compactions first, because the driver may be waiting for them.
+        // Stop table compactions first, because the driver thread may be waiting for them.
         self.local.shared().cancel_compactions();
         let (reply, response) = oneshot::channel();
         self.call_driver(DriverRequest::Close(reply), response)

@@ -140,11 +140,6 @@ impl Tree {
         self.newest().get(key)
     }
 
-    /// Like [`get`](Self::get), but returns `None` if the tables would have to be read.
-    pub(super) fn get_unflushed(&self, key: &[u8]) -> Option<Option<Bytes>> {
-        self.newest().get_unflushed(key)
-    }
-
     /// Returns the keys in a range. Only the writer may use this.
     pub(super) fn keys(
         &self,

@@ -497,7 +497,7 @@ impl Tree {
             return Ok(None);
         }
 
-        let number = crate::runtime::task::blocking(|| self.seal())?;
+        let number = self.seal()?;
         self.shared.work.lock().sealed_bytes = 0;
         Ok(Some(number))
     }

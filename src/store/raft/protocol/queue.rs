@@ -58,10 +58,6 @@ impl MessageReceiver {
         self.0.try_recv().ok().map(|(message, _)| message)
     }
 
-    pub(in crate::store::raft) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     /// Returns queued messages until their total size reaches `bytes_max`.
     pub(in crate::store::raft) fn up_to(
         &mut self,

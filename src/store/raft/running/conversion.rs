@@ -14,7 +14,7 @@ use crate::store::{StoreError, closed};
 use std::sync::atomic::Ordering;
 use tokio::sync::oneshot;
 
-/// A complete copy of the state, for the driver.
+/// A complete copy of the state, for the driver's thread.
 pub(in crate::store::raft) struct Converted {
     pub(super) state: Incoming,
     /// Returns the copy with the reason, if it was not installed.

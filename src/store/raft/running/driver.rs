@@ -1,17 +1,16 @@
-//! Drives this process's Raft node. Nothing else writes the state machine.
+//! The thread that drives this process's Raft node. No other thread writes the state machine.
 //!
 //! Each iteration drains the pending input, gives one write to the log's thread and applies once. Any
 //! failure stops the store, because nothing may be retried after a write with an unknown outcome.
 //!
 //! When the state machine stalls because memtable flushes cannot keep up, committed entries are
-//! queued and the driver keeps running. If it blocked, followers would miss heartbeats and start an
+//! queued and the thread keeps running. If it blocked, followers would miss heartbeats and start an
 //! election.
 //!
 //! ### Layout
 //!
-//! This file has the loop.
+//! This file has the thread and its loop.
 //!
-//! - `thread`: decides on which thread the loop runs.
 //! - `handle`: the queues through which other threads reach the driver.
 //! - `requests`: turns requests into proposals, reads and membership changes.
 //! - `waiters`: the callers that are waiting for a response.
@@ -34,7 +33,6 @@ mod ready;
 mod repair;
 mod requests;
 mod snapshots;
-mod thread;
 mod waiters;
 
 pub(in crate::store::raft) use handle::{DriverHandle, DriverRequest};
@@ -42,7 +40,6 @@ pub(in crate::store::raft) use handle::{DriverHandle, DriverRequest};
 use super::failure::Failure;
 use super::snapshot::Arrived;
 use super::wal::{GroupLog, LogWriter};
-use crate::runtime::task::blocking;
 use crate::store::local::Shared;
 use crate::store::raft::directory::data_dir::DataDir;
 use crate::store::raft::protocol::conf_change::Policy;
@@ -60,9 +57,11 @@ use publish::Publisher;
 use requests::{HELD_MAX, Held};
 use snapshots::Snapshots;
 use std::collections::{HashSet, VecDeque};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
+use tokio::runtime::Runtime;
 use tokio::sync::oneshot;
 use tokio::time::{Interval, MissedTickBehavior};
 use waiters::Waiters;
@@ -73,19 +72,8 @@ const BATCH_REQUESTS_MAX: usize = 1024;
 /// write.
 const BATCH_MESSAGE_BYTES_MAX: usize = 16 << 20;
 
-/// After an iteration of this length, the other tasks of the thread run before the next one.
-const YIELD_AFTER: Duration = Duration::from_millis(1);
-
 /// Notifies the caller that has asked the store to close.
 type CloseReply = oneshot::Sender<()>;
-
-/// Why the loop has ended without a failure.
-enum Exit {
-    /// A close request has arrived, or all handles are dropped.
-    Closed(Option<CloseReply>),
-    /// The member has gained its first peer or lost its last one.
-    PeersChanged,
-}
 
 /// A Raft node with its storage, transport and pending requests.
 pub(in crate::store::raft) struct Driver {
@@ -226,6 +214,43 @@ impl Driver {
         Ok(())
     }
 
+    /// Starts the driver thread. It exits when the store is closed, fails or has no handles left.
+    pub(in crate::store::raft) fn spawn(mut self, mut inbox: Inbox) -> Result<(), StoreError> {
+        let spawn_error = |error: std::io::Error| {
+            StoreError::Fatal(format!("cannot start the Raft thread: {error}").into())
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_time()
+            .build()
+            .map_err(spawn_error)?;
+
+        let thread = std::thread::Builder::new().name("kvtool-raft".into());
+        // The driver and the inbox hold the replies of waiting callers. After a failure they must
+        // be dropped after the store has shut down, so that those callers find the reason. The
+        // inbox is dropped last, because a caller may reopen the directory once its queue is closed.
+        let run = move || match self.run_catching_panics(&runtime, &mut inbox) {
+            Ok(reply) => self.close(reply),
+            Err(failure) => self.fail(failure),
+        };
+        thread.spawn(run).map_err(spawn_error)?;
+        Ok(())
+    }
+
+    fn run_catching_panics(
+        &mut self,
+        runtime: &Runtime,
+        inbox: &mut Inbox,
+    ) -> Result<Option<CloseReply>, Failure> {
+        // The Raft and log libraries panic when they cannot uphold their guarantees.
+        let result = catch_unwind(AssertUnwindSafe(|| runtime.block_on(self.run(inbox))));
+        result.unwrap_or_else(|_| {
+            // raft-rs panics after some failed reads, and their error has the cause.
+            self.node.log().check_reads()?;
+            let message = "the Raft log or state could not be maintained: restart kvtool";
+            Err(StoreError::Fatal(message.into()).into())
+        })
+    }
+
     /// Releases the log and the state, and then notifies the caller.
     fn close(self, reply: Option<CloseReply>) {
         let shared = self.shared.clone();
@@ -252,23 +277,17 @@ impl Driver {
         self.shared.shut_down(reason);
     }
 
-    /// Returns whether this is the only member of its cluster.
-    fn is_alone(&self) -> bool {
-        let members = &self.node.point().members;
-        members.voters == [self.id] && members.learners.is_empty()
-    }
-
-    async fn run(&mut self, inbox: &mut Inbox) -> Result<Exit, Failure> {
-        let was_alone = self.is_alone();
+    /// Runs until a close request arrives or all handles are dropped.
+    async fn run(&mut self, inbox: &mut Inbox) -> Result<Option<CloseReply>, Failure> {
         let mut ticks = tokio::time::interval(self.tick);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
 
-        while self.is_alone() == was_alone {
+        loop {
+            *self.publisher.status.remote.busy_since.lock() = None;
             let Some(deferred) = self.wait_for_input(inbox, &mut ticks).await? else {
-                return Ok(Exit::Closed(None));
+                return Ok(None);
             };
-            let started = Instant::now();
-            *self.publisher.status.remote.busy_since.lock() = Some(started);
+            *self.publisher.status.remote.busy_since.lock() = Some(Instant::now());
 
             if self.stop_deadline.is_some_and(|at| at <= Instant::now()) {
                 return Err(Failure::Removed(self.id));
@@ -286,7 +305,7 @@ impl Driver {
             while self.process_ready()? {}
 
             if let Some(reply) = deferred.snapshot_reply {
-                let unused_snapshot = blocking(|| self.finish_received_snapshot())?;
+                let unused_snapshot = self.finish_received_snapshot()?;
                 let _ = reply.send(unused_snapshot);
             }
 
@@ -298,16 +317,9 @@ impl Driver {
                 self.closing = close_reply.or(self.closing.take());
             } else if close_reply.is_some() {
                 self.finish_pending_work()?;
-                return Ok(Exit::Closed(close_reply));
-            }
-
-            *self.publisher.status.remote.busy_since.lock() = None;
-            // The tasks that send this iteration's messages may be waiting for this very thread.
-            if !was_alone && (inbox.has_input() || started.elapsed() >= YIELD_AFTER) {
-                tokio::task::yield_now().await;
+                return Ok(close_reply);
             }
         }
-        Ok(Exit::PeersChanged)
     }
 
     /// Completes the handling of the snapshot that has arrived in this iteration. Returns that
@@ -381,7 +393,6 @@ impl Driver {
         self.watch_disks();
         self.report_condition();
         self.publish_leadership();
-        self.writer.record_acknowledged();
         self.shorten_log()?;
         self.drop_cancelled_reads();
         self.discard_stale_snapshot();

@@ -2,7 +2,7 @@
 //!
 //! - `wal`, `entry_cache`: the log on disk, and its tail in memory.
 //! - `open`: opens a member and starts its driver.
-//! - `driver`: drives the node.
+//! - `driver`: the thread that drives the node.
 //! - `remote`: uses another member's state while this member's disk lags.
 //! - `transport`: the interface to the network.
 //! - `snapshot`, `stage`: snapshots for members that need entries already compacted from the log.

@@ -1,5 +1,5 @@
 //! Opens a member: loads or initializes its data directory, applies the committed entries and
-//! starts the driver.
+//! starts the driver thread.
 
 use super::driver::Driver;
 use super::failure::{Failure, HALF_FORCED, bootstrapped_again};
@@ -112,7 +112,7 @@ impl Raft {
         Self::start(path, options, Arc::new(NullTransport), false, opened)
     }
 
-    /// Applies the committed entries and starts the driver.
+    /// Applies the committed entries and starts the driver thread.
     fn start(
         path: &Path,
         options: &Options,

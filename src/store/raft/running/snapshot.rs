@@ -174,7 +174,7 @@ impl Incoming {
     }
 }
 
-/// A complete, durable snapshot and its message, for the driver.
+/// A complete, durable snapshot and its message, for the driver thread.
 pub(in crate::store::raft) struct Arrived {
     pub(in crate::store::raft) message: Message,
     pub(in crate::store::raft) state: Incoming,

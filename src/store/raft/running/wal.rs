@@ -17,7 +17,6 @@ pub(in crate::store::raft) use recovery::{LogSurvey, survey};
 pub(in crate::store::raft) use writer::{LogWriter, WriterStatus};
 
 use super::entry_cache::EntryCache;
-use crate::runtime::task::blocking;
 use crate::stats::Histogram;
 use crate::store::raft::Log;
 use crate::store::raft::protocol::log::{LogError, Point, Recorded};
@@ -301,8 +300,7 @@ impl GroupLog {
     /// Records a failed read, and names the corrupt file if there is one.
     fn unreadable(&self, error: &raft_engine::Error) -> LogError {
         let failure = self.failure.get_or_init(|| {
-            let path = Path::new(self.wal.engine.path());
-            let named = blocking(|| recovery::verify(path, &self.wal.synced)).err();
+            let named = recovery::verify(Path::new(self.wal.engine.path()), &self.wal.synced).err();
             let failure = named.unwrap_or_else(|| store_error("being read", error));
             // raft-rs may panic on this error without saying why, so the cause is logged here.
             tracing::error!("{failure}");
@@ -528,7 +526,7 @@ impl Log for GroupLog {
         if let Some(term) = self.recent.term(index) {
             return Ok(term);
         }
-        let entry = blocking(|| self.wal.engine.get_entry::<Indexed>(self.group, index));
+        let entry = self.wal.engine.get_entry::<Indexed>(self.group, index);
         let entry = entry.map_err(|error| self.unreadable(&error))?;
         let missing = || LogError(format!("entry {index} is missing").into());
         Ok(entry.ok_or_else(missing)?.term)
@@ -548,9 +546,8 @@ impl Log for GroupLog {
             .map_or(high, |first| first.min(high));
         let engine = &self.wal.engine;
         let limit = usize::try_from(bytes_max).ok();
-        let read = blocking(|| {
-            engine.fetch_entries_to::<Indexed>(self.group, low, first_cached, limit, &mut entries)
-        });
+        let read =
+            engine.fetch_entries_to::<Indexed>(self.group, low, first_cached, limit, &mut entries);
         read.map_err(|error| self.unreadable(&error))?;
 
         if low + entries.len() as u64 == first_cached && first_cached < high {

@@ -12,7 +12,6 @@ mod peer_views;
 mod repair;
 mod snapshot;
 mod standalone;
-mod threads;
 
 use super::directory::force_new_cluster::{Force, force_new_cluster};
 use super::running::wal::Wal;

@@ -1,12 +1,11 @@
 //! Applies committed entries to the state machine, and queues them during a write stall.
 //!
 //! In a *write stall*, the engine has no capacity for another memtable until a flush or a merge
-//! finishes. Waiting for that would block the driver, which also sends the heartbeats, so
+//! finishes. Waiting for that would block the driver's thread, which also sends the heartbeats, so
 //! the entries wait in a queue instead.
 
 use super::Driver;
 use super::compaction::LOG_MEMTABLES;
-use crate::runtime::task::blocking;
 use crate::store::local::{Engine, POINT_KEY};
 use crate::store::notifier::tracked;
 use crate::store::raft::Malformed;
@@ -24,12 +23,9 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 /// Maximum bytes of committed entries queued during a write stall. A follower then accepts no more
-/// entries, and at twice this size the driver blocks. A leader rarely reaches this limit, because its
+/// entries, and at twice this size the thread blocks. A leader rarely reaches this limit, because its
 /// callers wait for their responses.
 const UNAPPLIED_BYTES_MAX: usize = 32 << 20;
-
-/// Applying this many bytes takes too long for a thread that other tasks share.
-const LARGE_APPLY_BYTES: usize = 1 << 20;
 
 /// What to do with committed entries during a write stall.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -38,7 +34,7 @@ pub(super) enum Stall {
     Queue,
     /// Lets the memtable grow beyond its size.
     Overfill,
-    /// Blocks the driver.
+    /// Blocks the thread.
     Wait,
 }
 
@@ -135,10 +131,7 @@ impl Driver {
                 break;
             }
 
-            let committed = self.unapplied.pop().unwrap_or_default();
-            if size_bytes(&committed) >= LARGE_APPLY_BYTES {
-                blocking(|| self.apply(&engine, committed))?;
-            } else {
+            if let Some(committed) = self.unapplied.pop() {
                 self.apply(&engine, committed)?;
             }
         }
@@ -161,8 +154,6 @@ impl Driver {
         let has_batches = batches.peek().is_some();
         // An entry has a token only if a caller on this member waits for it.
         let has_remote_batches = batches.any(|entry| entry.token.is_none());
-
-        let is_awaited = committed.iter().any(|entry| entry.token.is_some());
 
         let mut history_record = None;
         if let Some(history) = &mut self.history {
@@ -190,7 +181,7 @@ impl Driver {
             outcome.changes.insert(HISTORY_KEY.into(), Some(record));
         }
 
-        self.writer.acknowledge(outcome.point.index, is_awaited)?;
+        self.writer.acknowledge(outcome.point.index)?;
         let keys = tracked(outcome.changes.keys());
         let has_new_members = members.is_some();
 

@@ -21,7 +21,7 @@ const QUEUE_REQUESTS: usize = 1024;
 /// The capacity of the driver's queue of peer messages. Further messages are dropped.
 const QUEUE_MESSAGES: usize = 1024;
 
-/// A request to the driver.
+/// A request to the driver thread.
 pub(in crate::store::raft) enum DriverRequest {
     /// Proposes a batch.
     Apply(Batch, oneshot::Sender<ApplyResult>),
@@ -56,13 +56,6 @@ pub(in crate::store::raft) struct Inbox {
     pub(super) messages: MessageReceiver,
     pub(super) snapshots: mpsc::Receiver<Arrived>,
     pub(super) reports: mpsc::UnboundedReceiver<Report>,
-}
-
-impl Inbox {
-    /// Returns whether a request or a message waits.
-    pub(super) fn has_input(&self) -> bool {
-        !self.requests.is_empty() || !self.messages.is_empty()
-    }
 }
 
 /// The sending ends of the driver's queues, and what the driver publishes.

@@ -2,7 +2,6 @@
 
 use super::Driver;
 use crate::advice::Explanation;
-use crate::runtime::task::blocking;
 use crate::store::StoreError;
 use crate::store::raft::directory::marker;
 use crate::store::raft::protocol::fork::Fork;
@@ -111,7 +110,7 @@ impl Driver {
     /// Logs `reason`, and writes it to the file that keeps the member from starting.
     fn block_restart(&self, leader: u64, file: &str, reason: Explanation) -> Explanation {
         tracing::error!(leader = format!("{leader:x}"), "{reason}");
-        blocking(|| marker::write(&self.path, file, &reason));
+        marker::write(&self.path, file, &reason);
         reason
     }
 

@@ -164,7 +164,7 @@ impl Driver {
 
     fn log_leader(&self, id: u64, term: u64) {
         // The operator of a standalone store knows of no cluster.
-        if self.is_alone() && crate::store::local::is_open_standalone(&self.path) {
+        if crate::store::local::is_open_standalone(&self.path) {
             return;
         }
 

@@ -1,7 +1,6 @@
 //! Connects the [`pipeline`] to the transport, the log and the state.
 
 use super::Driver;
-use crate::runtime::task::blocking;
 use crate::store::local::memory_limit_bytes;
 use crate::store::raft::protocol::pipeline::{self, Host};
 use crate::store::raft::running::failure::Failure;
@@ -19,8 +18,9 @@ fn unsynced_bytes_max() -> usize {
 impl Driver {
     /// Processes one `Ready`. Returns whether there was one.
     pub(super) fn process_ready(&mut self) -> Result<bool, Failure> {
+        let members = &self.node.point().members;
         // The only member of a cluster writes its log on this thread, which saves thread switches.
-        self.writer.is_inline = self.is_alone();
+        self.writer.is_inline = members.voters == [self.id] && members.learners.is_empty();
 
         let had_ready = pipeline::advance(self)?;
         self.node.log().check_reads()?;
@@ -99,7 +99,7 @@ impl Host for Driver {
         // Views show the snapshot as soon as it is installed, and no view may be ahead of the
         // published commit index. That index is therefore published first.
         self.publish_progress();
-        blocking(|| self.install_snapshot(point))
+        self.install_snapshot(point)
     }
 
     fn take_committed(&mut self, committed: Vec<Committed>) -> Result<(), Failure> {

@@ -2,7 +2,6 @@
 
 use super::waiters::Waiter;
 use super::{BATCH_REQUESTS_MAX, CloseReply, Driver, DriverRequest};
-use crate::runtime::task::blocking;
 use crate::runtime::timers;
 use crate::store::apply::ApplyResult;
 use crate::store::raft::protocol::conf_change::{Change, NotChanged, Refused};
@@ -80,7 +79,7 @@ impl Driver {
                 let is_better = |id| self.node.is_eligible(id) && !self.node.is_eligible(preferred);
                 let _ = reply.send(self.node.transferee(is_better).unwrap_or(preferred));
             }
-            DriverRequest::Convert(converted) => blocking(|| self.install_converted(*converted))?,
+            DriverRequest::Convert(converted) => self.install_converted(*converted)?,
             DriverRequest::LeaderDown(report) => self.node.leader_is_down(report),
             DriverRequest::Facts(reply) => {
                 let _ = reply.send(Facts {

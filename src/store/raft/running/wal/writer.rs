@@ -6,7 +6,6 @@
 //! [`WriterStatus`].
 
 use super::LogFiles;
-use crate::runtime::task::blocking;
 use crate::store::StoreError;
 use crate::store::raft::Write;
 use parking_lot::{Condvar, Mutex};
@@ -132,31 +131,13 @@ impl LogWriter {
     }
 
     /// Records in `ACKNOWLEDGED` that the entry `index` is committed and durable.
-    ///
-    /// The member that is about to respond to a caller does so at once. On the others, the record
-    /// is not worth waking the thread, so it waits for the next write or tick.
-    pub(in crate::store::raft) fn acknowledge(
-        &self,
-        index: u64,
-        is_awaited: bool,
-    ) -> Result<(), StoreError> {
+    pub(in crate::store::raft) fn acknowledge(&self, index: u64) -> Result<(), StoreError> {
         if self.is_inline {
-            // A record that was put off must not replace this one.
-            self.shared.queue.lock().work.acknowledged = None;
-            return blocking(|| self.shared.files.lock().acknowledge(index));
+            return self.shared.files.lock().acknowledge(index);
         }
         self.shared.queue.lock().work.acknowledged = Some(index);
-        if is_awaited {
-            self.start_work();
-        }
+        self.start_work();
         Ok(())
-    }
-
-    /// Writes the record that [`acknowledge`](Self::acknowledge) has put off, if there is one.
-    pub(in crate::store::raft) fn record_acknowledged(&self) {
-        if self.shared.queue.lock().work.acknowledged.is_some() {
-            self.start_work();
-        }
     }
 
     /// Runs `task` before any later write. It must depend only on writes that are durable already.
@@ -170,13 +151,13 @@ impl LogWriter {
 
     /// Blocks until all work is done.
     pub(in crate::store::raft) fn wait(&self) -> Result<(), StoreError> {
-        blocking(|| self.shared.do_queued_work());
+        self.shared.do_queued_work();
         self.shared.status.durable().map(drop)
     }
 
     fn start_work(&self) {
         if self.is_inline {
-            blocking(|| self.shared.do_queued_work());
+            self.shared.do_queued_work();
         } else {
             self.shared.queue.lock().is_due = true;
             self.shared.due.notify_one();
