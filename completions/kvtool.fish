@@ -34,15 +34,24 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "get" -d 'Print a key 
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "put" -d 'Write a key'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "del" -d 'Delete a key or a range of keys'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "watch" -d 'Print the changes of a key or a range of keys'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "txn" -d 'Apply several requests at once, if conditions hold'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "lock" -d 'Run a command while holding a lock'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "elect" -d 'Stand in an election, or follow its leader'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "load" -d 'Write the keys of a dump to a server'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "undelete" -d 'Bring back a deleted Kubernetes object or key'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "history" -d 'Show what each version of a key or a Kubernetes object changed'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "revert" -d 'Put an earlier version of a key or a Kubernetes object back'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "compact" -d 'Discard old revisions'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "defrag" -d 'Defragment all members, one at a time, and clear NOSPACE'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "alarm" -d 'List and clear alarms'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "lease" -d 'Grant, renew, revoke and list leases'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "user" -d 'Manage users and their roles'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "role" -d 'Manage roles and their permissions'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "auth" -d 'Turn authentication on or off, and show who may do what'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "instance" -d 'List, create, limit, suspend, restore and delete the instances of tenants'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "member" -d 'List and change the members of the cluster'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "move-leader" -d 'Transfer leadership to another member'
@@ -55,6 +64,11 @@ complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "promote" -d 'Make a s
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "resync" -d 'Replace a standby\'s data with a new copy of its source'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "bench" -d 'Benchmark a server, alone or against others'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "endpoint" -d 'Ask each endpoint for its health, status or hash, as etcdctl does'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "compaction" -d 'Discard the history before a revision, as etcdctl does'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "make-mirror" -d 'Copy keys to another cluster, and then keep copying their changes'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "downgrade" -d 'Prepare an etcd cluster for its previous minor version'
+complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "version" -d 'Show the version of this program, and of etcd\'s API'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "completions" -d 'Print a shell completion script'
 complete -c kvtool -n "__fish_kvtool_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand serve" -l name -d 'Name of this member [default: default]' -r
@@ -232,6 +246,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l metrics-urls -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -239,7 +255,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand doctor" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -347,6 +362,29 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l decode -d 'Show Ku
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s o -s w -l output -d 'Output format' -r -f -a "simple\t''
 json\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l snapshot -d 'Read a snapshot file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
+local\t''
+fdb\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-external-client-dir -d 'Directory of client libraries for other versions' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-tls-certificate-file -d 'TLS certificate for FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-tls-key-file -d 'Private key for --fdb-tls-certificate-file (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-tls-ca-file -d 'CA certificates for verifying FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-tls-verify-peers -d 'Peer verification rule, in FoundationDB\'s syntax' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-trace-dir -d 'Write client trace logs to this directory' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
+batch\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l endpoints -d 'Server endpoints, tried in order' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l cert -d 'Client certificate file' -r -F
@@ -367,15 +405,20 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l from-key -d 'Selec
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l keys-only -d 'Omit values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l print-value-only -d 'Omit keys'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l count-only -d 'Print only the number of keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l one-level -d 'List one level of the prefix KEY, as ls does: the keys up to their next slash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-secrets -d 'Show the values of Kubernetes Secrets'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand get" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l lease -d 'Attach the key to this lease, in hexadecimal' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l ttl -d 'Delete the key after this time, through a new lease' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l if-value -d 'Write only if the key has this value' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l if-revision -d 'Write only if this is the key\'s mod_revision, or 0 if it is absent' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l decode -d 'Show Kubernetes objects as kubectl does, with Secrets redacted' -r -f -a "kubernetes\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -s o -s w -l output -d 'Output format' -r -f -a "simple\t''
 json\t''"
@@ -398,6 +441,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l tenant -d 'Use thi
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l prev-kv -d 'Also print the previous version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l ignore-value -d 'Keep the current value'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l ignore-lease -d 'Keep the current lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l if-absent -d 'Write only if the key does not exist'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand put" -l show-secrets -d 'Show the values of Kubernetes Secrets'
@@ -429,9 +473,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l tenant -d 'Use thi
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prefix -d 'Select all keys that begin with KEY'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l from-key -d 'Select KEY and all keys after it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l range -d 'Confirm that all keys from KEY up to RANGE_END are meant'
-complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l dry-run -d 'Count the keys, and delete nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l prev-kv -d 'Also print the deleted keys and values'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l force -d 'Allow an empty KEY, or over 100000 keys without --rate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l dry-run -d 'Count the keys, and delete nothing'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
 complete -c kvtool -n "__fish_kvtool_using_subcommand del" -l show-secrets -d 'Show the values of Kubernetes Secrets'
@@ -471,6 +515,89 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l insecure-skip-tl
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand watch" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l decode -d 'Show Kubernetes objects as kubectl does, with Secrets redacted' -r -f -a "kubernetes\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s o -s w -l output -d 'Output format' -r -f -a "simple\t''
+json\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s i -l interactive -d 'Print a prompt before each list'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l own-keyspace -d 'On a master, use its own keys instead of those of its sharded service'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l show-secrets -d 'Show the values of Kubernetes Secrets'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand txn" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l ttl -d 'How long the lock outlasts a holder that has died, in seconds or with a unit' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l decode -d 'Show Kubernetes objects as kubectl does, with Secrets redacted' -r -f -a "kubernetes\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -s o -s w -l output -d 'Output format' -r -f -a "simple\t''
+json\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l show-secrets -d 'Show the values of Kubernetes Secrets'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lock" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l ttl -d 'How long the leadership outlasts a leader that has died, in seconds or with a unit' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l decode -d 'Show Kubernetes objects as kubectl does, with Secrets redacted' -r -f -a "kubernetes\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s o -s w -l output -d 'Output format' -r -f -a "simple\t''
+json\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s l -l listen -d 'Print the leader\'s key and proposal whenever they change'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l hex -d 'Print keys and values in hexadecimal, except in JSON'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l show-secrets -d 'Show the values of Kubernetes Secrets'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand elect" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l prefix -d 'Dump only keys that begin with TEXT, or with KEY [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l from -d 'Start of the range (inclusive)' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l to -d 'End of the range (exclusive)' -r
@@ -489,6 +616,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l encoding -d 'Enco
 text\t'Text; fail on a key or value that is not UTF-8'
 base64\t'Always base64'
 hex\t'Always hexadecimal'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -496,7 +625,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand dump" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -543,6 +671,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l input-format -d '
 etcdctl\t'Records whose key and value are base64, as from `etcdctl get -w json`'
 map\t'A map from keys to values'"
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l rewrite-prefix -d 'Replace the prefix OLD of keys with NEW' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l sync -d 'Make this prefix equal to the input: overwrite, and delete the keys that it lacks' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l max-deletes -d 'Most keys that --sync may delete [default: as many as the input has]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l batch-size -d 'Maximum number of keys per transaction' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
@@ -565,21 +695,31 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l password-file -d 
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l overwrite -d 'Replace keys that exist with another value or lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l skip-existing -d 'Keep keys that exist with another value or lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l yes -d 'Confirm --sync, and do not show the differences'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l move -d 'Afterwards, delete the old keys of --rewrite-prefix from this server'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l no-leases -d 'Load all keys without leases, so that none expires'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l dry-run -d 'List the keys that would be written, and write nothing'
-complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l force -d 'Load Kubernetes objects even if controllers may delete them'
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l force -d 'Load Kubernetes objects that controllers may delete, and delete keys in use'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l own-keyspace -d 'Write to the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l rev -l revision -d 'Search backwards from this revision [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l rev -l revision -d 'Search backwards from this revision [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-user -d 'User for the source, or \'\' for none' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-password-file -d 'File whose first line is the password for --source-user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-cacert -d 'CA bundle for verifying the source\'s certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-cert -d 'Client certificate file for the source' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-key -d 'Private key file for --source-cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source-tenant -d 'Instance to read on a source that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -587,7 +727,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -625,6 +764,122 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l insecure-skip
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand undelete" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l rev -l revision -d 'Revision at which the list ends [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l limit -d 'Number of versions to show, counted from the newest' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l snapshot -d 'Read a snapshot file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
+local\t''
+fdb\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-external-client-dir -d 'Directory of client libraries for other versions' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-tls-certificate-file -d 'TLS certificate for FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-tls-key-file -d 'Private key for --fdb-tls-certificate-file (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-tls-ca-file -d 'CA certificates for verifying FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-tls-verify-peers -d 'Peer verification rule, in FoundationDB\'s syntax' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-trace-dir -d 'Write client trace logs to this directory' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
+batch\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l own-keyspace -d 'Read the server\'s own keyspace, and not its sharded service or its tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l show-secrets -d 'Show the values of Kubernetes Secrets'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand history" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s n -l namespace -d 'Namespace of the object, if its kind has namespaces' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l etcd-prefix -d 'The --etcd-prefix of kube-apiserver' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l rev -l revision -d 'Revision that has the earlier version [default: the latest of another source]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l if-revision -d 'Discard all changes up to this revision, and fail if there is a later one' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-user -d 'User for the source, or \'\' for none' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-password-file -d 'File whose first line is the password for --source-user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-cacert -d 'CA bundle for verifying the source\'s certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-cert -d 'Client certificate file for the source' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-key -d 'Private key file for --source-cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source-tenant -d 'Instance to read on a source that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l snapshot -d 'Read a snapshot file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
+local\t''
+fdb\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-external-client-dir -d 'Directory of client libraries for other versions' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-tls-certificate-file -d 'TLS certificate for FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-tls-key-file -d 'Private key for --fdb-tls-certificate-file (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-tls-ca-file -d 'CA certificates for verifying FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-tls-verify-peers -d 'Peer verification rule, in FoundationDB\'s syntax' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-trace-dir -d 'Write client trace logs to this directory' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
+batch\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l dry-run -d 'Show what would change, and write nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l force -d 'Write the version even if Kubernetes may not keep it, or if its lease is gone'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l show-secrets -d 'Show the values of Kubernetes Secrets'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l show-managed-fields -d 'Show the managedFields of Kubernetes objects'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l own-keyspace -d 'Write to the server\'s own keyspace'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand revert" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l prefix -d 'Compare only keys with this prefix [default: all keys]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l namespace -d 'Read only this Kubernetes namespace and the objects in it' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l etcd-prefix -d 'Read only the cluster whose kube-apiserver has this --etcd-prefix [default: any prefix]' -r
@@ -636,6 +891,14 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l encryption-config
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-user -d 'User for the source, or \'\' for none' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-password-file -d 'File whose first line is the password for --source-user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-cacert -d 'CA bundle for verifying the source\'s certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-cert -d 'Client certificate file for the source' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-key -d 'Private key file for --source-cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source-tenant -d 'Instance to read on a source that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -643,7 +906,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -674,6 +936,8 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l keys-only -d 'List the keys that differ, without their values'
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l ignore-leases -d 'Do not compare leases'
+complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l ignore-lease-ids -d 'Compare only whether a key has a lease, as a golden file needs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l skip-hash-check -d 'Read a snapshot even if it does not match its hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l own-keyspace -d 'Compare only a server\'s own keyspace, and not its sharded service or its tenants'
 complete -c kvtool -n "__fish_kvtool_using_subcommand diff" -l show-secrets -d 'Show the values of Kubernetes Secrets'
@@ -687,6 +951,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l rev -l revision 
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -694,7 +960,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand check" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -741,6 +1006,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l state -d 'Acce
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l min-gain -d 'Skip members that would shrink by less than this or 1 MiB' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l endpoints -d 'Server endpoints, tried in order' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l cert -d 'Client certificate file' -r -F
@@ -757,11 +1023,12 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l no-wait -d 'Do not wait for the old versions to be deleted'
-complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l defrag -d 'Defragment every endpoint afterwards'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l defrag -d 'Afterwards, do what `kvtool defrag` does'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l dry-run -d 'Estimate the space freed, without compacting'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l own-keyspace -d 'Cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l force -d 'Skip unhealthy members, even if the cluster then pauses'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand compact" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -872,6 +1139,8 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l html 
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l snapshot -d 'Read a snapshot file' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
@@ -879,7 +1148,6 @@ local\t''
 fdb\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
-complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l at -d 'Time or revision to read in the archive [default: latest]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l timeline -d 'Use only this timeline of the archive' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
@@ -922,6 +1190,621 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l insec
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand inspect-keyspace" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "list" -d 'List the leases, with their times and their keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "grant" -d 'Create a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "revoke" -d 'End a lease, and delete its keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "timetolive" -d 'Show the TTL and the remaining time of a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "keep-alive" -d 'Renew a lease until this command is stopped'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and not __fish_seen_subcommand_from list grant revoke timetolive keep-alive help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l prefix -d 'List only the leases that have a key with this prefix' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "simple\t'The lines that etcdctl prints'
+table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l source -d 'Read a snapshot, dump, data directory, archive, server or fdb:INSTANCE' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l at -d 'Revision to read, or a time in an archive [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l snapshot -d 'Read a snapshot file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l data-dir -d 'Read the data directory of a stopped etcd or kvtool' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l store -d 'Read this storage backend directly' -r -f -a "raft\t''
+local\t''
+fdb\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l instance -d 'Instance to read in the store [default: `default`, or the only one]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l backup -d 'Read an archive of `kvtool backup`' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l timeline -d 'Use only this timeline of the archive' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l identity -d 'Decrypt the archive with the age secret keys in this file (repeatable)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-cluster-file -d 'Path to the FoundationDB cluster file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-connection-string -d 'Connection string to use instead of a cluster file' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-client-library -d 'Client library, version 7.1 or later' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-external-client-dir -d 'Directory of client libraries for other versions' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-tls-certificate-file -d 'TLS certificate for FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-tls-key-file -d 'Private key for --fdb-tls-certificate-file (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-tls-ca-file -d 'CA certificates for verifying FoundationDB (PEM)' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-tls-verify-peers -d 'Peer verification rule, in FoundationDB\'s syntax' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-trace-dir -d 'Write client trace logs to this directory' -r -f -a "(__fish_complete_directories)"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-transaction-tag -d 'Transaction tag for throttling and quotas' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l fdb-priority -d 'Transaction priority [default: default]' -r -f -a "default\t''
+batch\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from grant" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from revoke" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l keys -d 'Also show the keys of the lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from timetolive" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l once -d 'Renew the lease only once, and fail if it does not exist'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from keep-alive" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the leases, with their times and their keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "grant" -d 'Create a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "revoke" -d 'End a lease, and delete its keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "timetolive" -d 'Show the TTL and the remaining time of a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "keep-alive" -d 'Renew a lease until this command is stopped'
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "ensure" -d 'Give an application a user that may use one prefix'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "add" -d 'Add a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "delete" -d 'Delete a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "get" -d 'Show the roles of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "list" -d 'List the users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "passwd" -d 'Change the password of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "grant-role" -d 'Give a role to a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "revoke-role" -d 'Take a role from a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and not __fish_seen_subcommand_from ensure add delete get list passwd grant-role revoke-role help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l prefix -d 'The user may use the keys that begin with this' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l new-user-password-file -d 'File whose first line is the password [default: a prompt, or standard input]' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l new-user-password -d 'The password, which other users of this machine can then see' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l read-only -d 'Do not let the user write'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l no-password -d 'Give a new user no password, so that only a client certificate can name it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from ensure" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l new-user-password-file -d 'File whose first line is the password [default: a prompt, or standard input]' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l new-user-password -d 'The password, which other users of this machine can then see' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l no-password -d 'Give a new user no password, so that only a client certificate can name it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l detail -d 'Show the permissions of each role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l new-user-password-file -d 'File whose first line is the password [default: a prompt, or standard input]' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l new-user-password -d 'The password, which other users of this machine can then see' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l interactive -d 'Accepted as in etcdctl: there is a prompt whenever standard input is a terminal'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from passwd" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from grant-role" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from revoke-role" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "ensure" -d 'Give an application a user that may use one prefix'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "add" -d 'Add a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "delete" -d 'Delete a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "get" -d 'Show the roles of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "passwd" -d 'Change the password of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "grant-role" -d 'Give a role to a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "revoke-role" -d 'Take a role from a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand user; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "add" -d 'Add a role, which has no permissions yet'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "delete" -d 'Delete a role, and take it from its users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "get" -d 'Show the permissions of a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "list" -d 'List the roles'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "grant-permission" -d 'Let a role read or write a key, a prefix or a range'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "revoke-permission" -d 'Take a permission from a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and not __fish_seen_subcommand_from add delete get list grant-permission revoke-permission help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from add" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from delete" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from get" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from list" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l prefix -d 'Select all keys that begin with KEY'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l from-key -d 'Select KEY and all keys after it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from grant-permission" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l prefix -d 'Select all keys that begin with KEY'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l from-key -d 'Select KEY and all keys after it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from revoke-permission" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "add" -d 'Add a role, which has no permissions yet'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "delete" -d 'Delete a role, and take it from its users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "get" -d 'Show the permissions of a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "list" -d 'List the roles'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "grant-permission" -d 'Let a role read or write a key, a prefix or a range'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "revoke-permission" -d 'Take a permission from a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand role; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -f -a "enable" -d 'Require a user for every request'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -f -a "disable" -d 'Let every client do everything; the users and roles are kept'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -f -a "status" -d 'Show whether authentication is enabled'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -f -a "permissions" -d 'Show who may read and write what'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and not __fish_seen_subcommand_from enable disable status permissions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l force -d 'Do not check that you can still log in'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from enable" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from disable" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from permissions" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "enable" -d 'Require a user for every request'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "disable" -d 'Let every client do everything; the users and roles are kept'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "status" -d 'Show whether authentication is enabled'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "permissions" -d 'Show who may read and write what'
+complete -c kvtool -n "__fish_kvtool_using_subcommand auth; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and not __fish_seen_subcommand_from list create quota suspend resume restore delete help" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and not __fish_seen_subcommand_from list create quota suspend resume restore delete help" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand instance; and not __fish_seen_subcommand_from list create quota suspend resume restore delete help" -f -a "list" -d 'List all instances'
@@ -1345,6 +2228,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l as-is -d 'Save what this server has, even if it may lack the latest writes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l own-keyspace -d 'Cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-groups -d 'Cover a sharded service, and fail for any other source'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from save" -l all-tenants -d 'Cover all instances of a server that allows tenants, even if it has none yet'
@@ -1355,6 +2239,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l bump-revision -d 'Raise the revision by at least this number, or keep it with 0' -r
@@ -1384,6 +2269,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l initial-cluster-token -d 'Unique token for the new cluster [default: etcd-cluster]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l skip-hash-check -d 'Accept a file that has no integrity hash'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l mark-compacted -d 'Mark all earlier revisions as compacted, even with --bump-revision 0'
+complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from restore" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand snapshot; and __fish_seen_subcommand_from help" -f -a "save" -d 'Save a snapshot of a server or of its data directory'
@@ -2897,41 +3783,299 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand bench; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -l cluster -d 'Ask every member of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -f -a "health" -d 'Check that each endpoint has a quorum, and that there is no alarm'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -f -a "status" -d 'Show what each endpoint reports about itself'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -f -a "hashkv" -d 'Show the hash of the history at each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and not __fish_seen_subcommand_from health status hashkv help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -s o -s w -l output -d 'Output format' -r -f -a "simple\t'The lines that etcdctl prints'
+table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -l cluster -d 'Ask every member of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from health" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -s o -s w -l output -d 'Output format' -r -f -a "simple\t'The lines that etcdctl prints'
+table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -l cluster -d 'Ask every member of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from status" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l rev -l revision -d 'Hash the history up to this revision [default: the latest]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -s o -s w -l output -d 'Output format' -r -f -a "simple\t'The lines that etcdctl prints'
+table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -l cluster -d 'Ask every member of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from hashkv" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from help" -f -a "health" -d 'Check that each endpoint has a quorum, and that there is no alarm'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from help" -f -a "status" -d 'Show what each endpoint reports about itself'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from help" -f -a "hashkv" -d 'Show the hash of the history at each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand endpoint; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l physical -d 'Wait until the old versions are deleted'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l prefix -d 'Copy only the keys with this prefix' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-prefix -d 'Replace --prefix with this in the copies' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l rev -l revision -d 'Make no first copy, and begin with the changes of this revision' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l max-txn-ops -d 'The most keys that one transaction writes' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-cacert -d 'CA bundle for verifying the destination\'s certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-cert -d 'Client certificate file for the destination' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-key -d 'Private key file for --dest-cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-user -d 'User for the destination' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-password -d 'Password for --dest-user' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dest-password-file -d 'File whose first line is the password for --dest-user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l no-dest-prefix -d 'Remove --prefix in the copies'
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -f -a "validate" -d 'Check that the cluster can go back to a version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -f -a "enable" -d 'Begin the downgrade; then restart each member with the older version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -f -a "cancel" -d 'Cancel a downgrade that has begun'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and not __fish_seen_subcommand_from validate enable cancel help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from validate" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from enable" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from cancel" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from help" -f -a "validate" -d 'Check that the cluster can go back to a version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from help" -f -a "enable" -d 'Begin the downgrade; then restart each member with the older version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from help" -f -a "cancel" -d 'Cancel a downgrade that has begun'
+complete -c kvtool -n "__fish_kvtool_using_subcommand downgrade; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand version" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand version" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand version" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s h -l help -d 'Print help'
 complete -c kvtool -n "__fish_kvtool_using_subcommand completions" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "serve" -d 'Run an etcd v3 server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "doctor" -d 'Find out why a cluster is full or slow'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "status" -d 'Show the status of each endpoint'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "top" -d 'Show a live view of load, latency and health'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "get" -d 'Print a key or a range of keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "put" -d 'Write a key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "del" -d 'Delete a key or a range of keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "watch" -d 'Print the changes of a key or a range of keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "load" -d 'Write the keys of a dump to a server'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "undelete" -d 'Bring back a deleted Kubernetes object or key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "compact" -d 'Discard old revisions'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "defrag" -d 'Defragment all members, one at a time, and clear NOSPACE'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "alarm" -d 'List and clear alarms'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete the instances of tenants'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "member" -d 'List and change the members of the cluster'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "enable-compression" -d 'Let a cluster from an earlier release compress its values'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "promote" -d 'Make a standby writable, and fence its source'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "resync" -d 'Replace a standby\'s data with a new copy of its source'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "completions" -d 'Print a shell completion script'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch dump load undelete diff check compact defrag alarm inspect-keyspace instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "serve" -d 'Run an etcd v3 server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "doctor" -d 'Find out why a cluster is full or slow'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "status" -d 'Show the status of each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "top" -d 'Show a live view of load, latency and health'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "get" -d 'Print a key or a range of keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "put" -d 'Write a key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "del" -d 'Delete a key or a range of keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "watch" -d 'Print the changes of a key or a range of keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "txn" -d 'Apply several requests at once, if conditions hold'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "lock" -d 'Run a command while holding a lock'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "elect" -d 'Stand in an election, or follow its leader'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "dump" -d 'Print keys and values from a server, snapshot or data directory'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "load" -d 'Write the keys of a dump to a server'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "undelete" -d 'Bring back a deleted Kubernetes object or key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "history" -d 'Show what each version of a key or a Kubernetes object changed'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "revert" -d 'Put an earlier version of a key or a Kubernetes object back'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "diff" -d 'Show the keys that differ between two sources or revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "check" -d 'Verify a snapshot, data directory, instance or cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "compact" -d 'Discard old revisions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "defrag" -d 'Defragment all members, one at a time, and clear NOSPACE'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "alarm" -d 'List and clear alarms'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "inspect-keyspace" -d 'Show key counts and sizes by prefix, and the largest keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "lease" -d 'Grant, renew, revoke and list leases'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "user" -d 'Manage users and their roles'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "role" -d 'Manage roles and their permissions'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "auth" -d 'Turn authentication on or off, and show who may do what'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "instance" -d 'List, create, limit, suspend, restore and delete the instances of tenants'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "member" -d 'List and change the members of the cluster'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "move-leader" -d 'Transfer leadership to another member'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "force-new-cluster" -d 'Recover a cluster that has lost its quorum'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "enable-compression" -d 'Let a cluster from an earlier release compress its values'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "snapshot" -d 'Save, inspect and restore snapshots'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "backup" -d 'Back up continuously, and restore any time or revision'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "migrate" -d 'Copy a running etcd, kine or kvtool to another backend'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "promote" -d 'Make a standby writable, and fence its source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "resync" -d 'Replace a standby\'s data with a new copy of its source'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "shard" -d 'Shard keys across several kvtool or etcd clusters'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "bench" -d 'Benchmark a server, alone or against others'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "endpoint" -d 'Ask each endpoint for its health, status or hash, as etcdctl does'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "compaction" -d 'Discard the history before a revision, as etcdctl does'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "make-mirror" -d 'Copy keys to another cluster, and then keep copying their changes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "downgrade" -d 'Prepare an etcd cluster for its previous minor version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "version" -d 'Show the version of this program, and of etcd\'s API'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "completions" -d 'Print a shell completion script'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and not __fish_seen_subcommand_from serve doctor status top get put del watch txn lock elect dump load undelete history revert diff check compact defrag alarm inspect-keyspace lease user role auth instance member move-leader force-new-cluster enable-compression snapshot backup migrate promote resync shard bench endpoint compaction make-mirror downgrade version completions help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from alarm" -f -a "list" -d 'List the active alarms'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from alarm" -f -a "disarm" -d 'Clear all alarms, and list those that were cleared'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from lease" -f -a "list" -d 'List the leases, with their times and their keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from lease" -f -a "grant" -d 'Create a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from lease" -f -a "revoke" -d 'End a lease, and delete its keys'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from lease" -f -a "timetolive" -d 'Show the TTL and the remaining time of a lease'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from lease" -f -a "keep-alive" -d 'Renew a lease until this command is stopped'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "ensure" -d 'Give an application a user that may use one prefix'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "add" -d 'Add a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "delete" -d 'Delete a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "get" -d 'Show the roles of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "list" -d 'List the users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "passwd" -d 'Change the password of a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "grant-role" -d 'Give a role to a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from user" -f -a "revoke-role" -d 'Take a role from a user'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "add" -d 'Add a role, which has no permissions yet'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "delete" -d 'Delete a role, and take it from its users'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "get" -d 'Show the permissions of a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "list" -d 'List the roles'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "grant-permission" -d 'Let a role read or write a key, a prefix or a range'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from role" -f -a "revoke-permission" -d 'Take a permission from a role'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "enable" -d 'Require a user for every request'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "disable" -d 'Let every client do everything; the users and roles are kept'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "status" -d 'Show whether authentication is enabled'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from auth" -f -a "permissions" -d 'Show who may read and write what'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "list" -d 'List all instances'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "create" -d 'Create an instance before its first client connects'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from instance" -f -a "quota" -d 'Show or change the limits of an instance'
@@ -2985,3 +4129,9 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "kubernetes" -d 'Simulate the API servers of a Kubernetes cluster'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "memory" -d 'Measure memory per key, watcher, connection and lease'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "noop-server" -d 'Run the no-op server (started by the benchmark itself)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from endpoint" -f -a "health" -d 'Check that each endpoint has a quorum, and that there is no alarm'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from endpoint" -f -a "status" -d 'Show what each endpoint reports about itself'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from endpoint" -f -a "hashkv" -d 'Show the hash of the history at each endpoint'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from downgrade" -f -a "validate" -d 'Check that the cluster can go back to a version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from downgrade" -f -a "enable" -d 'Begin the downgrade; then restart each member with the older version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from downgrade" -f -a "cancel" -d 'Cancel a downgrade that has begun'
