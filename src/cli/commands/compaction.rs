@@ -2,7 +2,8 @@
 
 use super::member::Common;
 use super::reply::Reply;
-use crate::client::Client;
+use super::scope::OneKeyspaceArgs;
+use crate::client::Dialer;
 use crate::output::progress;
 use crate::pb::etcdserverpb::CompactionRequest;
 use anyhow::Result;
@@ -27,6 +28,8 @@ pub(crate) struct CompactionArgs {
     #[arg(long)]
     physical: bool,
     #[command(flatten)]
+    keyspace: OneKeyspaceArgs,
+    #[command(flatten)]
     common: Common,
 }
 
@@ -34,9 +37,12 @@ pub(crate) async fn run(args: CompactionArgs) -> Result<()> {
     let CompactionArgs {
         revision,
         physical,
+        keyspace,
         common,
     } = args;
-    let mut client = Client::connect(&common.client).await?;
+    let dialer = Dialer::new(&common.client)?;
+    let mut client = dialer.connect().await?;
+    keyspace.check(&dialer, &client).await?;
 
     let message = CompactionRequest { revision, physical };
     let response = if physical {

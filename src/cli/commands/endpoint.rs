@@ -66,6 +66,7 @@ JSON and YAML fields:
     /// Show the hash of the history at each endpoint
     ///
     /// Hashes can be compared only if their revisions and their compacted revisions are equal.
+    /// A hash covers one keyspace. For all tenants or a sharded service, use `kvtool check`.
     #[command(after_help = "\
 Examples:
   kvtool endpoint hashkv --cluster --rev 4711

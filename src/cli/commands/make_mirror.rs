@@ -2,6 +2,7 @@
 
 use super::member::Common;
 use super::refusal;
+use super::scope::OneKeyspaceArgs;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
@@ -68,6 +69,8 @@ pub(crate) struct MakeMirrorArgs {
     /// The most keys that one transaction writes
     #[arg(long, value_name = "COUNT", default_value_t = 128, value_parser = clap::value_parser!(u32).range(1..))]
     max_txn_ops: u32,
+    #[command(flatten)]
+    keyspace: OneKeyspaceArgs,
     #[command(flatten)]
     login: DestinationLogin,
     #[command(flatten)]
@@ -151,14 +154,19 @@ pub(crate) async fn run(args: MakeMirrorArgs) -> Result<()> {
             "the source is kine, whose watches do not show whether changes are missing"
         ));
     }
+    args.keyspace.check(&source, &client).await?;
+    let destination = Dialer::new(&destination)?;
     let mut mirror = Mirror {
         source: &source,
-        destination: Client::connect(&destination).await?,
+        destination: destination.connect().await?,
         prefix,
         new_prefix,
         txn_ops_max: args.max_txn_ops as usize,
         next_revision: args.rev.unwrap_or_default(),
     };
+    args.keyspace
+        .check(&destination, &mirror.destination)
+        .await?;
     mirror.refuse_loop(&client).await?;
 
     // The revision 1 is that of an empty keyspace, and etcdctl makes a first copy for it too.

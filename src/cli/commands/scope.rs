@@ -1,7 +1,7 @@
 //! The flags that say how much of a server's data a command covers.
 
-use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
+use crate::client::{Client, Dialer};
 use crate::copy::upstream::scope::Scope;
 use crate::error::UsageError;
 use crate::source::{HashCheck, Location, Source};
@@ -43,6 +43,36 @@ impl ScopeArgs {
         }
         let dialer = Dialer::new(client)?;
         Scope::of(&dialer, &dialer.connect().await?).await
+    }
+}
+
+/// The flag of a command that can cover neither tenants nor a sharded service.
+#[derive(Debug, Clone, Copy, Args)]
+pub(super) struct OneKeyspaceArgs {
+    /// On a master, or as an operator of tenants, cover only the server's own keyspace
+    #[arg(long)]
+    own_keyspace: bool,
+}
+
+impl OneKeyspaceArgs {
+    /// Fails if the address of `client` stands for more than one keyspace.
+    pub(super) async fn check(self, dialer: &Dialer, client: &Client) -> Result<()> {
+        if self.own_keyspace {
+            return Ok(());
+        }
+        let (what, remedy) = match Scope::of(dialer, client).await? {
+            Scope::Keyspace | Scope::Group(_) => return Ok(()),
+            Scope::Service => (
+                "is the master of a sharded service",
+                "a group in --endpoints",
+            ),
+            Scope::Tenants => ("has tenants", "one with --tenant"),
+        };
+        bail!(UsageError::new(format!(
+            "{} {what}, and this command covers one keyspace: choose {remedy}, or add \
+             --own-keyspace",
+            client.url()
+        )))
     }
 }
 

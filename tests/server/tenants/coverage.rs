@@ -5,18 +5,22 @@ use super::*;
 use crate::support::keyspace::put_request;
 
 /// The subcommands, by the start of their names.
-const COMMANDS: [(&str, &str); 6] = [
+const COMMANDS: [(&str, &str); 7] = [
     (
-        "name the keys that they use",
-        "del get put undelete history revert watch",
+        "name the keys, leases or users that they use, or manage the caller's own users",
+        "auth del elect get history lease-grant lease-keep-alive lease-revoke lease-timetolive lock \
+         put revert role txn undelete user watch",
     ),
+    ("hash one instance, as their help says", "endpoint-hashkv"),
     (
         "read or change each instance in turn, or fail",
-        "alarm backup-run check compact diff doctor dump inspect-keyspace load migrate snapshot-save",
+        "alarm backup-run check compact diff doctor dump inspect-keyspace lease-list load make-mirror migrate \
+         snapshot-save",
     ),
     (
         "cover all instances",
-        "defrag enable-compression force-new-cluster instance member move-leader status top",
+        "defrag downgrade enable-compression endpoint-health endpoint-status force-new-cluster \
+         instance member move-leader status top",
     ),
     (
         "refuse a source or an archive with tenants",
@@ -24,7 +28,7 @@ const COMMANDS: [(&str, &str); 6] = [
     ),
     (
         "read one file, or no data",
-        "completions snapshot-restore snapshot-status",
+        "completions snapshot-restore snapshot-status version",
     ),
     ("use only keys of their own", "bench shard"),
 ];
@@ -68,7 +72,7 @@ fn every_subcommand_and_rpc_is_listed() {
             .trim_start_matches('-')
             .trim_end_matches(".1");
         // A page such as `kvtool-backup` only lists its subcommands.
-        let is_parent = ["", "backup", "snapshot"].contains(&name);
+        let is_parent = ["", "backup", "endpoint", "lease", "snapshot"].contains(&name);
         assert!(is_parent || is_in(&COMMANDS, name), "{name}");
     }
     for path in methods(&root.join("proto")) {
@@ -96,9 +100,17 @@ async fn reports_and_compactions_cover_all_tenants() {
         assert_eq!(report_of(&site, &["check"], "one")["checked"]["keys"], 1);
         let inspected = report_of(&site, &["inspect-keyspace", "--versions"], "one");
         assert_eq!(inspected["total"]["versions"], 2);
-        for command in [&["diff", "@1"][..], &["compact", "--revision=2"]] {
+        for command in [
+            &["diff", "@1"][..],
+            &["compact", "--revision=2"],
+            &["compaction", "2"],
+            &["lease", "list"],
+            &["make-mirror", "127.0.0.1:1"],
+        ] {
             assert!(site.operate(command, 2).1.contains("--tenant"));
         }
+
+        site.operate(&["lease", "list", "--own-keyspace"], 0);
 
         let by_age = ["compact", "--older-than=1s", "--defrag"];
         assert_eq!(report_of(&site, &by_age, "one")["outcome"], "nothing-to-do");

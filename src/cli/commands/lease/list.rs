@@ -1,6 +1,7 @@
 //! `kvtool lease list`: shows every lease with its times and its keys.
 
 use crate::cli::commands::reply::Style;
+use crate::cli::commands::scope::OneKeyspaceArgs;
 use crate::client::scan::KeyRange;
 use crate::client::{Client, LEASES_AT_ONCE};
 use crate::error::UsageError;
@@ -45,6 +46,8 @@ pub(super) struct ListArgs {
     /// Output format
     #[arg(short, long, value_name = "FORMAT", value_enum, default_value_t = Style::Table)]
     output: Style,
+    #[command(flatten)]
+    keyspace: OneKeyspaceArgs,
     #[command(flatten)]
     source: OperandArgs,
 }
@@ -128,6 +131,7 @@ pub(super) async fn run(mut args: ListArgs) -> Result<()> {
     let mut leases = match &source {
         Source::Server(server) => {
             let client = server.connect().await?;
+            args.keyspace.check(&server.dialer, &client).await?;
             let ids = ids(&client).await?;
             if args.output == Style::Simple && wanted.is_none() {
                 return output.print(&ids, |ids| simple(ids));
