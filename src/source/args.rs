@@ -258,9 +258,8 @@ impl SourceArgs {
 
     fn has_backup(&self) -> bool {
         #[cfg(feature = "backup")]
-        if self.backup.backup.is_some() {
-            return true;
-        }
+        return self.backup.backup.is_some();
+        #[cfg(not(feature = "backup"))]
         false
     }
 
