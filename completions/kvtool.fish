@@ -1241,6 +1241,7 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l instance-credentials -d 'Allow asking the cloud\'s metadata service for credentials'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand lease; and __fish_seen_subcommand_from list" -l etcdctl-env
@@ -3886,6 +3887,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l physical -d 'Wait until the old versions are deleted'
+complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand compaction" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -3919,6 +3921,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l no-dest-prefix -d 'Remove --prefix in the copies'
+complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l own-keyspace -d 'On a master, or as an operator of tenants, cover only the server\'s own keyspace'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand make-mirror" -s h -l help -d 'Print help (see more with \'--help\')'
