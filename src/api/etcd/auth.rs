@@ -4,7 +4,7 @@ use super::authenticate::Authenticator;
 use crate::api::control::ControlPlanes;
 use crate::api::grpc::conventions::is_from_own_client;
 use crate::error::Error;
-use crate::mvcc::auth::Change;
+use crate::mvcc::auth::{CHECK_PASSWORD_HEADER, Change};
 use crate::net::origin::Origin;
 use crate::pb::etcdserverpb::*;
 use std::sync::Arc;
@@ -32,6 +32,9 @@ impl Auth {
     ) -> Result<AuthenticateResponse, Status> {
         let instance = self.authenticator.open(&request).await?;
         let (metadata, extensions, request) = request.into_parts();
+        if metadata.contains_key(CHECK_PASSWORD_HEADER) {
+            return Ok(instance.check_password(request).await?);
+        }
         let user = Arc::from(request.name.as_str());
 
         // Only kvtool's own client may log in while there is no leader. Other clients take one

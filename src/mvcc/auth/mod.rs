@@ -33,6 +33,10 @@ pub use crate::pb::kvtool::peer::v1::auth_change::Change;
 use std::fmt;
 use std::sync::Arc;
 
+/// The header with which an `Authenticate` call only checks the password, even while authentication
+/// is disabled. That reveals nothing, because every client may then read the hashes in a snapshot.
+pub(crate) const CHECK_PASSWORD_HEADER: &str = "kvtool-check-password";
+
 /// The identity behind a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Caller {

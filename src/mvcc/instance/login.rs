@@ -55,6 +55,28 @@ impl Instance {
         self.log_in_with_quorum(&request.name, password).await
     }
 
+    /// Fails unless the user has this password, whether or not authentication is enabled. The
+    /// response has no token.
+    pub(crate) async fn check_password(
+        &self,
+        request: AuthenticateRequest,
+    ) -> Result<AuthenticateResponse> {
+        self.check_rate(0)?;
+        let password = Passwords::truncate(request.password);
+        let (header, rules) = self.newest_rules_unchecked().await?;
+        let user = rules.users.get(request.name.as_str());
+        let hash = user.ok_or(Error::AuthFailed)?.password.clone();
+
+        let is_correct = self.inner.passwords.verify(&request.name, password, hash);
+        if !is_correct.await? {
+            return Err(Error::AuthFailed);
+        }
+        Ok(AuthenticateResponse {
+            header: Some(header),
+            token: String::new(),
+        })
+    }
+
     async fn log_in_with_quorum(
         &self,
         name: &str,

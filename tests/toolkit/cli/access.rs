@@ -81,6 +81,16 @@ async fn enable_refuses_to_lock_its_caller_out() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn enable_needs_no_snapshot_of_kvtool() {
+    let keyspace = Keyspace::with_root(&Program::Kvtool).await;
+    let mut enable = keyspace.command(&["auth", "enable", ROOT]);
+    // A snapshot would go to a temporary file.
+    let output = enable.env("TMPDIR", "/nonexistent").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert!(keyspace.as_root("auth status").contains("Status: true"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn ensure_gives_one_prefix_and_changes_only_what_differs() {
     for program in programs("user ensure") {
         let keyspace = Keyspace::with_authentication(&program).await;

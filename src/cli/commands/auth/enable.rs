@@ -5,9 +5,9 @@ use crate::cli::commands::refusal;
 use crate::cli::commands::reply::Reply;
 use crate::client::{Client, Dialer, header, kine};
 use crate::error::Error;
-use crate::mvcc::auth::{Passwords, ROOT};
+use crate::mvcc::auth::{CHECK_PASSWORD_HEADER, Passwords, ROOT};
 use crate::output::encoding::shell_word;
-use crate::pb::etcdserverpb::AuthEnableRequest;
+use crate::pb::etcdserverpb::{AuthEnableRequest, AuthenticateRequest};
 use crate::source::snapshot::Snapshot;
 use anyhow::{Context, Result, bail, ensure};
 
@@ -70,9 +70,27 @@ async fn refuse_lockout(dialer: &Dialer, client: &mut Client) -> Result<()> {
     Ok(())
 }
 
-/// Returns whether a user has this password. A server checks none while authentication is disabled,
-/// and only a snapshot has the hashes.
+/// Returns whether a user has this password.
 async fn has_password(client: &mut Client, user: &str, password: &str) -> Result<bool> {
+    let mut request = client.request(AuthenticateRequest {
+        name: user.to_owned(),
+        password: password.to_owned(),
+    });
+    let metadata = request.metadata_mut();
+    metadata.insert(CHECK_PASSWORD_HEADER, 1_u32.into());
+    let Err(status) = client.auth.authenticate(request).await else {
+        return Ok(true);
+    };
+
+    match Error::relayed(status.code(), status.message()) {
+        Error::AuthFailed => Ok(false),
+        Error::AuthNotEnabled => is_in_snapshot(client, user, password).await,
+        _ => Err(status.into()),
+    }
+}
+
+/// Checks a password against a snapshot, because etcd checks none while authentication is disabled.
+async fn is_in_snapshot(client: &mut Client, user: &str, password: &str) -> Result<bool> {
     // After a linearizable read, the member's snapshot has the latest change of the password.
     header(client, kine::HEALTH_KEY).await?;
     let snapshot = Snapshot::download(client).await?;

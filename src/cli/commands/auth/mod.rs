@@ -47,8 +47,8 @@ enum Action {
     /// Require a user for every request
     ///
     /// The user root must exist, and gets the role root. So that you are not locked out, the command
-    /// refuses unless --user has that role and the password is right. To check the password, it
-    /// downloads a snapshot to a temporary file.
+    /// refuses unless --user has that role and the password is right. To check the password on etcd,
+    /// it downloads a snapshot to a temporary file.
     #[command(after_help = "\
 Examples:
   kvtool auth enable --user root
