@@ -84,9 +84,9 @@ async fn enable_refuses_to_lock_its_caller_out() {
 async fn enable_needs_no_snapshot_of_kvtool() {
     let keyspace = Keyspace::with_root(&Program::Kvtool).await;
     let mut enable = keyspace.command(&["auth", "enable", ROOT]);
-    // A snapshot would go to a temporary file.
+    // A snapshot would need a temporary file, and so cause a warning.
     let output = enable.env("TMPDIR", "/nonexistent").output().unwrap();
-    assert!(output.status.success(), "{output:?}");
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
     assert!(keyspace.as_root("auth status").contains("Status: true"));
 }
 
