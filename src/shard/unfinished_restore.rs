@@ -56,6 +56,11 @@ impl Unfinished {
         format!("{START}{}", self.id).into()
     }
 
+    /// Returns whether this restores the snapshot of a whole service.
+    pub(super) fn is_of_service(&self) -> bool {
+        self.partition == 0
+    }
+
     /// Returns whether the range of `other` lies within that of this restore.
     fn covers(&self, other: &Self) -> bool {
         let ends_within = self.end.is_empty() || (!other.end.is_empty() && other.end <= self.end);

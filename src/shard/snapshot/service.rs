@@ -41,6 +41,13 @@ impl<K: Keyspace> ServiceRestore<K> {
 
         let router = &operator.0;
         router.fail_if_master_is_copy().await?;
+
+        // A restore that was killed while it created the partitions has left its change unfinished.
+        let restores = router.unfinished_restores().await?;
+        if restores.iter().any(Unfinished::is_of_service) {
+            operator.resume().await?;
+        }
+
         let is_same_service = router.load().await?.configuration.plane == saved.plane;
         let is_target_empty = router.scan(Bytes::new(), None, 1).await?.pairs.is_empty();
         if !is_same_service && !is_target_empty && !force {
@@ -63,6 +70,14 @@ impl<K: Keyspace> ServiceRestore<K> {
     /// Returns whether the restore would take the saved service itself back, and replace its keys.
     pub(crate) fn rolls_back(&self) -> bool {
         self.is_same_service && !self.is_target_empty
+    }
+
+    /// Records the start of the restore. The one record covers the creation of the partitions and
+    /// all files, so that the restore is listed as unfinished wherever it is interrupted.
+    pub(crate) async fn begin(&self) -> Result<Unfinished> {
+        // The default range has no bounds, and 0 names no partition.
+        let all_keys = Range::default();
+        Unfinished::begin(&self.operator.0, 0, all_keys, &self.contents.directory).await
     }
 
     /// Gives an empty target the saved partitions, each in the group with the saved name. Returns
@@ -108,21 +123,17 @@ impl<K: Keyspace> ServiceRestore<K> {
             .collect())
     }
 
-    /// Makes the service hold exactly the saved keys. `progress` receives their number so far.
-    pub(crate) async fn run(&self, progress: impl Fn(u64)) -> Result<()> {
-        // One record covers all files, so that a restore that is interrupted between two of them is
-        // also listed as unfinished. The default range has no bounds, and 0 names no partition.
+    /// Makes the service hold exactly the saved keys, and removes the `record` that
+    /// [`begin`](Self::begin) has returned. `progress` receives the number of keys so far.
+    pub(crate) async fn run(&self, record: &Unfinished, progress: impl Fn(u64)) -> Result<()> {
         let router = &self.operator.0;
-        let all_keys = Range::default();
-        let record = Unfinished::begin(router, 0, all_keys, &self.contents.directory).await?;
-
         let mut restored_keys = 0;
         for saved in &self.contents.partitions {
             let path = partition_path(&self.directory, saved.partition);
             let name = path.display().to_string();
             let restore = Restore::open(router, path, name).await?;
             restore
-                .write_keys(&record, |keys| progress(restored_keys + keys))
+                .write_keys(record, |keys| progress(restored_keys + keys))
                 .await?;
             restored_keys += saved.keys;
         }

@@ -6,12 +6,13 @@ use crate::pb::etcdserverpb::request_op::Request;
 use crate::shard::backend::delete;
 use crate::shard::layout::{data_range, fence_key, fence_range};
 use crate::shard::lock::ChangeLock;
-use crate::shard::snapshot::{Restore, Save};
+use crate::shard::snapshot::{Restore, Save, ServiceRestore};
 use crate::shard::{Configuration, Error, Identity, PAIR_BYTES_MAX, Write, WriteRequest};
 use bytes::Bytes;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Writes `count` keys in one batch, and returns them.
@@ -232,6 +233,43 @@ async fn restore_keeps_old_large_values_and_stops_when_it_is_canceled() {
     let error = restore.unwrap().run(cancel).await.unwrap_err();
     assert!(error.to_string().contains("was canceled"), "{error}");
     assert!(router.get(b"k").await.unwrap().unwrap() == large);
+}
+
+async fn restore_sample(network: &Network) {
+    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/shard/format-1-service");
+    let operator = network.operator();
+    let restore = ServiceRestore::prepare(&operator, &sample, true)
+        .await
+        .unwrap();
+    let record = restore.begin().await.unwrap();
+    restore.arrange_partitions().await.unwrap();
+    restore.run(&record, |_| {}).await.unwrap();
+}
+
+#[tokio::test]
+async fn killed_restore_of_a_service_is_listed_and_can_be_repeated() {
+    let mut unfinished_changes = 0;
+    for requests in (0..).step_by(3) {
+        let network = with_groups(1).await;
+        let operator = network.operator();
+        let before = operator.configuration(None).await.unwrap();
+        if !network.run_for(requests, restore_sample(&network)).await {
+            break;
+        }
+
+        let known = operator.configuration(None).await.unwrap();
+        let restores = operator.unfinished_restores().await.unwrap();
+        assert!(known == before || restores.len() == 1, "after {requests}");
+        unfinished_changes += usize::from(known.change.is_some());
+
+        restore_sample(&network).await;
+        assert!(operator.unfinished_restores().await.unwrap().is_empty());
+        assert_eq!(
+            network.router().get(b"melon").await.unwrap().unwrap(),
+            "new"
+        );
+    }
+    assert!(unfinished_changes > 0);
 }
 
 #[tokio::test]

@@ -127,6 +127,7 @@ async fn restore_all(args: RestoreArgs) -> Result<()> {
         confirm(action, "yes", "yes")?;
     }
 
+    let record = restore.begin().await.map_err(Error::from)?;
     let spinner = progress::status().with_message("creating the partitions");
     let missing_groups = restore.arrange_partitions().await.map_err(Error::from)?;
     spinner.finish_and_clear();
@@ -139,7 +140,9 @@ async fn restore_all(args: RestoreArgs) -> Result<()> {
 
     let bar = progress::counted("restoring", "keys");
     let restored = restore
-        .run(|keys| progress::advance(&bar, keys, restore.contents.keys))
+        .run(&record, |keys| {
+            progress::advance(&bar, keys, restore.contents.keys)
+        })
         .await;
     bar.finish_and_clear();
     router.close().await;
