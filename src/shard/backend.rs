@@ -82,6 +82,9 @@ pub(crate) trait Keyspace: Clone + Send + Sync + 'static {
     /// Grants a lease with the given TTL and returns its ID.
     fn grant(&self, seconds: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
 
+    /// Returns the whole seconds that a lease has left, or -1 if it has expired.
+    fn time_to_live(&self, lease: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
+
     /// Reads a range.
     fn range(
         &self,

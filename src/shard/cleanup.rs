@@ -13,7 +13,7 @@ use super::group::Group;
 use super::layout::{Range, change_key, data_range, fence_key, fence_range, parse_number};
 use super::lock::{ChangeLock, Record, StoredRecord};
 use super::operator::{Operator, POLL_INTERVAL};
-use super::session::expired_range;
+use super::session::expired_ranges;
 use super::{Error, Result, saved};
 use crate::pb::mvccpb::KeyValue;
 use crate::runtime::timers;
@@ -109,7 +109,9 @@ impl<K: Keyspace> Operator<K> {
             return Ok(());
         }
 
-        group.clear(&expired_range(), &[]).await?;
+        for range in expired_ranges() {
+            group.clear(&range, &[]).await?;
+        }
 
         // Up to release 0.7.0, a group without nodes got no copy, and a rebuild would need one.
         if saved::load(&group).await?.configuration.plane != known.plane {

@@ -234,6 +234,21 @@ impl<K: Keyspace> Group<K> {
         }
     }
 
+    /// Returns the whole seconds that a lease has left, or -1 if it has expired.
+    pub(super) async fn time_to_live(&self, lease: i64) -> Result<i64> {
+        let mut backoff = Backoff::for_request(Instant::now() + RETRY_TIMEOUT);
+        loop {
+            let asking = match &self.local {
+                Some(instance) => local::time_to_live(instance, lease).boxed(),
+                None => self.keyspace.time_to_live(lease).boxed(),
+            };
+            match asking.await {
+                Ok(seconds) => return Ok(seconds),
+                Err(fault) => self.back_off(fault, &mut backoff).await?,
+            }
+        }
+    }
+
     /// Sleeps before a retry. Fails if the request was rejected or the deadline has passed.
     pub(super) async fn back_off(&self, fault: Fault, backoff: &mut Backoff) -> Result<()> {
         if matches!(fault, Fault::Refused(_)) || !backoff.may_retry() {

@@ -90,12 +90,18 @@ pub(super) fn clock_key(partition: u64) -> Bytes {
     format!("{PREFIX}t/{partition:016x}").into()
 }
 
-/// Returns the key of a client's floor: the lowest request number that it may still use.
+/// Returns the key of a registered client's floor: the lowest request number that it may still use.
 pub(super) fn floor_key(client: u128) -> Bytes {
     format!("{PREFIX}s/r/{client:032x}").into()
 }
 
-/// Returns whether `key` is the floor of some client.
+/// Returns the key of the floor of a router's own session. It lies outside [`done_range`], because
+/// no move needs to copy it.
+pub(super) fn router_floor_key(client: u128) -> Bytes {
+    format!("{PREFIX}r/{client:032x}").into()
+}
+
+/// Returns whether `key` is the floor of some registered client.
 pub(super) fn is_floor_key(key: &[u8]) -> bool {
     let client = key.strip_prefix(PREFIX.as_bytes());
     let client = client.and_then(|rest| rest.strip_prefix(b"s/r/"));
@@ -112,7 +118,7 @@ pub(super) fn idempotency_key(digest: u128) -> Bytes {
     format!("{PREFIX}s/k/{digest:032x}").into()
 }
 
-/// Returns the range of all markers and floors.
+/// Returns the range of all markers, and of the floors of registered clients.
 ///
 /// Release 0.1.0 (6bc1a0a) copies this whole range when it moves a partition. Every kind of marker
 /// must be stored within it, so that it also survives a move by that release.
@@ -125,7 +131,7 @@ pub(super) fn step_key() -> Bytes {
     format!("{PREFIX}step").into()
 }
 
-/// Returns the range of all markers, floors and clocks, and of [`step_key`].
+/// Returns the range that covers [`done_range`], all clocks and [`step_key`].
 pub(super) fn records_range() -> Range {
     (format!("{PREFIX}s/").into(), format!("{PREFIX}t0").into())
 }

@@ -4,7 +4,7 @@ use super::backend::{Fault, Received, WatchStream};
 use super::page::receive_page;
 use crate::error::Error;
 use crate::mvcc::Instance;
-use crate::pb::etcdserverpb::{RangeRequest, WatchRequest};
+use crate::pb::etcdserverpb::{LeaseTimeToLiveRequest, RangeRequest, WatchRequest};
 use futures_util::{Stream, StreamExt};
 use tonic::Code;
 
@@ -24,6 +24,13 @@ pub(super) async fn range_page(
 ) -> Result<Received, Fault> {
     let chunks = instance.range_stream(request).await.map_err(fault)?;
     receive_page(chunks.boxed()).await.map_err(fault)
+}
+
+/// Returns the whole seconds that a lease has left, or -1 if it has expired.
+pub(super) async fn time_to_live(instance: &Instance, id: i64) -> Result<i64, Fault> {
+    let request = LeaseTimeToLiveRequest { id, keys: false };
+    let response = instance.lease_time_to_live(request).await;
+    Ok(response.map_err(fault)?.ttl)
 }
 
 /// Opens a watch.

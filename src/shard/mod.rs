@@ -54,6 +54,7 @@
 // - `session`: numbers writes, so that retries are recognized.
 //
 // Stored records:
+// - `receipt`: the value of a marker.
 // - `lock`: the right to change the partitions of a group.
 // - `saved`: a group's copy of the configuration.
 // - `master`: stores the configurations.
@@ -99,6 +100,7 @@ pub mod pipeline;
 mod pipeline_queues;
 mod read;
 mod rebuild;
+mod receipt;
 pub(crate) mod remote;
 mod replace;
 mod request;

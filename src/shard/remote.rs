@@ -15,8 +15,8 @@ use crate::client::{Client, ConnectError, Dialer, Token, Transport, any_stale_re
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
 use crate::pb::etcdserverpb::{
-    LeaseGrantRequest, RangeRequest, RangeResponse, TxnRequest, TxnResponse, WatchCreateRequest,
-    WatchRequest,
+    LeaseGrantRequest, LeaseTimeToLiveRequest, RangeRequest, RangeResponse, TxnRequest,
+    TxnResponse, WatchCreateRequest, WatchRequest,
 };
 use anyhow::Result;
 use futures_util::future::ready;
@@ -298,6 +298,13 @@ impl Keyspace for Remote {
         let request = client.request(LeaseGrantRequest { ttl, id: 0 });
         let response = client.lease.lease_grant(request).await;
         Ok(self.classify_and_reconnect(client, response).await?.id)
+    }
+
+    async fn time_to_live(&self, id: i64) -> Result<i64, Fault> {
+        let mut client = self.connected().await?;
+        let request = client.request(LeaseTimeToLiveRequest { id, keys: false });
+        let response = client.lease.lease_time_to_live(request).await;
+        Ok(self.classify_and_reconnect(client, response).await?.ttl)
     }
 
     async fn watch(&self, request: WatchCreateRequest) -> Result<WatchStream, Fault> {

@@ -21,7 +21,7 @@ use super::master::{MASTER_NAME, Master, Stored};
 use super::request::DataError;
 use super::retry::Retry;
 use super::saved::without_quorum;
-use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket, wall_clock};
+use super::session::{ClientId, ROUTER_TTL, Session, SharedLease, Ticket};
 use super::{Error, Result};
 use crate::mvcc::Instance;
 use crate::pb::etcdserverpb::Compare;
@@ -297,9 +297,7 @@ impl<K: Keyspace> Router<K> {
     pub(super) fn ticket(&self) -> Ticket {
         let mut current = self.0.session.lock();
         let session = current.take().filter(|session| session.is_fresh());
-        let session = session.unwrap_or_else(|| {
-            Session::new(ClientId::expiring_at(wall_clock() + ROUTER_TTL), ROUTER_TTL)
-        });
+        let session = session.unwrap_or_else(|| Session::new(ClientId::of_router(), ROUTER_TTL));
         current.insert(session).clone().ticket()
     }
 

@@ -8,14 +8,19 @@
 //! the client's *floor* to 41. A delayed copy of write 38 finds no marker any more, but it is
 //! rejected because its number is below the floor.
 //!
+//! A late copy of a registered client's write may reach any server, which routes it anew. So floors
+//! move with every partition. A router's own session needs no such copies: its late writes are
+//! transactions that are already on their way to one group, and that compare the fence there.
+//!
 //! A client ID begins with its expiry time, so any server can validate it, and the records of
-//! expired clients form one range.
+//! expired clients form a range.
 
 use super::backend::{Keyspace, delete, put, value_less_than, when};
 use super::group::Group;
-use super::layout::{Range, done_key, floor_key, number_text};
+use super::layout::{Range, done_key, floor_key, number_text, router_floor_key};
 use super::{Error, Result};
 use crate::pb::etcdserverpb::TxnRequest;
+use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -51,7 +56,11 @@ pub(super) fn wall_clock() -> Duration {
 
 /// The ID under which a client numbers its writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct ClientId(pub(super) u128);
+pub(crate) struct ClientId {
+    pub(super) bits: u128,
+    /// Whether a router uses the ID for its own retries, so that no other process knows it.
+    is_private: bool,
+}
 
 impl ClientId {
     /// Creates an ID that is valid for 24 hours.
@@ -59,14 +68,37 @@ impl ClientId {
         Self::expiring_at(wall_clock() + CLIENT_TTL)
     }
 
+    /// Creates an ID for a router's own retries.
+    pub(super) fn of_router() -> Self {
+        Self {
+            is_private: true,
+            ..Self::expiring_at(wall_clock() + ROUTER_TTL)
+        }
+    }
+
     pub(super) fn expiring_at(time: Duration) -> Self {
         let random = rand::random::<u128>() >> (u128::BITS - RANDOM_BITS);
-        Self((u128::from(time.as_secs()) << RANDOM_BITS) | random)
+        Self::registered((u128::from(time.as_secs()) << RANDOM_BITS) | random)
+    }
+
+    fn registered(bits: u128) -> Self {
+        Self {
+            bits,
+            is_private: false,
+        }
+    }
+
+    /// Returns the key of the client's floor.
+    pub(super) fn floor_key(self) -> Bytes {
+        if self.is_private {
+            return router_floor_key(self.bits);
+        }
+        floor_key(self.bits)
     }
 
     /// Fails if the ID has expired, or cannot have been issued yet.
     pub(super) fn check(self) -> Result<()> {
-        let expiry = Duration::from_secs((self.0 >> RANDOM_BITS) as u64);
+        let expiry = Duration::from_secs((self.bits >> RANDOM_BITS) as u64);
         let now = wall_clock();
         // The server that issued the ID may have a clock that is ahead of this one.
         let latest_expiry = now + CLIENT_TTL + CLOCK_SKEW_MAX;
@@ -84,9 +116,9 @@ impl ClientId {
     /// Returns the transaction that raises the floor past `acknowledged` and deletes the markers
     /// below it. The transaction does nothing in a group that has no floor for the client.
     pub(super) fn prune(self, acknowledged: u64) -> TxnRequest {
-        let key = floor_key(self.0);
+        let key = self.floor_key();
         let floor = acknowledged.saturating_add(1);
-        let markers = delete(&done_key(self.0, 0), &done_key(self.0, floor));
+        let markers = delete(&done_key(self.bits, 0), &done_key(self.bits, floor));
         when(
             vec![value_less_than(&key, number_text(floor))],
             vec![put(&key, number_text(floor), 0), markers],
@@ -96,7 +128,7 @@ impl ClientId {
 
 impl fmt::Display for ClientId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:032x}", self.0)
+        write!(f, "{:032x}", self.bits)
     }
 }
 
@@ -107,7 +139,7 @@ impl FromStr for ClientId {
         if text.len() == 32
             && let Ok(id) = u128::from_str_radix(text, 16)
         {
-            return Ok(Self(id));
+            return Ok(Self::registered(id));
         }
         let problem = "expected the 32 hexadecimal digits that Register returns";
         Err(Error::rejected(
@@ -118,16 +150,17 @@ impl FromStr for ClientId {
     }
 }
 
-/// Returns the range of the floors and markers that no server needs any more.
+/// Returns the ranges of the floors and markers that no server needs any more.
 ///
 /// These keys sort by client ID, and thus by expiry time. A server whose clock is behind still
-/// accepts an ID that has expired here, so the range ends [`CLOCK_SKEW_MAX`] in the past.
-pub(super) fn expired_range() -> Range {
+/// accepts an ID that has expired here, so the ranges end [`CLOCK_SKEW_MAX`] in the past.
+pub(super) fn expired_ranges() -> [Range; 2] {
     let cutoff_seconds = wall_clock().saturating_sub(CLOCK_SKEW_MAX).as_secs();
-    (
-        floor_key(0),
-        floor_key(u128::from(cutoff_seconds) << RANDOM_BITS),
-    )
+    let cutoff = u128::from(cutoff_seconds) << RANDOM_BITS;
+    [
+        (floor_key(0), floor_key(cutoff)),
+        (router_floor_key(0), router_floor_key(cutoff)),
+    ]
 }
 
 /// Identifies one write of a client.

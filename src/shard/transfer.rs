@@ -15,8 +15,13 @@
 //! size. If the source has compacted the history for the second step, the two groups are compared
 //! key by key instead.
 //!
+//! A marker names the first key of its write, and only those of the partition are copied. They are
+//! stored by request ID, so all others have to be read to find them.
+//!
 //! Other processes take over a move when the destination's change record stops changing. So loops
 //! that may only read for a long time send heartbeats to the destination.
+
+mod leases;
 
 use super::backend::{
     Keyspace, PAGE_KEYS, RETRY_TIMEOUT, WRITE_BYTES, WRITE_KEYS, batches, delete, get, get_results,
@@ -30,13 +35,15 @@ use super::layout::{
 };
 use super::lock::ChangeLock;
 use super::page::{FIRST_PAGE_KEYS, next_page_keys};
+use super::receipt::Receipt;
 use super::router::Router;
-use super::session::SharedLease;
 use super::{Error, Result};
+use crate::error::Error::LeaseNotFound;
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::RequestOp;
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
+use leases::LeaseCopies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
@@ -76,7 +83,9 @@ pub(super) async fn move_partition<K: Keyspace>(
         keys: data_range(&partition.start, end.map(AsRef::as_ref)),
         fence: fence_key(id),
         clock: clock_key(id),
-        lease: SharedLease::default(),
+        markers: done_range(),
+        leases: LeaseCopies::default(),
+        last_write_at: Instant::now(),
     };
 
     // If the destination already has its fence, an earlier run has finished the move.
@@ -117,8 +126,12 @@ struct Transfer<K> {
     fence: Bytes,
     /// The key of the latest timestamp that the partition has issued.
     clock: Bytes,
-    /// The destination's lease for markers that expire.
-    lease: SharedLease,
+    /// The range of the markers and floors of all partitions.
+    markers: Range,
+    /// The destination's leases for markers that expire.
+    leases: LeaseCopies,
+    /// When keys or a heartbeat were last written to the destination.
+    last_write_at: Instant,
 }
 
 impl<K: Keyspace> Transfer<K> {
@@ -232,11 +245,9 @@ impl<K: Keyspace> Transfer<K> {
 
     /// Replays the changes of one history up to at least the revision `end`.
     async fn replay_until(&mut self, history: &mut History<K>, end: i64) -> Result<()> {
-        let markers = done_range();
         // Only the last event of each key is kept, because a transaction may write a key only once.
         let mut changes = BTreeMap::new();
         let mut bytes = 0;
-        let mut last_write_at = Instant::now();
         while history.revision < end {
             let events = timeout(RETRY_TIMEOUT, history.next()).await;
             let events = events.map_err(|_| Error::Unavailable {
@@ -251,7 +262,7 @@ impl<K: Keyspace> Transfer<K> {
                     // The deletion of a marker is not replayed, because the destination prunes its
                     // own. But a marker that has not been sent yet no longer needs to be.
                     changes.remove(&key);
-                } else if is_data || key == self.clock || contains(&markers, &key) {
+                } else if self.must_move(&event.kv) {
                     bytes += key.len() + event.kv.value.len();
                     changes.insert(key, event);
                 }
@@ -262,41 +273,86 @@ impl<K: Keyspace> Transfer<K> {
                 let events = std::mem::take(&mut changes).into_values().collect();
                 self.apply(events).await?;
                 bytes = 0;
-                last_write_at = Instant::now();
-            } else if last_write_at.elapsed() > HEARTBEAT_INTERVAL {
-                self.destination.heartbeat().await?;
-                last_write_at = Instant::now();
             }
+            self.heartbeat_if_due().await?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether a key of the source moves with the partition.
+    fn must_move(&self, kv: &KeyValue) -> bool {
+        if !contains(&self.markers, &kv.key) {
+            return contains(&self.keys, &kv.key) || kv.key == self.clock;
+        }
+        is_floor_key(&kv.key) || Receipt::decode(&kv.value).may_be_in(&self.keys)
+    }
+
+    async fn heartbeat_if_due(&mut self) -> Result<()> {
+        if self.last_write_at.elapsed() > HEARTBEAT_INTERVAL {
+            self.destination.heartbeat().await?;
+            self.last_write_at = Instant::now();
         }
         Ok(())
     }
 
     /// Writes changes to distinct keys to the destination.
     async fn apply(&mut self, events: Vec<Event>) -> Result<()> {
-        let (_, data_end) = &self.keys;
+        let markers = events
+            .iter()
+            .filter(|event| contains(&self.markers, &event.kv.key));
+        let leases = markers.map(|event| event.kv.lease).collect();
+        let (source, destination) = (&self.source.group, &self.destination.group);
+        self.leases.add(leases, source, destination).await?;
+
+        let mut operations = self.operations_for(&events);
+        while !operations.is_empty() {
+            let count = operations.len();
+            let Err(error) = self.destination.write_all(operations).await else {
+                self.last_write_at = Instant::now();
+                break;
+            };
+
+            // A lease may have expired during the write. Its markers are then left out.
+            operations = self.operations_for(&events);
+            let lacks_lease = matches!(
+                error,
+                Error::Keyspace {
+                    error: LeaseNotFound,
+                    ..
+                }
+            );
+            if !lacks_lease || operations.len() == count {
+                return Err(error);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the operations that repeat `events` in the destination, without expired markers.
+    fn operations_for(&self, events: &[Event]) -> Vec<RequestOp> {
         let mut operations = Vec::with_capacity(events.len());
         for Event { kv, is_deletion } in events {
-            operations.push(if is_deletion {
-                delete(&kv.key, &Bytes::new())
+            let value = kv.value.clone();
+            if *is_deletion {
+                operations.push(delete(&kv.key, &Bytes::new()));
             } else if kv.key == self.clock || is_floor_key(&kv.key) {
                 // These must never go back. A client that also writes to the destination may
                 // already have a higher floor there.
-                raise(&kv.key, kv.value)
-            } else if kv.lease != 0 && kv.key >= *data_end {
-                // Markers sort after all data, so this is a marker that expires. Its lease exists
-                // only in the source, so it gets one of the destination.
-                let lease = self.lease.get(&self.destination.group).await?;
-                put(&kv.key, kv.value, lease)
-            } else {
-                put(&kv.key, kv.value, 0)
-            });
+                operations.push(raise(&kv.key, value));
+            } else if !contains(&self.markers, &kv.key) {
+                operations.push(put(&kv.key, value, 0));
+            } else if let Some(lease) = self.leases.counterpart(kv.lease) {
+                operations.push(put(&kv.key, value, lease));
+            }
         }
-        self.destination.write_all(operations).await
+        operations
     }
 
+    /// Writes those of the source's keys to the destination that move with the partition.
     async fn put_all(&mut self, kvs: Vec<KeyValue>) -> Result<()> {
         let events = kvs
             .into_iter()
+            .filter(|kv| self.must_move(kv))
             .map(|kv| Event {
                 kv,
                 is_deletion: false,
@@ -359,16 +415,17 @@ impl<K: Keyspace> Transfer<K> {
             next = successor(&last.key);
             limit = next_page_keys(&page.kvs);
             self.put_all(page.kvs).await?;
+            self.heartbeat_if_due().await?;
             if !page.more {
                 return Ok(());
             }
         }
     }
 
-    /// Copies the markers and floors, so that no write is applied again in the destination, and the
-    /// partition's clock. Markers do not name their partition, so all of them are copied.
+    /// Copies the partition's markers and the floors, so that no write is applied again in the
+    /// destination, and the partition's clock.
     async fn copy_markers(&mut self) -> Result<()> {
-        let (start, end) = done_range();
+        let (start, end) = self.markers.clone();
         self.copy_range(start, &end).await?;
         let clock = self.source.group.read_key(&self.clock).await?;
         self.put_all(Vec::from_iter(clock)).await

@@ -18,10 +18,9 @@ use super::backend::{
     Fault, Keyspace, delete, get, get_results, mod_revision_equals, nest, put, value_less_than,
     when,
 };
-use super::layout::{
-    clock_key, data_key, done_key, floor_key, idempotency_key, number_text, parse_number,
-};
+use super::layout::{clock_key, data_key, done_key, idempotency_key, number_text, parse_number};
 use super::pipeline::json;
+use super::receipt::Receipt;
 use super::request::{
     Batch, Condition, DataError, Identity, Operation, Outcome, Write, WriteRequest, digest,
 };
@@ -147,7 +146,7 @@ impl Pending {
     pub(super) fn marker_key(&self) -> Option<Bytes> {
         match &self.marker {
             Marker::None => None,
-            Marker::Numbered(id) => Some(done_key(id.client.0, id.number)),
+            Marker::Numbered(id) => Some(done_key(id.client.bits, id.number)),
             Marker::Key { storage_key, .. } => Some(storage_key.clone()),
         }
     }
@@ -220,27 +219,27 @@ impl Pending {
     /// Makes `txn` store the write's marker, and fail if the marker exists or the client has
     /// already acknowledged the write.
     fn plan_marker(&self, txn: &mut TxnRequest, timestamp: u64, lease: i64) {
-        // The receipt is the marker's value. It lets a retry report the original timestamp, and
-        // shows whether an idempotency key was reused for another write.
-        let receipt = match &self.marker {
-            Marker::None => return,
-            Marker::Numbered(id) => {
-                let floor = floor_key(id.client.0);
-                // The client's floor must not be above this write's number.
-                txn.compare
-                    .push(value_less_than(&floor, number_text(id.number + 1)));
-                if self.batch.stamp.is_some() {
-                    number_text(timestamp)
-                } else {
-                    String::new()
-                }
-            }
-            Marker::Key { fingerprint, .. } => format!("{} {fingerprint}", number_text(timestamp)),
+        let Some(key) = self.marker_key() else {
+            return;
         };
+        if let Marker::Numbered(id) = &self.marker {
+            // The client's floor must not be above this write's number.
+            let bound = number_text(id.number + 1);
+            txn.compare
+                .push(value_less_than(&id.client.floor_key(), bound));
+        }
 
-        if let Some(key) = self.marker_key() {
-            txn.compare.push(mod_revision_equals(&key, 0));
-            txn.success.push(put(&key, receipt, lease));
+        let receipt = Receipt::new(timestamp, self.fingerprint(), self.batch.bounds().0);
+        txn.compare.push(mod_revision_equals(&key, 0));
+        txn.success.push(put(&key, receipt.encode(), lease));
+    }
+
+    /// Returns the hash that shows whether an idempotency key is reused for another write. It is
+    /// empty for a write without such a key.
+    fn fingerprint(&self) -> &[u8] {
+        match &self.marker {
+            Marker::Key { fingerprint, .. } => fingerprint.as_bytes(),
+            Marker::None | Marker::Numbered(_) => &[],
         }
     }
 
@@ -249,7 +248,7 @@ impl Pending {
     /// result keeps its position for [`Router::diagnose`].
     fn evidence<K>(&self, route: &Route<K>) -> [Bytes; 5] {
         let floor = match &self.marker {
-            Marker::Numbered(id) => Some(floor_key(id.client.0)),
+            Marker::Numbered(id) => Some(id.client.floor_key()),
             _ => None,
         };
         let is_stamped = self.batch.stamp.is_some();
@@ -263,16 +262,13 @@ impl Pending {
 
     /// Returns the outcome of the earlier attempt that stored `receipt` in the marker.
     fn duplicate(&self, receipt: &[u8]) -> Result<Outcome, DataError> {
-        let mut parts = receipt.split(|byte| *byte == b' ');
-        let timestamp = parts.next().and_then(parse_number).unwrap_or(0);
-        if let (Marker::Key { fingerprint, .. }, Some(stored)) = (&self.marker, parts.next())
-            && fingerprint.as_bytes() != stored
-        {
+        let receipt = Receipt::decode(receipt);
+        if receipt.fingerprint != self.fingerprint() {
             return Err(DataError::KeyReused);
         }
         Ok(Outcome {
             is_duplicate: true,
-            timestamp,
+            timestamp: receipt.timestamp,
             ..Outcome::default()
         })
     }
@@ -554,7 +550,7 @@ impl<K: Keyspace> Router<K> {
         let mut keys_to_create = Vec::new();
         if let Marker::Numbered(id) = &pending.marker {
             match floor.map(|floor| parse_number(&floor.value)) {
-                None => keys_to_create.push((floor_key(id.client.0), id.acknowledged + 1)),
+                None => keys_to_create.push((id.client.floor_key(), id.acknowledged + 1)),
                 Some(Some(floor)) if floor > id.number => {
                     let problem = format!("request {} was already acknowledged", id.number);
                     return Err(id.client.rejected(Code::FailedPrecondition, problem).into());

@@ -2,7 +2,7 @@
 
 use super::{Network, put, with_groups};
 use crate::pb::kvtool::data::v1::Position;
-use crate::shard::layout::{done_range, floor_key};
+use crate::shard::layout::{done_range, router_floor_key, whole_range};
 use crate::shard::pipeline::{self, Rejection, Stage};
 use crate::shard::session::wall_clock;
 use crate::shard::{
@@ -38,10 +38,7 @@ async fn numbered_write_applies_once_in_any_group() {
     // Once its marker is gone, only the floor can stop a late copy of the write.
     network.router().acknowledge(client, 1).await.unwrap();
     operator.relocate(1, "c").await.unwrap();
-    assert_eq!(
-        network.names("c", done_range()).await,
-        [floor_key(client.0)]
-    );
+    assert_eq!(network.names("c", done_range()).await, [client.floor_key()]);
     let late = send(numbered(client, 1, 0)).await.unwrap_err().to_string();
     assert!(late.contains("already acknowledged"), "{late}");
     assert_eq!(network.router().get(b"k").await.unwrap().unwrap(), "x");
@@ -65,17 +62,17 @@ async fn expired_client_is_rejected_and_its_records_are_deleted() {
     let refused = router.apply(numbered(recent, 1, 0)).await.unwrap_err();
     assert!(refused.to_string().contains("has expired"), "{refused}");
     assert_eq!(router.get(b"k").await, Ok(None));
-    let floors = [recent, old].map(|it| backend::put(&floor_key(it.0), "", 0));
+    let of_router = router_floor_key(old.bits);
+    let floors = [recent.floor_key(), old.floor_key(), of_router.clone()];
+    let floors = floors.map(|key| backend::put(&key, "", 0));
     let group = network.all.lock()["a"].clone();
     group
         .txn(backend::when(Vec::new(), floors.into()))
         .await
         .unwrap();
     network.operator().clean().await.unwrap();
-    assert_eq!(
-        network.names("a", done_range()).await,
-        [floor_key(recent.0)]
-    );
+    assert_eq!(network.names("a", done_range()).await, [recent.floor_key()]);
+    assert!(!network.names("a", whole_range()).await.contains(&of_router));
 }
 
 #[tokio::test]

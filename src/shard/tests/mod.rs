@@ -3,6 +3,7 @@
 
 mod costs;
 mod data;
+mod markers;
 mod mistakes;
 mod moves;
 mod network;

@@ -286,6 +286,10 @@ impl Keyspace for Network {
         self.deliver(responses).map(Some)
     }
 
+    async fn time_to_live(&self, lease: i64) -> Result<i64, Fault> {
+        local::time_to_live(&self.instance()?, lease).await
+    }
+
     async fn grant(&self, ttl: i64) -> Result<i64, Fault> {
         self.check_space()?;
         let request = LeaseGrantRequest { ttl, id: 0 };
