@@ -37,6 +37,7 @@
 // - `append_queues`: orders the appends to each key, if there is no pipeline.
 // - `ordered`: commits what has been queued.
 // - `replace`: writes that are made of several requests.
+// - `swap`: changes many keys at once, each on its own condition.
 // - `write`: commits writes.
 // - `full_group`: lets deletions through in a group that is out of space.
 // - `pipeline`: the stages that writes pass through.
@@ -111,6 +112,7 @@ pub(crate) mod server;
 mod service;
 mod session;
 pub(crate) mod snapshot;
+mod swap;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
 mod tests;
@@ -133,6 +135,7 @@ pub(crate) use request::{Condition, DataError, Identity, Version, Versions, Writ
 pub(crate) use router::Router;
 pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, ClientId, RequestId, Session, Ticket};
+pub(crate) use swap::{SWAP_KEYS, Swap};
 pub(crate) use unfinished_restore::Unfinished;
 pub(crate) use usage::Usage;
 pub(crate) use write::PAIR_BYTES_MAX;

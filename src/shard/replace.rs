@@ -2,26 +2,12 @@
 
 use super::backend::Keyspace;
 use super::request::{
-    Batch, Condition, DataError, Identity, Operation, Version, Versions, Write, WriteRequest,
+    Batch, Condition, DataError, Identity, Operation, Version, Write, WriteRequest,
 };
 use super::retry::Retry;
 use super::router::Router;
 use super::{Error, Result};
 use bytes::Bytes;
-
-/// Returns the condition that holds while a key has this `value`, or is missing.
-fn unchanged(value: Option<&[u8]>) -> Condition {
-    match value {
-        Some(value) => Condition {
-            if_match: Some(Versions::OneOf(vec![Version::of(value)])),
-            if_none_match: None,
-        },
-        None => Condition {
-            if_match: None,
-            if_none_match: Some(Versions::Any),
-        },
-    }
-}
 
 impl<K: Keyspace> Router<K> {
     /// Sets a key, or deletes it if `value` is `None`. Returns the value that this has replaced.
@@ -40,7 +26,7 @@ impl<K: Keyspace> Router<K> {
             }
 
             let mut request = WriteRequest::new(write.clone(), Identity::Automatic);
-            request.condition = Some(unchanged(previous.as_deref()));
+            request.condition = Some(Condition::has_version(previous.as_deref().map(Version::of)));
             match self.apply(request).await {
                 Ok(_) => return Ok(previous),
                 Err(DataError::ConditionFailed) => retry.check()?,

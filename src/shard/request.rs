@@ -188,6 +188,14 @@ pub(crate) struct Condition {
 }
 
 impl Condition {
+    /// Returns the condition that the key has this version or, for `None`, that it is missing.
+    pub fn has_version(version: Option<Version>) -> Self {
+        Self {
+            if_match: version.map(|version| Versions::OneOf(vec![version])),
+            if_none_match: version.is_none().then_some(Versions::Any),
+        }
+    }
+
     /// Returns whether the condition holds for a key with this value.
     pub fn holds(&self, value: Option<&[u8]>) -> bool {
         let contains = |versions: &Versions| versions.contains(value);

@@ -16,7 +16,7 @@ use crate::pb::kvtool::data::v1::compare_and_swap_request::{Action, Expected};
 use crate::pb::kvtool::data::v1::{self as pb, conditional_server, data_server};
 use crate::shard::{
     Batch, CLIENT_TTL, ClientId, Condition, DataError, DataPlane, Identity, Keyspace, RequestId,
-    Scanner, Version, Versions, Write, WriteRequest, batches,
+    Scanner, Version, Write, WriteRequest, batches,
 };
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
@@ -314,18 +314,15 @@ impl<K: Keyspace> conditional_server::Conditional for Data<K> {
         request: Request<pb::CompareAndSwapRequest>,
     ) -> Result<Response<pb::CompareAndSwapResponse>, Status> {
         let request = request.into_inner();
-        let mut condition = Condition::default();
-        match request.expected {
-            Some(Expected::ExpectedValue(value)) => {
-                condition.if_match = Some(Versions::OneOf(vec![Version::of(&value)]));
-            }
-            Some(Expected::ExpectMissing(true)) => condition.if_none_match = Some(Versions::Any),
+        let expected = match request.expected {
+            Some(Expected::ExpectedValue(value)) => Some(Version::of(&value)),
+            Some(Expected::ExpectMissing(true)) => None,
             _ => {
                 let problem = "the request has no condition: set `expected_value`, or set \
                                `expect_missing` to true";
                 return Err(Status::invalid_argument(problem));
             }
-        }
+        };
 
         let write = match request.action {
             Some(Action::Value(value)) => Write::Put([(request.key, value)].into()),
@@ -336,6 +333,7 @@ impl<K: Keyspace> conditional_server::Conditional for Data<K> {
             }
         };
 
+        let condition = Condition::has_version(expected);
         let attempt = self.write_if(write.into(), request.id, Some(condition));
         let write = match attempt.await {
             Err(DataError::ConditionFailed) => None,

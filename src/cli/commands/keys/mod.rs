@@ -72,7 +72,7 @@ impl RangeArgs {
             [0] => None,
             _ => Some(end),
         };
-        Ok(Scanner::new(service.0.clone(), start, end, is_stale))
+        Ok(Scanner::new(service.router.clone(), start, end, is_stale))
     }
 }
 

@@ -46,20 +46,29 @@ impl KeyspaceArgs {
         if !found.iter().any(|kv| kv.key == CONFIGURATION_KEY) {
             return Ok(None);
         }
-        Ok(Some(Service(Router::new(Remote::with_login_of(dialer)?))))
+        Service::behind(dialer).map(Some)
     }
 }
 
 /// The keys of a sharded service.
-pub(in crate::cli::commands) struct Service(pub(in crate::cli::commands) Router<Remote>);
+pub(in crate::cli::commands) struct Service {
+    pub(in crate::cli::commands) router: Router<Remote>,
+}
 
 impl Service {
+    /// Returns the service whose master `dialer` reaches. The groups get the same credentials.
+    pub(in crate::cli::commands) fn behind(dialer: &Dialer) -> Result<Self> {
+        Ok(Self {
+            router: Router::new(Remote::with_login_of(dialer)?),
+        })
+    }
+
     pub(in crate::cli::commands) async fn get(
         &self,
         key: &[u8],
         is_stale: bool,
     ) -> Result<Option<Bytes>, Error> {
-        let value = self.0.read(key, is_stale).await;
+        let value = self.router.read(key, is_stale).await;
         Ok(value.map_err(shard::Error::from)?)
     }
 
@@ -68,9 +77,9 @@ impl Service {
         &self,
         writes: impl AsyncFnOnce(&Router<Remote>) -> shard::Result<T>,
     ) -> Result<T, Error> {
-        self.0.fail_if_master_is_copy().await?;
-        let written = writes(&self.0).await;
-        self.0.close().await;
+        self.router.fail_if_master_is_copy().await?;
+        let written = writes(&self.router).await;
+        self.router.close().await;
         Ok(written?)
     }
 }
@@ -87,7 +96,7 @@ pub(super) fn reject(options: &[(&str, bool)]) -> Result<(), UsageError> {
 }
 
 /// Returns a key of a service for printing. It has no revisions, version or lease.
-pub(super) fn pair(key: Bytes, value: Bytes) -> KeyValue {
+pub(in crate::cli::commands) fn pair(key: Bytes, value: Bytes) -> KeyValue {
     KeyValue {
         key,
         value,

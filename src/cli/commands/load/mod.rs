@@ -6,6 +6,7 @@
 //! that controllers leave them alone.
 //!
 //! - `input`: turns the dump into batches, and `rewrite` renames their keys.
+//! - `backlog`: lets the groups of a sharded service take turns.
 //! - `leases`: decides which lease each key gets.
 //! - `objects`: orders Kubernetes objects, and `hazards` finds what the order cannot prevent.
 //! - `readability`: converts or refuses what kube-apiserver could not read.
@@ -16,6 +17,7 @@
 //! - `advice`: builds the commands that messages propose.
 
 mod advice;
+mod backlog;
 mod cluster;
 mod hazards;
 mod input;
@@ -42,6 +44,7 @@ use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::encoding::{printable_key, shell_word};
 use crate::output::{OutputArgs, progress, table};
 use crate::runtime::task::spawn_blocking;
+use crate::shard::SWAP_KEYS;
 use crate::source::dump::{DumpFile, Format};
 use crate::source::{HashCheck, Location};
 use anyhow::{Context, Result, bail};
@@ -62,6 +65,8 @@ use sync::{Plan, Planner, SyncArgs};
 use tokio::sync::mpsc;
 use writer::{Counts, Existing, TargetArgs, Writer};
 
+/// The number of keys in a transaction, which is the most that etcd allows by default.
+const BATCH_KEYS: usize = 128;
 /// The number of transactions in flight.
 const CONCURRENT_BATCHES: usize = 16;
 /// The time that controllers get to see one stage of Kubernetes objects before the next.
@@ -72,7 +77,10 @@ const STAGE_PAUSE: Duration = Duration::from_secs(2);
 /// Reads the output of `kvtool dump` or `etcdctl get -w json`, or a JSON or YAML map from keys to
 /// values, also compressed with gzip or zstd. The file is checked to its end before the first write,
 /// and is refused if it is empty or incomplete, or has an unknown field. From a dump of all tenants,
-/// --tenant selects the keys of one. At a master, the keys go to its sharded service.
+/// --tenant selects the keys of one.
+///
+/// At a master, the keys go to the groups of its sharded service, in parallel. To keep all of them
+/// busy, up to 4 GiB of a sorted dump wait in TMPDIR.
 ///
 /// Keys and values are written exactly, under new revisions. Leases keep their IDs and start with
 /// their full TTL. If the server uses such an ID for other keys, as when you copy a prefix, a key that
@@ -153,11 +161,11 @@ pub struct LoadArgs {
     force: bool,
     #[command(flatten)]
     decryption: DecryptionArgs,
-    /// Maximum number of keys per transaction
+    /// Maximum number of keys per transaction [default: 128, or 100 in a sharded service]
     ///
     /// The keys of a transaction share a revision. A Kubernetes object always gets its own.
-    #[arg(long, value_name = "KEYS", default_value_t = 128, value_parser = clap::value_parser!(u16).range(1..))]
-    batch_size: u16,
+    #[arg(long, value_name = "KEYS", value_parser = clap::value_parser!(u16).range(1..))]
+    batch_size: Option<u16>,
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
@@ -186,15 +194,16 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         ));
     }
 
-    let batch_keys = if writer.known_kind == Some(ServerKind::Kine) {
-        1
-    } else {
-        args.batch_size.into()
+    let batch_keys = match args.batch_size {
+        _ if writer.known_kind == Some(ServerKind::Kine) => 1,
+        Some(keys) => keys.into(),
+        None if writer.is_service() => SWAP_KEYS,
+        None => BATCH_KEYS,
     };
     let rules = Rules {
         rewrites: args.rewrite_prefix.clone(),
         has_leases: !args.no_leases,
-        may_have_objects: !writer.is_service(),
+        service: writer.configuration().await?,
         batch_keys,
         decryption: decryption.clone(),
     };
@@ -212,8 +221,8 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
         });
         let (file, rules, leases, index) = preview.await??;
         writer.leases = leases.plan(&writer, &rules.rewrites).await?;
-        let plan = plan_deletes(&args, index, &writer, &decryption).await?;
-        writer.compared_at = plan.compared_at;
+        let mut plan = plan_deletes(&args, index, &writer, &decryption).await?;
+        writer.compared = plan.compared.take();
         anyhow::Ok((file, rules, plan))
     };
     let (file, rules, plan) = prepare
@@ -240,7 +249,7 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     };
     let loaded = load.await;
 
-    let counts = writer.finish().await;
+    let counts = writer.finish();
     loaded.with_context(|| {
         let written = counts.created + counts.overwritten;
         match counts.deleted {
@@ -255,7 +264,8 @@ pub(crate) async fn run(args: LoadArgs, connection: Vec<String>) -> Result<()> {
     // A real load has already failed at its first conflict. A dry run goes on to count all of them,
     // and fails after printing the counts, even if the reader of those has closed the pipe.
     let printed = args.output.print(&counts, |counts| {
-        draw(counts, &args.sync) + &way_back(counts, &args, &plan, &connection).unwrap_or_default()
+        draw(counts, &args.sync)
+            + &way_back(counts, &args, &writer, &connection).unwrap_or_default()
     });
     writer.first_conflict().map_or(printed, Err)
 }
@@ -287,7 +297,7 @@ async fn plan_deletes(
 fn way_back(
     counts: &Counts,
     args: &LoadArgs,
-    plan: &Plan,
+    writer: &Writer,
     connection: &[String],
 ) -> Option<String> {
     if counts.dry_run || counts.overwritten + counts.deleted == 0 {
@@ -295,7 +305,7 @@ fn way_back(
     }
 
     let prefix = shell_word(args.sync.sync_prefix.as_ref()?);
-    let revision = plan.compared_at?;
+    let revision = writer.compared_at()?;
     let mut flags = connection.to_vec();
     if args.target.own_keyspace {
         flags.push("--own-keyspace".to_owned());

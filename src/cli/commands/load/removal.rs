@@ -2,6 +2,7 @@
 
 use super::CONCURRENT_BATCHES;
 use super::hazards::describe_keys;
+use super::service::status;
 use super::writer::{Writer, get, is_too_large, mod_revision_is};
 use crate::cli::commands::refusal;
 use crate::output::progress;
@@ -9,7 +10,7 @@ use crate::pb::etcdserverpb::compare::CompareResult;
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, RequestOp, TxnRequest};
 use crate::pb::mvccpb::KeyValue;
-use crate::shard::Version;
+use crate::shard::{Condition, Swap, Version};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
@@ -81,14 +82,13 @@ async fn delete_batch<'a>(writer: &Writer, batch: &'a [Doomed]) -> Result<Vec<&'
 /// earlier attempt whose response was lost.
 async fn delete_one(writer: &Writer, doomed: &Doomed) -> Result<bool> {
     let key = &doomed.key;
-    let delete = async || match &writer.service {
-        Some(service) => {
-            let is_deleted = service.remove(key, doomed.version).await?;
-            Ok(is_deleted || service.read(key).await?.is_none())
+    let delete = async || {
+        if attempt(writer, std::slice::from_ref(doomed)).await? {
+            return Ok(true);
         }
-        None => {
-            let is_deleted = attempt(writer, std::slice::from_ref(doomed)).await?;
-            Ok(is_deleted || writer.read_once(key, 0).await?.is_none())
+        match &writer.service {
+            Some(service) => Ok(service.router.get(key).await.map_err(status)?.is_none()),
+            None => Ok(writer.read_once(key, 0).await?.is_none()),
         }
     };
     writer.retry(delete).await
@@ -96,6 +96,25 @@ async fn delete_one(writer: &Writer, doomed: &Doomed) -> Result<bool> {
 
 /// Deletes all keys in one transaction, or returns `false` and deletes none.
 async fn attempt(writer: &Writer, batch: &[Doomed]) -> Result<bool, Status> {
+    let deleted = match &writer.service {
+        Some(service) => {
+            let swaps = Vec::from_iter(batch.iter().map(|doomed| Swap {
+                key: doomed.key.clone(),
+                condition: Condition::has_version(Some(doomed.version)),
+                value: None,
+            }));
+            let refused = service.router.swap_all(&swaps).await.map_err(status);
+            refused.map(|values| values.is_none())
+        }
+        None => in_keyspace(writer, batch).await,
+    };
+    match deleted {
+        Err(status) if is_too_large(&status) && batch.len() > 1 => Ok(false),
+        deleted => deleted,
+    }
+}
+
+async fn in_keyspace(writer: &Writer, batch: &[Doomed]) -> Result<bool, Status> {
     let operation = |request| RequestOp {
         request: Some(request),
     };
@@ -123,8 +142,5 @@ async fn attempt(writer: &Writer, batch: &[Doomed]) -> Result<bool, Status> {
 
     let mut client = writer.client();
     let request = client.request(transaction);
-    match client.kv.txn(request).await {
-        Err(status) if is_too_large(&status) && batch.len() > 1 => Ok(false),
-        response => Ok(response?.into_inner().succeeded),
-    }
+    Ok(client.kv.txn(request).await?.into_inner().succeeded)
 }

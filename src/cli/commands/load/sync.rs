@@ -7,7 +7,7 @@ use super::cluster::Cluster;
 use super::input::{Entry, Rules};
 use super::removal::{self, Doomed};
 use super::rewrite::Rewrite;
-use super::writer::Writer;
+use super::writer::{Compared, Writer};
 use crate::cli::commands::confirm::confirm;
 use crate::cli::commands::diff::details;
 use crate::cli::commands::refusal;
@@ -19,11 +19,12 @@ use crate::mvcc::check::quoted;
 use crate::output::objects::ObjectArgs;
 use crate::output::{Format, progress};
 use crate::pb::mvccpb::KeyValue;
+use crate::shard::Version;
 use crate::source::dump::{DumpFile, Spool, invalid};
 use crate::source::{Query, Records, Source, Values};
 use anyhow::{Result, bail};
 use clap::Args;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::io::{self, Write};
 
 /// The highest value of `--max-deletes`. Each key takes about 100 bytes of memory besides its name.
@@ -150,8 +151,7 @@ fn check_place(key: &[u8], old_key: Option<&[u8]>, prefix: &str) -> Result<(), S
 #[derive(Default)]
 pub(super) struct Plan {
     doomed: Vec<Doomed>,
-    /// The revision at which `--sync` has compared the keys. A sharded service has none.
-    pub(super) compared_at: Option<i64>,
+    pub(super) compared: Option<Compared>,
     /// The first of the keys that has a lease, and the first that kube-apiserver reads.
     leased: Option<String>,
     object: Option<String>,
@@ -193,8 +193,7 @@ impl Plan {
 
     pub(super) async fn delete(&self, writer: &Writer, batch_keys: usize) -> Result<()> {
         // As with writes, each Kubernetes object gets a revision of its own.
-        let is_one_by_one = self.object.is_some() || writer.is_service();
-        let batch_keys = if is_one_by_one { 1 } else { batch_keys };
+        let batch_keys = if self.object.is_some() { 1 } else { batch_keys };
         removal::delete_all(writer, &self.doomed, batch_keys).await
     }
 }
@@ -240,9 +239,11 @@ impl Planner<'_> {
         let input_keys = self.index.index.len();
         let deletes_max = self.args.max_deletes.map_or(input_keys, |max| max as usize);
         let mut records = self.scan(prefix).await?;
-        let mut plan = Plan {
-            compared_at: (!writer.is_service()).then_some(records.head.revision),
-            ..Plan::default()
+        let mut plan = Plan::default();
+        let mut compared = if writer.is_service() {
+            Compared::Values(HashMap::new())
+        } else {
+            Compared::At(records.head.revision)
         };
 
         let bar = progress::counted("comparing", "keys");
@@ -255,6 +256,9 @@ impl Planner<'_> {
                     Some(entry) if writer.has_same(&stored, &entry) => {}
                     Some(entry) => {
                         overwritten += 1;
+                        if let Compared::Values(versions) = &mut compared {
+                            versions.insert(entry.key.clone(), Version::of(&stored.value));
+                        }
                         bar.suspend(|| self.show(Some(stored), Some(entry)));
                     }
                     None if writer.known_kind == Some(ServerKind::Kine)
@@ -270,6 +274,7 @@ impl Planner<'_> {
             }
         }
         bar.finish_and_clear();
+        plan.compared = Some(compared);
 
         let mut created = 0;
         for kept in self.index.index.values().filter(|kept| !kept.note) {

@@ -11,7 +11,8 @@
 
 use super::input::Entry;
 use super::leases::Leases;
-use super::service::Service;
+use super::service;
+use crate::cli::commands::keys::service::Service;
 use crate::cli::commands::refusal;
 use crate::client::endpoint::ClientArgs;
 use crate::client::kine::{self, Kine};
@@ -29,15 +30,14 @@ use crate::pb::etcdserverpb::{
     Compare, LeaseGrantRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
 use crate::pb::mvccpb::KeyValue;
-use crate::shard::Router;
-use crate::shard::remote::Remote;
+use crate::shard::{Configuration, Version};
 use anyhow::{Context, Result, bail};
 use bytes::Bytes;
 use clap::Args;
 use futures_util::future::try_join_all;
 use serde::Serialize;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 use tokio::sync::RwLock;
 use tonic::Status;
@@ -66,6 +66,14 @@ pub(super) enum Existing {
     Refuse,
     Overwrite,
     Skip,
+}
+
+/// What `--sync` has compared the input with. A key that has changed since is not overwritten.
+pub(super) enum Compared {
+    /// The keys at this revision.
+    At(i64),
+    /// The values that are to be replaced in a sharded service, which has no revisions.
+    Values(HashMap<Bytes, Version>),
 }
 
 /// The numbers of keys, by what happened to them.
@@ -116,8 +124,7 @@ pub(super) struct Writer {
     pub(super) service: Option<Service>,
     pub(super) leases: Leases,
     pub(super) existing: Existing,
-    /// With `--sync`, a key that has changed after this revision is not overwritten.
-    pub(super) compared_at: Option<i64>,
+    pub(super) compared: Option<Compared>,
     pub(super) is_dry_run: bool,
     /// Only kine is recognized, for which each batch must have one key.
     pub(super) known_kind: Option<ServerKind>,
@@ -216,9 +223,10 @@ impl Writer {
         let service = match scope {
             Scope::Keyspace => None,
             Scope::Service => {
-                let router = Router::new(Remote::with_login_of(&dialer)?);
-                router.fail_if_master_is_copy().await.map_err(Error::from)?;
-                Some(Service(router))
+                let service = Service::behind(&dialer)?;
+                let checked = service.router.fail_if_master_is_copy().await;
+                checked.map_err(Error::from)?;
+                Some(service)
             }
             Scope::Tenants => bail!(UsageError::new(
                 "the server has tenants: choose one with --tenant, or add --own-keyspace for the \
@@ -243,7 +251,7 @@ impl Writer {
             leases: Leases::default(),
             dialer,
             existing,
-            compared_at: None,
+            compared: None,
             is_dry_run,
             counts: RefCell::new(counts),
             conflict: RefCell::default(),
@@ -272,11 +280,24 @@ impl Writer {
         self.service.is_some()
     }
 
-    /// Ends the load, and returns the final counts.
-    pub(super) async fn finish(&self) -> Counts {
-        if let Some(Service(router)) = &self.service {
-            router.close().await;
+    /// Returns the partitions and groups of a sharded service.
+    pub(super) async fn configuration(&self) -> Result<Option<Configuration>, Error> {
+        let Some(service) = &self.service else {
+            return Ok(None);
+        };
+        Ok(Some(service.router.newest_known().await?))
+    }
+
+    /// Returns the revision at which `--sync` has compared the keys.
+    pub(super) fn compared_at(&self) -> Option<i64> {
+        match self.compared {
+            Some(Compared::At(revision)) => Some(revision),
+            _ => None,
         }
+    }
+
+    /// Ends the load, and returns the final counts.
+    pub(super) fn finish(&self) -> Counts {
         self.counts.take()
     }
 
@@ -373,7 +394,7 @@ impl Writer {
     pub(super) fn first_conflict(&self) -> Option<anyhow::Error> {
         let conflict = self.conflict.borrow().clone();
         conflict.map(|Conflict { line, key }| {
-            if self.compared_at.is_some() {
+            if self.compared.is_some() {
                 return refusal(&format!(
                     "another client has changed {key} since the comparison: run the command again"
                 ));
@@ -428,6 +449,10 @@ impl Writer {
                 (backoff, conflicts) = fresh_limits();
                 continue;
             };
+
+            if let Some(service) = &self.service {
+                parts.extend(service::split_off_other_groups(service, &mut part));
+            }
 
             let shared = if exclusive.is_none() {
                 Some(self.link.read().await)
@@ -499,10 +524,8 @@ impl Writer {
 
     async fn send(&self, entries: &[Entry]) -> Result<Sent, Status> {
         match (&self.service, entries) {
-            (Some(service), _) if self.is_dry_run => {
-                service.read_all(entries).await.map(Sent::OnlyRead)
-            }
-            (Some(service), _) => service.send(entries, self.existing).await,
+            (Some(service), _) if self.is_dry_run => service::read(service, entries).await,
+            (Some(service), _) => service::write(service, entries, self.compared.as_ref()).await,
             (None, [entry]) if self.known_kind == Some(ServerKind::Kine) => {
                 self.read_and_put(entry).await
             }
@@ -544,8 +567,13 @@ impl Writer {
     }
 
     fn is_newer_than_comparison(&self, stored: &KeyValue) -> bool {
-        self.compared_at
-            .is_some_and(|revision| stored.mod_revision > revision)
+        match &self.compared {
+            Some(Compared::At(revision)) => stored.mod_revision > *revision,
+            Some(Compared::Values(versions)) => {
+                versions.get(&stored.key) != Some(&Version::of(&stored.value))
+            }
+            None => false,
+        }
     }
 
     /// Returns the condition that a key is absent or, if it is known to exist, that it has not
@@ -554,7 +582,7 @@ impl Writer {
         if !entry.is_on_server {
             return Some(mod_revision_is(CompareResult::Equal, &entry.key, 0));
         }
-        let first_newer = self.compared_at? + 1;
+        let first_newer = self.compared_at()? + 1;
         Some(mod_revision_is(
             CompareResult::Less,
             &entry.key,

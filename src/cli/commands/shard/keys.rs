@@ -48,7 +48,9 @@ struct Found {
 }
 
 pub(super) async fn get(key: String, common: Common) -> Result<()> {
-    let service = Service(connect(common.client).await?);
+    let service = Service {
+        router: connect(common.client).await?,
+    };
     let value = service.get(key.as_bytes(), false).await?;
 
     if common.output.format != Format::Table {
@@ -69,7 +71,9 @@ pub(super) async fn get(key: String, common: Common) -> Result<()> {
 }
 
 pub(super) async fn write(client: ClientArgs, write: Write) -> Result<()> {
-    let service = Service(connect(client).await?);
+    let service = Service {
+        router: connect(client).await?,
+    };
     let writing = service.write(async |router| router.write(write).await);
     Ok(writing.await?)
 }
