@@ -412,6 +412,7 @@ impl Contents {
         }
         if let KeyRange::Point(key) = range {
             let part = self.point_part(key)?;
+            // Such a value is read from the store, and then the cache would save next to nothing.
             let has_long_blob = || {
                 part.items()
                     .iter()
@@ -504,9 +505,6 @@ impl Contents {
             }
 
             if !had_enough {
-                if segment.has_long_blobs {
-                    return None;
-                }
                 let segment = segment.items.clone();
                 snapshot.parts.push_back(Part { segment, from, to });
             }

@@ -323,8 +323,8 @@ impl Cache {
         Ok(lookups)
     }
 
-    /// Returns a snapshot with at least the first `limit` items of a range, if the range is cached
-    /// and has no long blobs. The bytes of short blobs may be missing.
+    /// Returns a snapshot with at least the first `limit` items of a range, if the range is cached.
+    /// The bytes of blobs may be missing.
     pub fn snapshot(&self, range: &KeyRange, limit: usize) -> Option<Snapshot> {
         let snapshot = self.inner.read().snapshot(range, limit);
         self.record_lookups(snapshot.is_some().into(), snapshot.is_none().into());

@@ -32,8 +32,6 @@ pub(super) struct Segment {
     pub(super) bytes: usize,
     /// The part of `bytes` that is freed by dropping the cached blobs.
     pub(super) blob_bytes: usize,
-    /// Whether any value may be a blob that is too long to be cached.
-    pub(super) has_long_blobs: bool,
     /// Whether the segment was read since the CLOCK hand last passed it.
     pub(super) used: AtomicBool,
     /// Whether the segment was read since its last change.
@@ -62,7 +60,6 @@ impl Segment {
             bytes: overhead_bytes(end.as_ref()) + item_bytes,
             end,
             blob_bytes: items.iter().map(|(_, current)| blob_bytes(current)).sum(),
-            has_long_blobs: items.iter().any(|(_, current)| is_long_blob(current)),
             prefix_index: PrefixIndex::of(&items),
             items: Arc::new(items),
             used: AtomicBool::new(false),
@@ -120,7 +117,6 @@ impl Segment {
         if let Some(current) = &current {
             self.bytes += size_bytes(&key, current);
             self.blob_bytes += blob_bytes(current);
-            self.has_long_blobs |= is_long_blob(current);
         }
 
         match (index, current) {

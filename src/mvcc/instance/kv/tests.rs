@@ -290,6 +290,15 @@ async fn a_member_without_a_quorum_serves_what_it_has() {
     assert_eq!(instance.known_state(Consistency::Serializable), None);
     let found = instance.range(get.clone()).await.unwrap();
     assert_eq!(found.kvs[0].value, put.value);
+    // The first list caches the range, and the second one reads only the value from the store.
+    let list = RangeRequest {
+        range_end: "kez".into(),
+        ..get.clone()
+    };
+    instance.range(list.clone()).await.unwrap();
+    let misses = publisher.cache.coverage().misses;
+    assert_eq!(instance.range(list).await.unwrap().kvs, found.kvs);
+    assert_eq!(publisher.cache.coverage().misses, misses);
     assert_eq!(
         instance.known_state(Consistency::Serializable),
         Some(publisher.state())

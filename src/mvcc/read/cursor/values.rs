@@ -34,7 +34,7 @@ impl Cursor<'_> {
     }
 
     async fn stored_value(&self, value: &Value) -> Result<Bytes> {
-        let read = async { lookup::value(&self.blob_view()?, &self.layout, value).await };
+        let read = async { lookup::value(&self.view_of_blobs().await?, &self.layout, value).await };
         match read.await {
             Err(Error::Store(StoreError::ViewExpired)) => {
                 lookup::value(&self.renew_blob_view().await?, &self.layout, value).await
@@ -108,19 +108,22 @@ impl Cursor<'_> {
 
     /// Returns a view that has all blobs of this cursor's items.
     pub async fn view_of_blobs(&self) -> Result<View> {
-        match (self.blob_view(), &self.store) {
-            // The cursor has no view. A store on a local disk has everything that is cached, so a
-            // serializable view is enough, and also works on a Raft member without a quorum.
-            (Err(_), Some(store)) if store.is_on_disk() => {
-                let (view, state) =
-                    lookup::open_view(store, &self.layout, Consistency::Serializable).await?;
-                if self.revision() < state.compacted {
-                    return Err(Error::Compacted);
-                }
-                Ok(view)
-            }
-            (Err(_), _) => self.renew_blob_view().await,
-            (view, _) => view,
+        if let Ok(view) = self.blob_view() {
+            return Ok(view);
         }
+
+        // A store on a local disk normally has everything that is cached, so a serializable view is
+        // enough, and also works on a Raft member without a quorum.
+        if let Some(store) = self.store.as_ref().filter(|store| store.is_on_disk()) {
+            let (view, state) =
+                lookup::open_view(store, &self.layout, Consistency::Serializable).await?;
+            if self.revision() < state.compacted {
+                return Err(Error::Compacted);
+            }
+            if self.revision() <= state.revision {
+                return Ok(self.blob_view.lock().insert(view).clone());
+            }
+        }
+        self.renew_blob_view().await
     }
 }
