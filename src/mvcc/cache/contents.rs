@@ -283,7 +283,7 @@ impl Contents {
     pub fn add_blob(&mut self, (key, current): &Item) {
         let up_to = (Bound::Unbounded, Bound::Included(key.as_ref()));
         if let Some((_, segment)) = self.segments.range_mut::<[u8], _>(up_to).next_back() {
-            let added = segment.add_blob(key, &current.value);
+            let added = segment.add_blob(key, current);
             self.bytes += added;
             self.blob_bytes += added;
         }

@@ -12,6 +12,7 @@
 //! algorithm visits the segments that were not read recently. It first drops their blobs, keeping
 //! the headers, and then drops whole segments. Segments that keep changing without being read are
 //! evicted earlier, so a server that only tails changes pays nothing for the cache.
+//! Blobs are cached as they are stored, unless they are [listed repeatedly](Cache::keep_expanded).
 //!
 //! The cache also holds the number of keys in each *bucket* of the keyspace; see [`Counts`].
 //! Buckets are independent of segments, and their counts survive eviction.
@@ -347,6 +348,31 @@ impl Cache {
         let snapshot = inner.snapshot(range, limit);
         self.record_lookups(snapshot.is_some().into(), snapshot.is_none().into());
         Ok(snapshot)
+    }
+
+    /// Expands those blobs of a list's `items` that earlier lists have expanded too, and keeps them
+    /// in that form. It does so only while half of the capacity is free, so that it evicts nothing.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a blob is corrupt.
+    pub(crate) fn keep_expanded(&self, items: &mut [Item]) -> Result<()> {
+        let inner = self.inner.read();
+        if inner.bytes >= self.capacity_bytes() / 2 {
+            return Ok(());
+        }
+        let is_repeated = |(key, current): &&mut Item| {
+            let segment = || inner.segment_of(key);
+            current.value.is_compressed() && segment().is_some_and(|(_, it)| it.count_expansion())
+        };
+        let repeated = Vec::from_iter(items.iter_mut().filter(is_repeated));
+        drop(inner);
+
+        for item in repeated {
+            item.1.value.expand()?;
+            self.inner.write().add_blob(item);
+        }
+        Ok(())
     }
 
     fn record_lookups(&self, hits: usize, misses: usize) {

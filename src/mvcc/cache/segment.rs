@@ -5,7 +5,7 @@ use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Current, Value};
 use bytes::Bytes;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// Maximum number of items per segment before it is split. Small segments are cheap to copy on
 /// write while a reader holds them, and large ones keep the segment count low.
@@ -38,6 +38,8 @@ pub(super) struct Segment {
     read: AtomicBool,
     /// Number of changes since the last read.
     unread_changes: u32,
+    /// How many of its blobs lists have expanded.
+    expansions: AtomicUsize,
 }
 
 impl Segment {
@@ -65,6 +67,7 @@ impl Segment {
             used: AtomicBool::new(false),
             read: AtomicBool::new(true),
             unread_changes: 0,
+            expansions: AtomicUsize::new(0),
         }
     }
 
@@ -138,22 +141,27 @@ impl Segment {
         );
     }
 
-    /// Caches the loaded blob of `loaded`, if that blob is the key's value and is not cached.
-    /// Returns the bytes added.
-    pub(super) fn add_blob(&mut self, key: &[u8], loaded: &Value) -> usize {
+    /// Counts a blob that a list is about to expand. Returns whether lists have already expanded as
+    /// many as the segment has keys, which takes one whole list at least.
+    pub(super) fn count_expansion(&self) -> bool {
+        self.expansions.fetch_add(1, Ordering::Relaxed) >= self.count
+    }
+
+    /// Caches the blob of `loaded`, if that blob is the key's value, and is not cached or is now
+    /// expanded. Returns the bytes added.
+    pub(super) fn add_blob(&mut self, key: &[u8], loaded: &Current) -> usize {
         let Ok(index) = self.find(key) else {
             return 0;
         };
-        let unloaded = self.items[index].1.value.unloaded();
+        let (_, cached) = &self.items[index];
+        let added = blob_bytes(loaded).saturating_sub(blob_bytes(cached));
         // The key may have been overwritten with another blob since `loaded` was read.
-        let awaits_this_blob = unloaded.is_some() && unloaded == loaded.blob();
-        if !awaits_this_blob {
+        if added == 0 || cached.value.blob() != loaded.value.blob() {
             return 0;
         }
 
-        let (_, current) = &mut Arc::make_mut(&mut self.items)[index];
-        current.value = loaded.detached();
-        let added = blob_bytes(current);
+        let (_, cached) = &mut Arc::make_mut(&mut self.items)[index];
+        cached.value = loaded.value.detached();
         self.bytes += added;
         self.blob_bytes += added;
         added

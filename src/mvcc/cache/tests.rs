@@ -3,7 +3,7 @@
 use super::contents::bounds;
 use super::segment::{UNREAD_CHANGES_MAX, overhead_bytes};
 use super::*;
-use crate::mvcc::keyspace::{BlobRef, Value};
+use crate::mvcc::keyspace::{BlobRef, Value, compression};
 use proptest::prelude::*;
 
 type Truth = BTreeMap<Bytes, Current>;
@@ -270,6 +270,37 @@ fn blob_is_cached_only_for_its_own_version() {
     cache.fill_counts().add_blobs(&[(key(1), version(2, true))]);
     assert_eq!(cache.newest(&key(1)), Some((2, Some(version(2, true)))));
     assert!(cache.coverage().bytes >= header_bytes + 2_000);
+}
+
+#[test]
+fn blobs_stay_expanded_from_the_second_list_on_while_half_the_cache_is_free() {
+    const VALUE_BYTES: usize = 10_000;
+    let value = Bytes::from(vec![b'v'; VALUE_BYTES]);
+    let item = |number: u16| {
+        let blob = BlobRef {
+            id: number.into(),
+            len_bytes: VALUE_BYTES as u64,
+        };
+        let value = Value::Fresh(Box::new((blob, compression::compress(value.clone()))));
+        (key(number), Current { value, ..put(1) })
+    };
+    let everything = KeyRange::Span(Bytes::new(), None);
+    let cache = Arc::new(Cache::new(20 * VALUE_BYTES, 1));
+    let items = Vec::from_iter((0..20).map(item));
+    cache.fill(&everything).cover(1, &everything, &items);
+
+    let cached = || all(cache.snapshot(&everything, usize::MAX).unwrap());
+    let expanded_by_list = || {
+        for batch in cached().chunks_mut(1) {
+            cache.keep_expanded(batch).unwrap();
+        }
+        let is_expanded = |(_, current): &Item| current.value.bytes() == Some(&value);
+        cached().into_iter().filter(is_expanded).count()
+    };
+    assert_eq!(expanded_by_list(), 0);
+    assert_eq!(expanded_by_list(), 9);
+    assert_eq!(expanded_by_list(), 9);
+    assert!((10..11).contains(&(cache.coverage().bytes / VALUE_BYTES)));
 }
 
 #[test]

@@ -179,6 +179,7 @@ impl Instance {
             resources,
             ..
         } = &*self.inner;
+        let cache = &self.inner.publisher.cache;
 
         // The cheapest case: the response can be encoded directly from the cache.
         let header = self.header_at(newest);
@@ -187,7 +188,7 @@ impl Instance {
             snapshot.and_then(|snapshot| EncodedRange::new(request, header, snapshot))
         {
             memory.add_cached(encoded.held_bytes())?;
-            let encoded = encoded.expanding_on(&resources.long, memory)?;
+            let encoded = encoded.expanding_on(&resources.long, cache, memory)?;
             return Ok(RangeOutput::Listing(encoded));
         }
 
@@ -201,10 +202,10 @@ impl Instance {
             memory.add(bytes)?;
             let revision = cursor.revision();
             let view = cursor.view_of_blobs().await?;
-            let cache = self.inner.publisher.cache.fill_counts();
-            let source =
-                deferred::Source::new(store.clone(), layout.clone(), revision, view, cache);
-            let encoded = EncodedRange::of(selection)?.deferring(Some(source), &resources.long);
+            let fill = cache.fill_counts();
+            let source = deferred::Source::new(store.clone(), layout.clone(), revision, view, fill);
+            let encoded =
+                EncodedRange::of(selection)?.deferring(Some(source), cache, &resources.long);
             return Ok(RangeOutput::Listing(encoded));
         }
 
@@ -213,7 +214,8 @@ impl Instance {
         if unread_bytes > deferred::AHEAD_BYTES {
             memory.add(unread_bytes)?;
             read::load_stored(&cursor, &mut selection.items).await?;
-            let encoded = EncodedRange::of(selection)?.expanding_on(&resources.long, memory)?;
+            let encoded =
+                EncodedRange::of(selection)?.expanding_on(&resources.long, cache, memory)?;
             return Ok(RangeOutput::Listing(encoded));
         }
 

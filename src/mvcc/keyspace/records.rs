@@ -309,6 +309,20 @@ impl Value {
         Some(compression::expand(held, self.len_bytes() as usize))
     }
 
+    /// Returns whether the value is in memory, in its compressed form.
+    pub(crate) fn is_compressed(&self) -> bool {
+        self.held().is_some() && self.bytes().is_none()
+    }
+
+    /// Replaces the compressed form in memory, if any, by the value's bytes.
+    pub(crate) fn expand(&mut self) -> Result<()> {
+        if let Value::Fresh(fresh) = self {
+            let (blob, held) = &mut **fresh;
+            *held = compression::expand(held.clone(), blob.len_bytes as usize)?;
+        }
+        Ok(())
+    }
+
     /// Returns what is in memory of the value, which may be compressed.
     pub(crate) fn held(&self) -> Option<&Bytes> {
         match self {

@@ -4,7 +4,7 @@
 
 use super::encoding::{encode, item_len};
 use crate::error::{Error, Result};
-use crate::mvcc::cache::{Fill, Part};
+use crate::mvcc::cache::{Cache, Fill, Part};
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::keyspace::{Layout, Value, blob, lookup};
 use crate::mvcc::offload::Threads;
@@ -72,6 +72,8 @@ type Encoding = Shared<BoxFuture<'static, Result<Bytes>>>;
 pub(super) struct Batches {
     /// The source of the values that are not in memory, if there are any.
     source: Option<Arc<Source>>,
+    /// The cache, which may keep the values that are expanded.
+    cache: Arc<Cache>,
     threads: Threads,
     /// The items that belong to no batch yet.
     parts: VecDeque<Part>,
@@ -202,11 +204,13 @@ impl Batches {
     /// Prepares to encode the items of `parts` on `threads`.
     pub(super) fn new(
         source: Option<Arc<Source>>,
+        cache: Arc<Cache>,
         threads: Threads,
         parts: VecDeque<Part>,
     ) -> Self {
         Self {
             source,
+            cache,
             threads,
             parts,
             started: VecDeque::new(),
@@ -240,11 +244,13 @@ impl Batches {
         }
 
         let source = self.source.clone();
+        let cache = self.cache.clone();
         let work = async move {
             let mut items = Vec::from_iter(batch.iter().flat_map(Part::items).cloned());
             if let Some(source) = source {
                 source.load(&mut items).await?;
             }
+            cache.keep_expanded(&mut items)?;
             encode(&items, RangeResponse::default())
         };
         Some((bytes, work.boxed()))

@@ -10,7 +10,7 @@ use super::deferred::{self, Batches};
 use super::encoding::{encode_item, item_len};
 use crate::error::{Error, Result};
 use crate::memory::Reservation;
-use crate::mvcc::cache::{Part, Snapshot};
+use crate::mvcc::cache::{Cache, Part, Snapshot};
 use crate::mvcc::keyspace::lookup::Item;
 use crate::mvcc::offload::Threads;
 use crate::mvcc::read;
@@ -155,20 +155,27 @@ impl EncodedRange {
     pub(crate) fn deferring(
         mut self,
         source: Option<Arc<deferred::Source>>,
+        cache: &Arc<Cache>,
         threads: &Threads,
     ) -> Self {
         let parts = std::mem::take(&mut self.parts);
-        self.deferred = Some(Box::new(Batches::new(source, threads.clone(), parts)));
+        let batches = Batches::new(source, cache.clone(), threads.clone(), parts);
+        self.deferred = Some(Box::new(batches));
         self
     }
 
     /// Lets `threads` expand the values if many are compressed, and adds their buffers to `memory`.
-    pub(crate) fn expanding_on(self, threads: &Threads, memory: &mut Reservation) -> Result<Self> {
+    pub(crate) fn expanding_on(
+        self,
+        threads: &Threads,
+        cache: &Arc<Cache>,
+        memory: &mut Reservation,
+    ) -> Result<Self> {
         let Some(bytes) = deferred::memory_to_expand(&self.parts) else {
             return Ok(self);
         };
         memory.add(bytes)?;
-        Ok(self.deferring(None, threads))
+        Ok(self.deferring(None, cache, threads))
     }
 
     /// Keeps `memory` reserved until the last chunk has been encoded.
