@@ -323,6 +323,12 @@ pub(crate) enum Error {
     /// A snapshot could not be written to its file or its client. Holds the reason.
     #[error("the server cannot write the snapshot: {0}")]
     SnapshotUnwritten(Arc<str>),
+    /// A defragmentation could not convert the data of an earlier release. Holds the reason.
+    #[error(
+        "cannot convert the data to the present layout ({0}). It is intact, and as much space as \
+         possible was freed. Remove the cause, for example by growing the disk, and defragment again"
+    )]
+    NotConverted(Arc<str>),
     /// The leader is making no progress deleting compacted revisions.
     #[error("physical compaction is stalled on the leader; see its log")]
     NotDeleted,

@@ -35,6 +35,7 @@ impl Error {
             | Self::TooManyChanges
             | Self::Standby
             | Self::StandbyBehind
+            | Self::NotConverted(_)
             | Self::NotStandby
             | Self::Diverged
             | Self::LeaseExists

@@ -50,7 +50,6 @@ pub use batch::{ApplyError, Batch, BatchId, Guard, Limits, Op};
 use bytes::Bytes;
 pub use directory::{APPENDED_KEY_BYTES, APPENDED_SUBSPACE, STATE_KEY, check_name, is_bulk};
 use futures_util::future::BoxFuture;
-pub(crate) use local::Urgency;
 use notifier::ChangeNotifier;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -522,6 +521,24 @@ impl Store {
         }
     }
 
+    /// Returns whether the data has the layout of an earlier release.
+    pub(crate) fn has_old_layout(&self) -> bool {
+        self.raft().is_some_and(raft::Raft::has_old_layout)
+    }
+
+    /// Gives the data the present layout, if it has that of an earlier release.
+    pub(crate) async fn convert(&self) -> Result<(), StoreError> {
+        match self.raft() {
+            Some(raft) => raft.convert().await,
+            None => Ok(()),
+        }
+    }
+
+    /// Returns whether [`usage`](Self::usage) may count deleted data as live.
+    pub(crate) fn is_usage_outdated(&self) -> bool {
+        self.local().is_some_and(local::Local::is_usage_outdated)
+    }
+
     /// Returns the part of the store that is on a local disk, if there is one.
     fn local(&self) -> Option<&local::Local> {
         match self {
@@ -556,11 +573,10 @@ impl Store {
         }
     }
 
-    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced. A
-    /// routine request returns early if the last measurement was only just taken.
-    pub(crate) async fn measure(&self, urgency: Urgency) {
+    /// Waits until [`usage`](Self::usage) leaves out the data whose deletion was announced.
+    pub(crate) async fn measure(&self) {
         if let Some(store) = self.local() {
-            store.measure(urgency).await;
+            store.measure().await;
         }
     }
 

@@ -7,9 +7,11 @@
 use crate::support;
 use crate::support::client::Client;
 use crate::support::cluster::Cluster;
+use crate::support::keyspace::put_request;
 use crate::support::random::Random;
 use crate::support::server::{Server, free_port};
-use kvtool::pb::etcdserverpb::AuthUserGetRequest;
+use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
+use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, AuthUserGetRequest, StatusRequest};
 use serde_json::Value;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -171,7 +173,7 @@ fn defrag_and_restore_produce_the_present_layout() {
         let large = String::from_iter((0..500).map(|_| random.next().to_string()));
         run(&["put", "large", &large, &endpoints]);
         assert!(!has_present_layout(&old));
-        run(&["defrag", "--min-gain=0", &endpoints]);
+        run(&["defrag", &endpoints]);
         assert!(has_present_layout(&old), "{name}");
         run(&["snapshot", "save", "saved.db", &endpoints]);
         drop(server);
@@ -190,6 +192,58 @@ fn defrag_and_restore_produce_the_present_layout() {
         let server = serve(&flags, new);
         assert!(run(&["get", "large", "--endpoints", &server.endpoint()]).contains(&large));
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_conversion_is_reported_but_frees_space_and_clears_nospace() {
+    let directory = unpacked("e86da0c5/restored.data.tar.gz");
+    let data = directory.path().join("restored.data");
+    let server = serve(&["--data-dir"], &data);
+    let endpoints = format!("--endpoints={}", server.endpoint());
+
+    // The compaction frees 4 MB, which is too little for the server to reclaim it by itself.
+    let mut client = Client::connect(&server.endpoint()).await.unwrap();
+    let mut random = Random::new(1);
+    for _ in 0..5 {
+        let value = Vec::from_iter((0..1_000_000).map(|_| random.next() as u8));
+        client.kv.put(put_request("large", value)).await.unwrap();
+    }
+    let status = client.maintenance.status(StatusRequest {}).await.unwrap();
+    let alarm = AlarmRequest {
+        action: AlarmAction::Activate.into(),
+        member_id: status.into_inner().header.unwrap().member_id,
+        alarm: AlarmType::Nospace.into(),
+    };
+    client.maintenance.alarm(alarm).await.unwrap();
+
+    // A file in the place of the copy's directory makes the conversion fail.
+    let obstacle = data.join("data.stage");
+    std::fs::write(&obstacle, "").unwrap();
+    let mut compact = support::kvtool();
+    compact.args([
+        "compact",
+        "--keep-last=0",
+        "--defrag",
+        "-o=json",
+        &endpoints,
+    ]);
+    let failed = compact.output().unwrap();
+    let error = String::from_utf8_lossy(&failed.stderr);
+    assert_eq!(failed.status.code(), Some(4), "{error}");
+    assert!(error.contains("cannot convert the data"), "{error}");
+
+    let report = serde_json::from_slice::<Value>(&failed.stdout).unwrap();
+    let member = &report["defrag"]["members"][0];
+    assert_eq!(report["defrag"]["nospace"], "cleared");
+    assert_eq!(member["outcome"], "not-converted");
+    assert!(
+        member["after_bytes"].as_u64().unwrap() < 2 << 20,
+        "{report}"
+    );
+
+    std::fs::remove_file(obstacle).unwrap();
+    output(support::kvtool().args(["defrag", &endpoints]));
+    assert!(data.join("data/appended").exists());
 }
 
 /// The sample is a `--store local` that was killed. Its second key is only in the log.

@@ -166,6 +166,8 @@ impl maintenance_server::Maintenance for Maintenance {
             .authenticator
             .open_even_without_leader(&request)
             .await?;
+        // A measurement may end while the status is read, so this comes first.
+        let is_usage_outdated = instance.store().is_usage_outdated();
         let status = match instance.store() {
             Store::Fdb(_) => timeout(FDB_STATUS_TIMEOUT, instance.status())
                 .await
@@ -203,6 +205,8 @@ impl maintenance_server::Maintenance for Maintenance {
         let mut errors = Vec::from_iter(no_leader);
         let mut details = Details {
             release: Some(env!("CARGO_PKG_VERSION").to_owned()),
+            has_old_layout: instance.store().has_old_layout(),
+            is_usage_outdated,
             ..Details::default()
         };
         if lacks_vote_or_leader && let Some(problem) = problem {

@@ -24,7 +24,7 @@ use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType};
 use crate::runtime::timers;
 use crate::store::disk::spare_bytes;
 use crate::store::raft::Raft;
-use crate::store::{Consistency, StoreError, Urgency, Usage};
+use crate::store::{Consistency, StoreError, Usage};
 use futures_util::FutureExt;
 use futures_util::future::Either;
 use rustix::fs::{StatVfs, statvfs};
@@ -295,7 +295,7 @@ impl Instance {
             }
             if !self.leaves_quota_to_peers() {
                 // The size may still include what the last compaction has deleted.
-                store.measure(Urgency::Urgent).await;
+                store.measure().await;
                 is_exact = true;
             }
         }

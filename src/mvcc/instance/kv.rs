@@ -25,7 +25,7 @@ use crate::mvcc::write::authorize;
 use crate::mvcc::write::request::{Request, Response};
 use crate::mvcc::{read, txn};
 use crate::pb::etcdserverpb::*;
-use crate::store::{Consistency, Replica, StoreError, Urgency};
+use crate::store::{Consistency, Replica, StoreError};
 use bytes::Bytes;
 use futures_util::future::{Either, ready};
 use futures_util::{FutureExt, Stream, TryFutureExt, TryStreamExt};
@@ -703,7 +703,7 @@ impl Instance {
             compaction::wait(self.inner.deletion.clone(), request.revision).await?;
             // The caller may ask for the size next. A tenant's size is measured in another way.
             if self.inner.policy.shows_store {
-                let measurement = self.inner.store.measure(Urgency::Routine);
+                let measurement = self.inner.store.measure();
                 let _ = tokio::time::timeout(MEASURE_TIMEOUT, measurement).await;
             }
         }

@@ -18,7 +18,7 @@ use crate::mvcc::write::request::{Call, Request, Response};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
 use crate::pb::etcdserverpb::downgrade_request::DowngradeAction;
 use crate::pb::etcdserverpb::*;
-use crate::store::{Consistency, Leadership, Progress, Replica, Usage, View};
+use crate::store::{Consistency, Leadership, Progress, Replica, StoreError, Usage, View};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, stream};
 use std::time::Duration;
@@ -414,17 +414,29 @@ impl Instance {
         Ok(permits)
     }
 
-    /// Returns free space to the file system, including that of the last compaction.
+    /// Returns free space to the file system, including that of the last compaction. Data with the
+    /// layout of an earlier release gets the present one.
     ///
     /// # Errors
     ///
-    /// Fails if the caller lacks permission or the store cannot reclaim the space.
+    /// Fails if the caller lacks permission, or the store cannot reclaim the space or convert the
+    /// data.
     pub async fn defragment(&self) -> Result<DefragmentResponse> {
         self.check_operator().await?;
         let deleted = compaction::wait(self.inner.deletion.clone(), self.state().compacted);
         // Whatever is not deleted in time is left for the next defragmentation.
         let _ = timeout(DELETION_TIMEOUT, deleted).await;
-        self.inner.store.reclaim().await?;
+
+        let store = &self.inner.store;
+        let converted = store.convert().await;
+        // A disk that is too full for the conversion needs its space back most of all.
+        let reclaimed = store.reclaim().await;
+        if converted.is_err() && store.has_old_layout() {
+            // There may be enough space now.
+            store.convert().await.map_err(not_converted)?;
+        } else {
+            reclaimed?;
+        }
         Ok(DefragmentResponse::default())
     }
 
@@ -545,6 +557,17 @@ impl Instance {
             downgrade: self.downgrade_at(&view).await?,
         })
     }
+}
+
+/// Logs why a conversion has failed, and returns an error that etcd's clients do not retry.
+fn not_converted(error: StoreError) -> Error {
+    let cause = match error {
+        StoreError::Unavailable(cause) => cause,
+        error => error.explanation(),
+    };
+    let error = Error::NotConverted(cause.to_string().into());
+    tracing::warn!("{error}");
+    error
 }
 
 /// Starts a hash at a revision, or at the current one for 0.

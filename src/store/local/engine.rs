@@ -389,8 +389,7 @@ impl Engine {
 
         // The output of a failed compaction stays on disk until the next start, so check for space
         // first.
-        let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
-        let spare = spare_bytes(self.dir.path(), merged_bytes);
+        let spare = self.spare_bytes_to_reclaim();
         let spare = spare.map_err(|error| refused(&error))?;
 
         let flush = || {
@@ -408,6 +407,13 @@ impl Engine {
         })?;
         // The engine deletes the old tables only when it rotates a memtable.
         flush()
+    }
+
+    /// Returns the free space that [`reclaim`](Self::reclaim) would leave. Fails if there is too
+    /// little.
+    pub(super) fn spare_bytes_to_reclaim(&self) -> std::io::Result<u64> {
+        let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
+        spare_bytes(self.dir.path(), merged_bytes)
     }
 
     /// Returns whether the disk has space for this many more memtables, plus a reserve for
@@ -434,7 +440,10 @@ impl Engine {
     pub(in crate::store) fn check_space_for_copy(&self) -> Result<(), StoreError> {
         match spare_bytes(self.dir.path(), self.live_bytes()) {
             Ok(_) => Ok(()),
-            Err(error) => Err(StoreError::Unavailable(error.to_string().into())),
+            Err(error) => {
+                let cause = format!("a copy of it does not fit on the disk: {error}");
+                Err(StoreError::Unavailable(cause.into()))
+            }
         }
     }
 

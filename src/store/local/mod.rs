@@ -59,8 +59,7 @@ use data_dir::{DataDir, MEMBER_FORMAT};
 pub(super) use data_dir::{has_only_corrupt_state, is_open_standalone, sync_directory};
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use reads::Reads;
-use reclaimer::Reclaimer;
-pub(crate) use reclaimer::Urgency;
+use reclaimer::{Reclaimer, Urgency};
 pub(super) use staging::Staged;
 use std::path::Path;
 use std::sync::Arc;
@@ -271,6 +270,12 @@ impl Shared {
 
     /// Rewrites the tables without obsolete data.
     fn reclaim(&self) -> Result<(), StoreError> {
+        if self.engine()?.spare_bytes_to_reclaim().is_err() {
+            // Small merges need less space, and may free enough for the rewrite.
+            self.measure(Urgency::Urgent);
+            self.shrink();
+        }
+
         let _reclaiming = self.reclaiming.lock();
         self.engine()?.reclaim()
     }
@@ -501,22 +506,25 @@ impl Local {
         self.shared.reclaimer.announce();
     }
 
-    /// Waits until the size in use leaves out the data whose deletion was announced. A routine
-    /// request returns early if the last measurement was only just taken.
-    pub(crate) async fn measure(&self, urgency: Urgency) {
-        let reclaimer = &self.shared.reclaimer;
-        let is_outdated = || self.shared.read(|engine| Ok(reclaimer.is_outdated(engine)));
-        if is_outdated() != Ok(true) {
+    /// Returns whether the size in use may count deleted data.
+    pub(crate) fn is_usage_outdated(&self) -> bool {
+        let is_outdated = |engine: &Engine| Ok(self.shared.reclaimer.is_outdated(engine));
+        self.shared.read(is_outdated) == Ok(true)
+    }
+
+    /// Waits until the size in use leaves out the data whose deletion was announced.
+    pub(crate) async fn measure(&self) {
+        if !self.is_usage_outdated() {
             return;
         }
 
-        let caller_lock = reclaimer.caller.clone().lock_owned().await;
+        let caller_lock = self.shared.reclaimer.caller.clone().lock_owned().await;
         // The caller that held the lock before may have just taken the measurement.
-        if is_outdated() == Ok(true) {
+        if self.is_usage_outdated() {
             let shared = self.shared.clone();
             // A panic has been logged, and leaves the size as it was.
             let _ = crate::runtime::task::spawn_blocking(move || {
-                shared.measure(urgency);
+                shared.measure(Urgency::Urgent);
                 drop(caller_lock);
             })
             .await;

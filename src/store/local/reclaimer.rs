@@ -24,7 +24,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Instant;
 
 /// After a measurement, the next one waits this many times as long as it took, up to
-/// [`timers::MEASUREMENT_PAUSE_MAX`]. A measurement that a write needs does not wait.
+/// [`timers::MEASUREMENT_PAUSE_MAX`]. A measurement that a request needs does not wait.
 const MEASUREMENT_PAUSE_FACTOR: u32 = 20;
 /// Unannounced deletions cause a measurement once there are this many, and once they are
 /// 1/[`TOMBSTONE_DIVISOR`] of the entries.
@@ -33,10 +33,10 @@ const TOMBSTONE_DIVISOR: u64 = 16;
 
 /// How soon a caller needs a new measurement of the size in use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Urgency {
+pub(super) enum Urgency {
     /// The measurement is skipped if the last one was only just taken.
     Routine,
-    /// A write is waiting for the result, so the pause between measurements does not apply.
+    /// A request is waiting for the result, so the pause between measurements does not apply.
     Urgent,
 }
 
@@ -99,7 +99,7 @@ pub(super) struct Reclaimer {
     wake: OnceLock<SyncSender<()>>,
     /// Whether a deletion was announced since the last measurement began.
     is_announced: AtomicBool,
-    /// When the next measurement may begin if no write is waiting for it. It is locked during a
+    /// When the next measurement may begin if no request is waiting for it. It is locked during a
     /// measurement.
     next_measurement: Mutex<Option<Instant>>,
     /// Held by the async caller that waits for a measurement. That wait blocks a thread, so further
@@ -209,7 +209,7 @@ impl Shared {
 
     /// Removes the dead data that the last measurement has found. Returns whether there was enough
     /// of it to try, even if the attempt then failed.
-    fn shrink(&self) -> bool {
+    pub(super) fn shrink(&self) -> bool {
         let _reclaiming = self.reclaiming.lock();
         let Ok(engine) = self.engine() else {
             return false;

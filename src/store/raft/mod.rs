@@ -397,16 +397,12 @@ impl Raft {
         &self.local
     }
 
-    /// Rewrites the state to reclaim the space of deleted data. A state with the layout of an
-    /// earlier release gets the present one first.
+    /// Rewrites the state to reclaim the space of deleted data.
     ///
     /// # Errors
     ///
     /// Fails if the store has stopped or the rewrite fails.
     pub async fn reclaim(&self) -> Result<(), StoreError> {
-        if let Err(error) = self.convert().await {
-            tracing::warn!(%error, "cannot convert the data to the present layout; the next defragmentation tries again");
-        }
         self.local.reclaim().await
     }
 

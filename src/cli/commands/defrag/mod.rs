@@ -12,13 +12,15 @@ use crate::client::Dialer;
 use crate::client::errors::error_message;
 use crate::client::survey::Reached;
 use crate::copy::upstream::scope::Scope;
-use crate::output::{bytes, or_dash, table};
+use crate::output::{bytes, or_dash, round, table};
 use crate::shard::clusters::Service;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use plan::{Cluster, Member, Step};
 use serde::Serialize;
+use std::time::Instant;
 use survey::survey;
+use tonic::Code;
 
 /// Defragment all members, one at a time, and clear NOSPACE
 ///
@@ -27,7 +29,8 @@ use survey::survey;
 /// leader comes last, and transfers its leadership first. Learners are skipped.
 ///
 /// A NOSPACE alarm is cleared if every member then has 5% of its quota free. The command discards no
-/// history: it frees the space of what `kvtool compact` has discarded.
+/// history: it frees the space of what `kvtool compact` has discarded. It also converts data that
+/// has the layout of an earlier kvtool.
 ///
 /// At the master of a sharded service, the command also defragments each group. Tenants share their
 /// servers' files, so they are defragmented together, but a tenant's NOSPACE needs --tenant.
@@ -39,12 +42,12 @@ Examples:
 
 JSON and YAML fields:
   dry_run, nospace (none, cleared or active), leader_moved_to (a name or null), members
-  members: id, name, outcome (defragmented, planned, little-to-gain, learner, unhealthy or
-    not-done), before_bytes, after_bytes (an estimate with --dry-run), seconds
+  members: id, name, outcome (defragmented, planned, little-to-gain, learner, unhealthy,
+    not-converted or not-done), before_bytes, after_bytes (an estimate with --dry-run), seconds
   For a sharded service: master and groups (each with name, error and the fields above)
 
-The exit code is 4 if a member is unhealthy or NOSPACE stays. Servers on FoundationDB need no quorum
-and no defragmentation, so one healthy server is enough to clear the alarm.")]
+The exit code is 4 if a member is unhealthy or not converted, or if NOSPACE stays. Servers on
+FoundationDB need no quorum and no defragmentation, so one healthy server can clear the alarm.")]
 pub(crate) struct DefragArgs {
     /// Show the plan, and change nothing
     ///
@@ -69,7 +72,7 @@ pub(crate) struct DefragArgs {
 pub(super) struct Rules {
     /// Skip members that would shrink by less than this or 1 MiB
     ///
-    /// With 0, or during a NOSPACE alarm, no member is skipped.
+    /// With 0, or during a NOSPACE alarm, no member is skipped. Nor is one with an older layout.
     #[arg(long, value_name = "PERCENT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(..=100))]
     min_gain: u64,
     /// Skip unhealthy members, even if the cluster then pauses
@@ -186,7 +189,8 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
     if is_dry_run && step.is_some() {
         survey::check_permission(dialer).await?;
     }
-    if !is_dry_run && cluster.alarms.is_empty() {
+    let needs_sizes = rules.min_gain > 0 && cluster.alarms.is_empty();
+    if !is_dry_run && needs_sizes && !cluster.has_current_size() {
         // The first survey has shown that it is safe to begin, but its sizes may be out of date.
         // A server that rejects writes can still be defragmented.
         let _ = survey::refresh_sizes(dialer).await;
@@ -200,6 +204,8 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
     };
     let mut done = Vec::new();
     let size_at_alarm = cluster.size_at_alarm();
+    // A member that is not converted has still freed its space, so the run goes on.
+    let mut conversions = Ok(());
 
     // An error ends only this block, so that the report still shows what was done before it.
     let steps = async {
@@ -215,7 +221,10 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
             }
 
             let outcome = defragment(&clients[&member.id], &member, successor, &mut report).await;
-            outcome.with_context(|| format!("cannot defragment member {}", member.name))?;
+            let context = || format!("cannot defragment member {}", member.name);
+            if let Some(error) = outcome.with_context(context)? {
+                conversions = Err(error.context(format!("member {}", member.name)));
+            }
             // The member has missed writes during its pause. Survey the cluster until it has
             // caught up and the plan allows another step.
             let check = async || {
@@ -243,7 +252,7 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
         }
     }
 
-    Ok((report, outcome))
+    Ok((report, outcome.and(conversions)))
 }
 
 /// Completes the report from the `latest` survey. A defragmented member gets its new size, and
@@ -272,24 +281,34 @@ fn reason_to_skip(member: &Member, is_complete: bool) -> &'static str {
     }
 }
 
+/// Defragments a member and adds its row. Returns the error of a conversion that has failed.
 async fn defragment(
     server: &Reached,
     member: &Member,
     successor: Option<Member>,
     report: &mut Report,
-) -> Result<()> {
+) -> Result<Option<anyhow::Error>> {
     if let Some(successor) = successor {
         steps::transfer_leadership(&server.client, &successor).await?;
         report.leader_moved_to = Some(successor.name);
     }
 
-    let mut row = Row::new(member, "defragmented");
+    let started = Instant::now();
+    let (outcome, not_converted) = match steps::defragment(&server.client, &member.name).await {
+        Ok(()) => ("defragmented", None),
+        Err(status) if member.has_old_layout && status.code() == Code::FailedPrecondition => {
+            ("not-converted", Some(status.into()))
+        }
+        Err(status) => return Err(status.into()),
+    };
+
+    let mut row = Row::new(member, outcome);
     row.endpoint = server.client.url().to_owned();
-    row.seconds = Some(steps::defragment(&server.client, &member.name).await?);
+    row.seconds = Some(round(started.elapsed().as_secs_f64(), 3));
     // The response names no member, and a proxy may have failed over to another one.
     server.confirm().await?;
     report.members.push(row);
-    Ok(())
+    Ok(not_converted)
 }
 
 /// Clears the NOSPACE alarms if every member has space. `size_at_alarm` is the size that a member

@@ -27,8 +27,21 @@ pub(super) struct Member {
     pub(super) size: u64,
     /// The bytes in use, which is about the size that a defragmentation leaves.
     pub(super) in_use: u64,
+    pub(super) accuracy: Accuracy,
+    /// Whether it has the storage layout of an earlier kvtool, which a defragmentation converts.
+    pub(super) has_old_layout: bool,
     /// The quota in bytes, if it is known.
     pub(super) quota: Option<u64>,
+}
+
+/// Whether a member's size in use leaves out what compactions have deleted.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Accuracy {
+    Current,
+    Outdated,
+    /// etcd does not say.
+    #[default]
+    Unknown,
 }
 
 impl Member {
@@ -78,6 +91,13 @@ impl Cluster {
         alarmed.map(|member| member.size).min()
     }
 
+    /// Returns whether a voter is known to report its current size in use. One is enough, because
+    /// all voters have the same data.
+    pub(super) fn has_current_size(&self) -> bool {
+        let mut voters = self.members.iter().filter(|member| !member.is_learner);
+        voters.any(|member| member.accuracy == Accuracy::Current)
+    }
+
     /// Returns the step that follows the defragmentation of the members in `done`, or `None` if no
     /// other member would gain enough. `min_percent` is `--min-gain`, and `is_forced` is `--force`.
     pub(super) fn next(
@@ -110,13 +130,15 @@ impl Cluster {
             return Err(Obstacle::NoMember);
         }
 
+        // etcd updates the size in use only with later writes, which NOSPACE rejects. So the gain is
+        // unknown during an alarm. It is also unknown until kvtool has measured a deletion.
+        let is_outdated = |member: &&Member| member.accuracy == Accuracy::Outdated;
+        let is_gain_unknown = !self.alarms.is_empty() || healthy.iter().all(is_outdated);
         let is_due = |member: &&Member| {
             let gain_min = GAIN_BYTES_MIN.max(member.size / 100 * min_percent);
             let gains_enough =
                 min_percent == 0 || member.size.saturating_sub(member.in_use) >= gain_min;
-            // etcd updates the size in use only with later writes, which NOSPACE rejects. So the
-            // gain is unknown during an alarm, and every member is due.
-            !done.contains(&member.id) && (gains_enough || !self.alarms.is_empty())
+            !done.contains(&member.id) && (gains_enough || is_gain_unknown || member.has_old_layout)
         };
 
         // The leader comes last, so that the leadership moves only once.
@@ -188,6 +210,24 @@ mod tests {
     use super::*;
     use rand::rngs::StdRng;
     use rand::{RngExt, SeedableRng};
+
+    #[test]
+    fn member_without_a_known_gain_is_due_only_for_its_layout_or_an_outdated_size() {
+        let is_due = |accuracy, has_old_layout| {
+            let members = vec![Member {
+                accuracy,
+                has_old_layout,
+                ..Member::default()
+            }];
+            let alarms = Vec::new();
+            let step = Cluster { members, alarms }.next(&[], 10, false);
+            matches!(step, Ok(Some(_)))
+        };
+        assert!(!is_due(Accuracy::Current, false));
+        assert!(!is_due(Accuracy::Unknown, false));
+        assert!(is_due(Accuracy::Outdated, false));
+        assert!(is_due(Accuracy::Current, true));
+    }
 
     /// Between the steps, members fail, the leader changes, and an operator promotes a standby.
     #[test]

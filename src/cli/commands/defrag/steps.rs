@@ -3,10 +3,10 @@
 use super::plan::Member;
 use crate::cli::commands::waiting::waiting;
 use crate::client::Client;
-use crate::output::round;
 use crate::pb::etcdserverpb::{DefragmentRequest, MoveLeaderRequest};
 use anyhow::{Context, Result};
 use std::time::{Duration, Instant};
+use tonic::Status;
 
 /// How long the cluster may take to be healthy again after a step.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -18,13 +18,11 @@ pub(super) async fn transfer_leadership(leader: &Client, to: &Member) -> Result<
     Ok(())
 }
 
-/// Defragments a server, and returns the seconds that it took.
-pub(super) async fn defragment(client: &Client, name: &str) -> Result<f64> {
-    let started = Instant::now();
+pub(super) async fn defragment(client: &Client, name: &str) -> Result<(), Status> {
     let mut maintenance = client.maintenance.clone();
     let work = maintenance.defragment(DefragmentRequest {});
     waiting(format!("defragmenting {name}"), client, work).await?;
-    Ok(round(started.elapsed().as_secs_f64(), 3))
+    Ok(())
 }
 
 /// Repeats `check` until it succeeds, or until a recovery has taken too long.

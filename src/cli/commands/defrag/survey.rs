@@ -1,6 +1,6 @@
 //! Asks each member of a cluster for its health and size.
 
-use super::plan::{Cluster, Member};
+use super::plan::{Accuracy, Cluster, Member};
 use crate::cli::commands::{alarm, refusal};
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
@@ -23,7 +23,7 @@ const COMMIT_TIME: Duration = Duration::from_millis(200);
 ///
 /// etcd counts the pages that a compaction has freed as in use until a later commit. An idle
 /// cluster would thus seem to have nothing to gain. The two writes cause commits, and change no
-/// key.
+/// key. kvtool needs no writes, but uses the time to finish a measurement.
 pub(super) async fn refresh_sizes(dialer: &Dialer) -> Result<()> {
     let mut client = dialer.connect().await?;
     let grant = client.request(LeaseGrantRequest { id: 0, ttl: 60 });
@@ -113,7 +113,10 @@ async fn catch_up(client: &Client) -> Result<()> {
 async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     let server = member.reached.clone()?;
     let Reached {
-        id, client, status, ..
+        id,
+        client,
+        status,
+        details,
     } = &server;
     ensure!(status.leader != 0, Error::NoLeader);
     if !status.is_learner {
@@ -129,7 +132,14 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
         quota = (metrics.sum("etcd_server_quota_backend_bytes")).unwrap_or_default() as i64;
     }
 
+    let accuracy = match details.release {
+        None => Accuracy::Unknown,
+        Some(_) if details.is_usage_outdated => Accuracy::Outdated,
+        Some(_) => Accuracy::Current,
+    };
     Ok(Member {
+        accuracy,
+        has_old_layout: details.has_old_layout,
         is_leader: server.role() == Role::Leader && client.lacks_kvtool_services().await,
         size: status.db_size.max(0) as u64,
         in_use: status.db_size_in_use.max(0) as u64,

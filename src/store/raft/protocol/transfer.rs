@@ -91,7 +91,7 @@ pub(in crate::store::raft) enum Reason {
     Requested,
     #[error("the leader is leaving the cluster")]
     Leaving,
-    #[error("the leader is shutting down")]
+    #[error("the leader is about to stop or pause")]
     Stopping,
     #[error("the leader's disk has stalled")]
     Stalled,

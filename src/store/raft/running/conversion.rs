@@ -1,8 +1,8 @@
 //! Gives the state of an earlier release the present layout, while the member runs.
 //!
 //! The member stages a snapshot of its own state, as if it came from the leader. The driver then
-//! applies the entries that have arrived meanwhile, and installs it. A crash leaves either the old
-//! state or the new one.
+//! applies the entries that have arrived meanwhile, and installs it. It sends no heartbeats during
+//! that step, so a leader hands over first. A crash leaves either the old state or the new one.
 
 use super::driver::DriverRequest;
 use super::snapshot::page_after;
@@ -12,6 +12,7 @@ use crate::store::raft::directory::data_dir::unreadable;
 use crate::store::raft::{Incoming, Raft};
 use crate::store::{StoreError, closed};
 use std::sync::atomic::Ordering;
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
 /// A complete copy of the state, for the driver's thread.
@@ -23,7 +24,7 @@ pub(in crate::store::raft) struct Converted {
 
 impl Raft {
     /// Converts the state if it has an old layout. This goes on if the caller is cancelled.
-    pub(in crate::store::raft) async fn convert(&self) -> Result<(), StoreError> {
+    pub(in crate::store) async fn convert(&self) -> Result<(), StoreError> {
         if !self.has_old_layout() {
             return Ok(());
         }
@@ -34,19 +35,23 @@ impl Raft {
         }
 
         let raft = self.clone();
+        let runtime = Handle::current();
         on_disk(move || {
             // A partly received snapshot has the same place on disk.
             *slot = None;
             let is_converting = &raft.local.shared().is_converting;
             is_converting.store(true, Ordering::SeqCst);
-            let converted = raft.copy_state().and_then(|copy| raft.install_copy(copy));
+            let converted = raft.copy_state().and_then(|copy| {
+                runtime.block_on(raft.step_down());
+                raft.install_copy(copy)
+            });
             is_converting.store(false, Ordering::SeqCst);
             converted
         })
         .await
     }
 
-    fn has_old_layout(&self) -> bool {
+    pub(in crate::store) fn has_old_layout(&self) -> bool {
         let engine = self.local.shared().engine();
         engine.is_ok_and(|engine| engine.has_old_layout())
     }

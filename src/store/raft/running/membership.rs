@@ -148,7 +148,7 @@ impl Raft {
     }
 
     /// Transfers leadership to the best candidate, if this member is the leader. Call this before
-    /// shutdown so that the cluster does not have to wait for an election timeout.
+    /// a shutdown or a long pause, so that the cluster does not wait for an election timeout.
     pub async fn step_down(&self) {
         let (reply, response) = oneshot::channel();
         let transfer = async {

@@ -142,9 +142,7 @@ impl Raft {
         *handle.status.usage.lock() = local.usage().unwrap_or_default();
         local.start_reclaimer(path)?;
         if local.shared().engine()?.has_old_layout() {
-            tracing::info!(
-                "the data has an older, slower layout: `kvtool defrag --min-gain 0` converts it"
-            );
+            tracing::info!("the data has an older, slower layout: `kvtool defrag` converts it");
         }
         driver.spawn(inbox)?;
 

@@ -8,10 +8,6 @@ use std::sync::atomic::AtomicBool;
 
 const OLD_BATCHES: u32 = 300;
 
-fn has_old_layout(raft: &Raft) -> bool {
-    raft.local.shared().engine().unwrap().has_old_layout()
-}
-
 fn count(raft: &Raft, start: &str, end: &str) -> usize {
     let all = PageLimit {
         items: usize::MAX,
@@ -28,7 +24,7 @@ async fn conversion_keeps_concurrent_writes() {
     write_journaled(root.path(), 0..OLD_BATCHES, 10_000);
     let raft = alone(root.path());
     raft.apply(batch("first", "1")).await.unwrap();
-    assert!(has_old_layout(&raft));
+    assert!(raft.has_old_layout());
 
     let is_done = AtomicBool::new(false);
     let write = async {
@@ -52,7 +48,7 @@ async fn conversion_keeps_concurrent_writes() {
     let (written, ()) = tokio::join!(write, convert);
 
     let assert_converted = |raft: &Raft| {
-        assert!(!has_old_layout(raft));
+        assert!(!raft.has_old_layout());
         assert_eq!(count(raft, "a", "c"), 2 * OLD_BATCHES as usize);
         assert_eq!(count(raft, "new/", "new0"), written);
     };
@@ -75,8 +71,8 @@ async fn standalone_store_is_converted_and_keeps_its_term() {
     for term in 1..=2 {
         let store = Standalone::at(root.path()).unwrap();
         assert_eq!(store.leadership().borrow().term, term);
-        assert_eq!(has_old_layout(&store.raft), term == 1);
-        store.raft.reclaim().await.unwrap();
+        assert_eq!(store.raft.has_old_layout(), term == 1);
+        store.raft.convert().await.unwrap();
         assert_eq!(count(&store.raft, "a", "c"), 20);
         store.close().await.unwrap();
     }
