@@ -13,6 +13,7 @@ use crate::files::input::{self, STDIN};
 use crate::output::encoding::shell_bytes;
 use crate::output::progress;
 use crate::server::settings::{Backend, FdbArgs};
+use crate::shard::snapshot::SavedKeys;
 use crate::store::local::{ETCD_DATABASE, FORMAT, TAKEOVER_DIR};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueHint};
@@ -31,6 +32,8 @@ pub(crate) enum Location {
     Snapshot(PathBuf),
     /// The database in etcd's data directory, which stands for the writes in the WAL too.
     EtcdDirectory(PathBuf),
+    /// The snapshot of a sharded service, or of one of its partitions.
+    ServiceSnapshot(PathBuf),
     /// A snapshot or a dump.
     File {
         path: PathBuf,
@@ -126,7 +129,7 @@ pub(crate) struct SourceArgs {
     /// Read a snapshot file
     ///
     /// The file may be etcd's or kvtool's, compressed or not, or a copy of etcd's member/snap/db.
-    /// It may be a pipe, or - for standard input.
+    /// It may be a pipe, or - for standard input. The snapshot of a sharded service is a directory.
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with_all = ["data_dir", "store"])]
     snapshot: Option<PathBuf>,
     /// Read the data directory of a stopped etcd or kvtool
@@ -316,6 +319,7 @@ impl SourceArgs {
         }
 
         Ok(match &self.snapshot {
+            Some(path) if SavedKeys::is_at(path) => Location::ServiceSnapshot(path.clone()),
             Some(path) => Location::Snapshot(path.clone()),
             None if is_store => match self.backend()? {
                 Backend::Raft(path) | Backend::Local(path) => self.directory(&path),
@@ -360,7 +364,9 @@ impl SourceArgs {
         let has_port = operand
             .rsplit_once(':')
             .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        if path.is_dir() {
+        if SavedKeys::is_at(path) {
+            Ok(Location::ServiceSnapshot(path.to_owned()))
+        } else if path.is_dir() {
             Ok(self.directory(path))
         } else if path.exists() || operand == STDIN {
             Ok(Location::File {
@@ -394,16 +400,17 @@ fn has_data(path: &Path) -> bool {
     // In `get NAME >NAME`, the shell has just created an empty file.
     let files = [path.to_owned(), path.join(FORMAT), path.join(ETCD_DATABASE)];
     let mut found = files.iter().filter_map(|file| file.metadata().ok());
-    found.any(|file| file.is_file() && file.len() > 0)
+    found.any(|file| file.is_file() && file.len() > 0) || SavedKeys::is_at(path)
 }
 
 impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Server(client) => f.write_str(&client.endpoints.join(",")),
-            Self::Snapshot(path) | Self::EtcdDirectory(path) | Self::File { path, .. } => {
-                f.write_str(&input::name(path))
-            }
+            Self::Snapshot(path)
+            | Self::ServiceSnapshot(path)
+            | Self::EtcdDirectory(path)
+            | Self::File { path, .. } => f.write_str(&input::name(path)),
             #[cfg(feature = "backup")]
             Self::Backup(archived) => f.write_str(&archived.url),
             Self::Store(backend, instance) => match backend.directory() {

@@ -26,9 +26,10 @@ pub(crate) use operand::Operand;
 pub(crate) use records::{Head, Query, Records, Values};
 
 use crate::client::ServerKind;
-use crate::error::UsageError;
+use crate::error::{Error, UsageError};
 use crate::files::input::{self, Input, forms};
 use crate::pb::mvccpb::KeyValue;
+use crate::shard::snapshot::SavedKeys;
 use crate::store::local::scratch::Scratch;
 use anyhow::{Context, Result, bail};
 use dump::{Dump, Format};
@@ -66,6 +67,7 @@ pub(crate) enum Source {
     /// All groups of a sharded service.
     Groups(Arc<Groups>),
     Snapshot(Arc<Snapshot>),
+    ServiceSnapshot(Arc<SavedKeys>),
     Dump(Arc<Dump>),
     Store {
         stored: Arc<Stored>,
@@ -104,6 +106,9 @@ impl Source {
                 let path = path.clone();
                 let open = move || Snapshot::open_directory(open_input(&path)?, &path, hash);
                 Self::Snapshot(Arc::new(tokio::task::spawn_blocking(open).await??))
+            }
+            Location::ServiceSnapshot(path) => {
+                Self::ServiceSnapshot(Arc::new(SavedKeys::open(path).map_err(Error::from)?))
             }
             Location::File {
                 path,
@@ -172,6 +177,7 @@ impl Source {
             Self::Server(server) => server.url.lock().clone(),
             Self::Groups(groups) => groups.name(),
             Self::Snapshot(snapshot) => snapshot.name.clone(),
+            Self::ServiceSnapshot(saved) => saved.name(),
             Self::Dump(dump) => dump.name.clone(),
             Self::Store { stored, .. } => stored.name.clone(),
         }
@@ -258,6 +264,15 @@ impl Source {
                     read.with_context(|| format!("cannot read {}", snapshot.name))
                 })
             }
+            Self::ServiceSnapshot(_) if versions == Versions::History || query.revision != 0 => {
+                bail!(UsageError::new(
+                    "the snapshot of a sharded service has one state, and no revisions"
+                ))
+            }
+            Self::ServiceSnapshot(saved) => {
+                let saved = saved.clone();
+                tokio::task::spawn_blocking(move || service::saved_keys(&saved, &query, &mut sink))
+            }
             Self::Dump(_) if versions == Versions::History => {
                 bail!(UsageError::new("a dump has no history"))
             }
@@ -288,7 +303,7 @@ impl Source {
         match self {
             Self::Server(server) => server.lease_ttls(ids).await,
             Self::Snapshot(snapshot) => snapshot.lease_ttls(ids).map(Some),
-            Self::Dump(_) | Self::Groups(_) => Ok(None),
+            Self::Dump(_) | Self::Groups(_) | Self::ServiceSnapshot(_) => Ok(None),
             Self::Store { stored, .. } => Ok(Some(stored.reader.lease_ttls(ids).await?)),
         }
     }

@@ -1,4 +1,4 @@
-//! Reads all groups of a sharded service, under the keys that its clients use.
+//! Reads all groups of a sharded service, or its snapshot, under the keys that its clients use.
 //!
 //! Each group is read at one revision, which is fixed when the source is opened. Partitions may
 //! move meanwhile, because their keys stay in the history of the old group.
@@ -10,8 +10,9 @@ use crate::client::scan::{KeyRange, PAGE_KEYS_MAX, Scan, ScanRequest};
 use crate::copy::upstream::tenants::some_of;
 use crate::error::Error;
 use crate::output::progress;
+use crate::pb::mvccpb::KeyValue;
 use crate::shard::clusters::Service;
-use crate::shard::snapshot::{Contents, DirectoryWriter, Piece, Pinned};
+use crate::shard::snapshot::{Contents, DirectoryWriter, Piece, Pinned, SavedKeys};
 use anyhow::{Context, Result};
 use std::path::Path;
 use std::time::Duration;
@@ -40,10 +41,7 @@ impl Groups {
 
     /// Sends the keys of the query's range. The head has no revision, since each group has its own.
     pub(super) async fn keys(&self, query: &Query, sink: &mut Sink) -> Result<()> {
-        // In a range of etcd's, a single zero byte stands for a missing bound.
-        let KeyRange { start, end } = &query.range;
-        let start: &[u8] = if start[..] == [0] { &[] } else { &start[..] };
-        let end = Some(&end[..]).filter(|end| *end != [0]);
+        let (start, end) = bounds(&query.range);
         let pieces = self.pinned.pieces(start, end).map_err(Error::from)?;
 
         sink.start(&Head::default());
@@ -110,6 +108,37 @@ impl Groups {
         let urls = urls.map_err(Error::from)?;
         Dialer::new(&self.service.master.args_beside(urls)?)
     }
+}
+
+/// Sends the keys of the query's range from a snapshot. This blocks.
+pub(super) fn saved_keys(saved: &SavedKeys, query: &Query, sink: &mut Sink) -> Result<()> {
+    let (start, end) = bounds(&query.range);
+    sink.start(&Head::default());
+    for partition in saved.partitions(start, end) {
+        let mut partition = partition.map_err(Error::from)?;
+        while let Some((key, value)) = partition.next_pair().map_err(Error::from)? {
+            if end.is_some_and(|end| key[..] >= *end) {
+                break;
+            }
+            // The version 0 would stand for a deletion.
+            let kv = KeyValue {
+                key,
+                value,
+                version: 1,
+                ..KeyValue::default()
+            };
+            if kv.key[..] >= *start && sink.add(kv) {
+                sink.blocking_flush()?;
+            }
+        }
+    }
+    sink.blocking_flush()
+}
+
+/// Returns the start and the end of a range of etcd's, where a zero byte stands for a missing bound.
+fn bounds(KeyRange { start, end }: &KeyRange) -> (&[u8], Option<&[u8]>) {
+    let start: &[u8] = if start[..] == [0] { &[] } else { &start[..] };
+    (start, Some(&end[..]).filter(|end| *end != [0]))
 }
 
 fn scan_request(piece: &Piece) -> ScanRequest {

@@ -321,27 +321,40 @@ pub(super) fn verify(directory: &Path) -> Result<(Configuration, Contents)> {
 
     let mut contents = Contents::new(directory);
     for partition in &configuration.partitions {
-        let path = partition_path(directory, partition.id);
-        let name = path.display().to_string();
-        let header = Reader::open(&path)
-            .map_err(|error| file_error(&name, error))?
-            .header;
-
-        let expected = Header {
-            revision: header.revision,
-            keys: header.keys,
-            ..header_of(&configuration, partition.id)?
-        };
-        if header != expected {
-            let problem = format!("it has another range or service than {MANIFEST} lists");
-            return Err(Error::rejected(name, Code::DataLoss, problem));
-        }
+        let header = open_partition(directory, &configuration, partition.id)?.header;
         contents.add(&header, &partition.group);
     }
     Ok((configuration, contents))
 }
 
-fn read_manifest(directory: &Path) -> Result<Configuration> {
+/// Opens the file of a partition, and checks it against its hash and the configuration.
+pub(super) fn open_partition(
+    directory: &Path,
+    configuration: &Configuration,
+    partition: u64,
+) -> Result<Reader> {
+    let path = partition_path(directory, partition);
+    let name = path.display().to_string();
+    let reader = Reader::open(&path).map_err(|error| file_error(&name, error))?;
+
+    let expected = Header {
+        revision: reader.header.revision,
+        keys: reader.header.keys,
+        ..header_of(configuration, partition)?
+    };
+    if reader.header != expected {
+        let problem = format!("it has another range or service than {MANIFEST} lists");
+        return Err(Error::rejected(name, Code::DataLoss, problem));
+    }
+    Ok(reader)
+}
+
+/// Returns whether a directory has a snapshot, which may be unfinished.
+pub(super) fn is_snapshot_directory(path: &Path) -> bool {
+    path.join(MANIFEST).is_file() || path.join(PARTIAL_MANIFEST).is_file()
+}
+
+pub(super) fn read_manifest(directory: &Path) -> Result<Configuration> {
     let path = directory.join(MANIFEST);
     if !path.is_file() {
         let problem = format!(

@@ -101,6 +101,13 @@ impl Writer {
     }
 }
 
+/// Returns whether `path` is a regular file that begins like a snapshot. A pipe is left unread.
+pub(super) fn has_magic(path: &Path) -> bool {
+    let mut start = [0; MAGIC.len()];
+    let mut read = || File::open(path)?.read_exact(&mut start);
+    path.is_file() && read().is_ok() && start == *MAGIC
+}
+
 /// Reads a file that has been verified.
 pub(super) struct Reader {
     file: BufReader<File>,

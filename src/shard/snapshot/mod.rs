@@ -8,16 +8,19 @@
 //! every key after `f` and up to `m` that the file lacks, and writes those that differ.
 //!
 //! The snapshot of a whole service is a `directory` of such files, which `service` restores.
-//! `pinned` finds the revisions at which the groups are read for it.
+//! `pinned` finds the revisions at which the groups are read for it, and `saved_keys` reads it
+//! for the toolkit.
 
 mod directory;
 mod file;
 mod pinned;
+mod saved_keys;
 mod service;
 
 pub(crate) use directory::{Contents, DirectoryWriter};
 pub(crate) use file::Header;
 pub(crate) use pinned::{Assignments, Piece, Pinned};
+pub(crate) use saved_keys::SavedKeys;
 pub(crate) use service::ServiceRestore;
 
 use super::backend::{Keyspace, WRITE_BYTES, WRITE_KEYS, batches};

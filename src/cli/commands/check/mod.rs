@@ -24,6 +24,7 @@ use crate::mvcc::reader::KeyspaceReader;
 use crate::output::encoding::printable;
 use crate::output::{OutputArgs, progress};
 use crate::shard::clusters::Service;
+use crate::shard::snapshot::SavedKeys;
 use crate::source::store::Stored;
 use crate::source::{HashCheck, Location, OperandArgs, Source};
 use crate::store::{Store, StoreError};
@@ -46,7 +47,8 @@ const OTHER_MEMBERS: &str = "whether other members have the same data: check the
 /// Members that --endpoints omits are reached at their advertised URLs.
 ///
 /// The master of a sharded service stands for all groups, an operator's certificate for all
-/// tenants, and a data directory for all its instances.
+/// tenants, and a data directory for all its instances. In the snapshot of a sharded service, each
+/// partition's file is verified against its hash and the configuration.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -58,7 +60,7 @@ Examples:
 The exit code is 5 if the data is damaged, and 3 if a member could not be checked.
 
 JSON and YAML fields:
-  source, revision (null if the source cannot be read), checked (counts), problem_count,
+  source, revision (null if it is unreadable or has none), checked (counts), problem_count,
   problems (the first 1000), notes, not_verified
   problems: kind (checksum, record, history, index, lease, blob, hash, alarm or member), message
   For all tenants: tenants (each with name, error and the fields above)
@@ -242,6 +244,11 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
             report.not_verified.push(stored);
             return Ok(());
         }
+        Source::ServiceSnapshot(saved) => {
+            let saved = saved.clone();
+            let task = move || check_partitions(&saved);
+            report.findings = crate::runtime::task::spawn_blocking(task).await?;
+        }
         Source::Groups(_) => bail!(UsageError::new("check each group by itself")),
         Source::Dump(_) => bail!(UsageError::new("a dump has no checksums to verify")),
     }
@@ -253,6 +260,26 @@ async fn check(location: &Location, args: &CheckArgs, report: &mut Report) -> Re
         report.revision = Some(revision);
     }
     Ok(())
+}
+
+/// Verifies each file in the snapshot of a sharded service. This blocks.
+fn check_partitions(saved: &SavedKeys) -> Findings {
+    let mut findings = Findings::default();
+    let partitions = saved.partitions(b"", None);
+    let bar = progress::counted("checking", "partitions");
+    bar.set_length(partitions.size_hint().0 as u64);
+    for partition in partitions {
+        match partition {
+            Ok(partition) => {
+                findings.count("partitions", 1);
+                findings.count("keys", partition.count() as usize);
+            }
+            Err(error) => findings.add(Kind::Checksum, error.to_string()),
+        }
+        bar.inc(1);
+    }
+    bar.finish_and_clear();
+    findings
 }
 
 async fn check_store(stored: &Stored, findings: &mut Findings) -> Result<i64> {
@@ -331,13 +358,23 @@ fn draw(report: &Report) -> String {
         text += &format!("{kind:8}  {}\n", Vec::from_iter(parts).join("\\"));
     }
 
-    if let Some(revision) = report.revision {
-        let counts = findings.checked.iter();
-        let counts = counts.map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
-        text += &format!(
-            "checked {} at revision {revision}\n",
-            Vec::from_iter(counts).join(", ")
-        );
+    let counts = findings.checked.iter();
+    let counts = counts.map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
+    let counts = Vec::from_iter(counts).join(", ");
+    match report.revision {
+        Some(revision) => {
+            text += &format!(
+                "checked {counts} at revision {revision}
+"
+            )
+        }
+        None if counts.is_empty() => {}
+        None => {
+            text += &format!(
+                "checked {counts}
+"
+            )
+        }
     }
     for what in &report.not_verified {
         text += &format!("not verified: {what}\n");

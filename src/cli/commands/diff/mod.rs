@@ -53,7 +53,8 @@ Examples:
 A and B each have the form [SOURCE][@REVISION]. SOURCE is a snapshot, a dump, - for either of them
 on standard input, a data directory, a backup archive, the endpoints of a server, or fdb:INSTANCE.
 A dump is any file that `kvtool load` reads. Without SOURCE, the source flags apply. An archive
-also takes @TIME. The master of a sharded service stands for the keys of that service.
+also takes @TIME. The master of a sharded service, or the directory of its snapshot, stands for the
+keys of that service.
 
 The connection flags apply to both sides, unless the --source-* flags give A its own credentials.
 
