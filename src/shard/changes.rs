@@ -184,6 +184,15 @@ async fn first_revision<K: Keyspace>(
 }
 
 impl<K: Keyspace> ChangeReader<K> {
+    pub(super) fn position(&self) -> Position {
+        self.position
+    }
+
+    /// Returns the storage range of the partition.
+    pub(super) fn keys(&self) -> &Range {
+        &self.keys
+    }
+
     /// Waits for the next response. Returns `None` after the one that names the successors.
     pub(crate) async fn next(&mut self) -> Result<Option<ChangesResponse>> {
         let mut response = ChangesResponse::default();

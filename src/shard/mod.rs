@@ -16,6 +16,7 @@
 // - `server`: runs a gateway or a node.
 // - `client`: the client of gateways and nodes.
 // - `api`: the data plane and the control plane, over gRPC and REST.
+// - `watch`: follows a range of keys through all changes of its partitions.
 // - `clusters`: takes a command or a backup to the master and the groups.
 //
 // Operations on the assignment:
@@ -32,11 +33,12 @@
 // - `outcome`: decides how a change ends.
 //
 // Operations on data:
+// - `removal`: deletes a range of keys in batches.
 // - `service`: puts one of the two kinds of queues in front of the writes.
 // - `pipeline_queues`: passes the writes of each partition through the pipeline.
 // - `append_queues`: orders the appends to each key, if there is no pipeline.
 // - `ordered`: commits what has been queued.
-// - `replace`: writes that are made of several requests.
+// - `replace`: writes a key and returns its previous value.
 // - `swap`: changes many keys at once, each on its own condition.
 // - `write`: commits writes.
 // - `full_group`: lets deletions through in a group that is out of space.
@@ -103,6 +105,7 @@ mod read;
 mod rebuild;
 mod receipt;
 pub(crate) mod remote;
+mod removal;
 mod replace;
 mod request;
 mod retry;
@@ -120,6 +123,7 @@ mod transfer;
 mod unfinished_restore;
 mod upkeep;
 mod usage;
+mod watch;
 mod write;
 
 pub use request::{Batch, Operation};
@@ -131,6 +135,7 @@ pub(crate) use master::NEWEST as CONFIGURATION_KEY;
 pub(crate) use membership::check_group_name;
 pub(crate) use operator::Operator;
 pub(crate) use read::Scanner;
+pub(crate) use removal::Removal;
 pub(crate) use request::{Condition, DataError, Identity, Version, Versions, Write, WriteRequest};
 pub(crate) use router::Router;
 pub(crate) use service::DataPlane;
@@ -138,6 +143,7 @@ pub(crate) use session::{CLIENT_TTL, ClientId, RequestId, Session, Ticket};
 pub(crate) use swap::{SWAP_KEYS, Swap};
 pub(crate) use unfinished_restore::Unfinished;
 pub(crate) use usage::Usage;
+pub(crate) use watch::RangeWatch;
 pub(crate) use write::PAIR_BYTES_MAX;
 
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! Reads single keys and ranges from the groups that own them.
 
 use super::Result;
-use super::backend::{Keyspace, range, range_responses, when, with_values};
+use super::backend::{Keyspace, PAGE_KEYS, range, range_responses, when, with_values};
 use super::layout::{data_key, data_range, user_key};
 use super::page::{FIRST_PAGE_KEYS, PAGE_BYTES, next_page_keys};
 use super::request::DataError;
@@ -9,7 +9,6 @@ use super::retry::Retry;
 use super::router::{Route, Router};
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RangeRequest, RangeResponse};
-use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::FutureExt;
 
@@ -49,21 +48,50 @@ impl<K: Keyspace> Scanner<K> {
     }
 
     /// Makes the scan return empty values, if `omits_values` is set.
-    pub(crate) fn keys_only(self, omits_values: bool) -> Self {
-        Self {
-            omits_values,
-            ..self
+    pub(crate) fn keys_only(mut self, omits_values: bool) -> Self {
+        self.omits_values = omits_values;
+        if omits_values {
+            self.page_keys = PAGE_KEYS as usize;
         }
+        self
     }
 
-    /// Returns the number of the remaining keys.
+    /// Returns the key at which the scan continues, or `None` at the end of the range.
+    pub(crate) fn next_key(&self) -> Option<Bytes> {
+        self.next.clone()
+    }
+
+    /// Returns the number of the remaining keys, with one request for each partition.
     pub(crate) async fn count(mut self) -> Result<i64> {
-        self.omits_values = true;
         let mut count = 0;
-        while let found @ 1.. = self.next(usize::MAX).await?.len() {
-            count += found as i64;
+        while let Some(start) = self.next.clone() {
+            count += self.read(start, None).await?.count;
         }
         Ok(count)
+    }
+
+    /// Reads up to `limit` further keys, across partitions. The page ends early where it would
+    /// exceed 4 MiB, but it has at least one key.
+    pub(crate) async fn page(mut self, limit: usize) -> Result<Page> {
+        let mut pairs = Vec::new();
+        let mut bytes = 0;
+        while bytes < PAGE_BYTES {
+            let more = self.next(limit - pairs.len()).await?;
+            if more.is_empty() {
+                break;
+            }
+            for (key, value) in more {
+                bytes += key.len() + value.len();
+                if bytes > PAGE_BYTES && !pairs.is_empty() {
+                    let next = Some(key);
+                    return Ok(Page { pairs, next });
+                }
+                pairs.push((key, value));
+            }
+        }
+
+        let next = self.next;
+        Ok(Page { pairs, next })
     }
 
     /// Returns at least one and at most `limit` further pairs, or none at the end of the range.
@@ -71,8 +99,10 @@ impl<K: Keyspace> Scanner<K> {
         while limit > 0
             && let Some(start) = self.next.clone()
         {
-            let kvs = self.read(start, limit.min(self.page_keys)).await?;
-            self.page_keys = next_page_keys(&kvs);
+            let kvs = self.read(start, Some(limit.min(self.page_keys))).await?.kvs;
+            if !self.omits_values {
+                self.page_keys = next_page_keys(&kvs);
+            }
             if !kvs.is_empty() {
                 let pairs = kvs.into_iter().map(|kv| (user_key(&kv.key), kv.value));
                 return Ok(pairs.collect());
@@ -81,8 +111,9 @@ impl<K: Keyspace> Scanner<K> {
         Ok(Vec::new())
     }
 
-    /// Reads one page from the partition of `start`, and advances past it.
-    async fn read(&mut self, start: Bytes, limit: usize) -> Result<Vec<KeyValue>> {
+    /// Reads one page from the partition of `start`, and advances past it. Without a `limit`, this
+    /// only counts the remaining keys of that partition.
+    async fn read(&mut self, start: Bytes, limit: Option<usize>) -> Result<RangeResponse> {
         let mut retry = Retry::new(false);
         loop {
             let route = self.router.route(&retry, (&start[..], &start[..])).await?;
@@ -95,7 +126,8 @@ impl<K: Keyspace> Scanner<K> {
             let request = RangeRequest {
                 serializable: self.is_stale,
                 keys_only: self.omits_values,
-                ..with_values(&first, &last, limit as i64)
+                count_only: limit.is_none(),
+                ..with_values(&first, &last, limit.unwrap_or_default() as i64)
             };
 
             if let Some(page) = read_fenced(&route, request, &mut retry).await? {
@@ -103,7 +135,7 @@ impl<K: Keyspace> Scanner<K> {
                     Some(last) if page.more => Some(successor(&user_key(&last.key))),
                     _ => boundary,
                 };
-                return Ok(page.kvs);
+                return Ok(page);
             }
         }
     }
@@ -171,32 +203,13 @@ impl<K: Keyspace> Router<K> {
         }
     }
 
-    /// Reads up to `limit` keys of `[start, end)`, across partitions. `None` means no upper bound.
-    /// The page ends early where it would exceed 4 MiB, but it has at least one key.
+    /// Reads the first [`page`](Scanner::page) of `[start, end)`. `None` means no upper bound.
     ///
     /// # Errors
     ///
     /// Fails for the same reasons as [`get`](Self::get).
     pub async fn scan(&self, start: Bytes, end: Option<Bytes>, limit: usize) -> Result<Page> {
-        let mut scanner = Scanner::new(self.clone(), start, end, false);
-        let mut pairs = Vec::new();
-        let mut bytes = 0;
-        while bytes < PAGE_BYTES {
-            let more = scanner.next(limit - pairs.len()).await?;
-            if more.is_empty() {
-                break;
-            }
-            for (key, value) in more {
-                bytes += key.len() + value.len();
-                if bytes > PAGE_BYTES && !pairs.is_empty() {
-                    let next = Some(key);
-                    return Ok(Page { pairs, next });
-                }
-                pairs.push((key, value));
-            }
-        }
-
-        let next = scanner.next;
-        Ok(Page { pairs, next })
+        let scanner = Scanner::new(self.clone(), start, end, false);
+        scanner.page(limit).await
     }
 }

@@ -96,6 +96,13 @@ impl Remote {
         Self::from_args(&args)
     }
 
+    /// Like [`Remote::with_login_of`], but uses `client` for as long as its server responds.
+    pub(crate) fn connected_by(dialer: &Dialer, client: Client) -> Result<Self> {
+        let remote = Self::with_login_of(dialer)?;
+        *remote.0.client.try_lock()? = Some(client);
+        Ok(remote)
+    }
+
     fn from_args(args: &ClientArgs) -> Result<Self> {
         Ok(Self(Arc::new(Inner {
             dialer: Dialer::new(args)?,

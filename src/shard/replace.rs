@@ -1,12 +1,10 @@
-//! Writes that are made of several requests, for the toolkit's `put` and `del`.
+//! Writes a key and returns its previous value, for the toolkit's `put` and `del`.
 
+use super::Result;
 use super::backend::Keyspace;
-use super::request::{
-    Batch, Condition, DataError, Identity, Operation, Version, Write, WriteRequest,
-};
+use super::request::{Condition, DataError, Identity, Version, Write, WriteRequest};
 use super::retry::Retry;
 use super::router::Router;
-use super::{Error, Result};
 use bytes::Bytes;
 
 impl<K: Keyspace> Router<K> {
@@ -37,22 +35,5 @@ impl<K: Keyspace> Router<K> {
                 Err(error) => return Err(error.into()),
             }
         }
-    }
-
-    /// Deletes keys: in one transaction if they are in one partition and their group has space, and
-    /// otherwise one by one.
-    pub(crate) async fn remove_all(&self, keys: &[Bytes]) -> Result<()> {
-        let pairs = keys.iter().map(|key| (key.clone(), Bytes::new()));
-        let batch = Batch::new(Operation::Remove, pairs.collect());
-        let request = WriteRequest::new(batch, Identity::Automatic);
-        match self.apply(request).await.map_err(Error::from) {
-            Err(error) if error == Error::SeveralPartitions || error.is_full() => {}
-            result => return result.map(drop),
-        }
-
-        for key in keys {
-            self.write(Write::Remove(key.clone())).await?;
-        }
-        Ok(())
     }
 }

@@ -216,6 +216,8 @@ pub(crate) struct WriteRequest {
     /// Whether the values must fit into a group with default limits. Only a restore is exempt,
     /// because its values were stored before.
     pub(crate) is_limited: bool,
+    /// Whether a shard node sends the write on to another group, instead of returning `BadNode`.
+    pub(super) reaches_all_groups: bool,
 }
 
 impl WriteRequest {
@@ -226,6 +228,7 @@ impl WriteRequest {
             identity,
             condition: None,
             is_limited: true,
+            reaches_all_groups: false,
         }
     }
 }

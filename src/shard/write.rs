@@ -332,12 +332,14 @@ impl<K: Keyspace> Router<K> {
             },
         };
 
+        let mut retry = self.retry();
+        retry.is_local_only &= !request.reaches_all_groups;
         Ok(Pending {
             batch: request.batch,
             condition: request.condition,
             is_limited: request.is_limited,
             marker,
-            retry: self.retry(),
+            retry,
             unknown: None,
             observed: None,
             _ticket: ticket,

@@ -4,10 +4,9 @@
 //! `Get` and `Put` have two entry points: tonic's service, and a faster one that bypasses tonic
 //! (`InlineMethod`). Both call the same code.
 
-use super::REQUEST_BYTES_MAX;
+use super::{REQUEST_BYTES_MAX, ranges};
 use crate::api::grpc::unary;
 use crate::error::Error;
-use crate::mvcc::keyspace::prefix_end;
 use crate::net::shutdown::Stopping;
 use crate::net::transport::framing::grpc_response;
 use crate::net::transport::request_body::RequestBody;
@@ -16,10 +15,10 @@ use crate::pb::kvtool::data::v1::compare_and_swap_request::{Action, Expected};
 use crate::pb::kvtool::data::v1::{self as pb, conditional_server, data_server};
 use crate::shard::{
     Batch, CLIENT_TTL, ClientId, Condition, DataError, DataPlane, Identity, Keyspace, RequestId,
-    Scanner, Version, Write, WriteRequest, batches,
+    Version, Write, WriteRequest,
 };
 use futures_util::future::BoxFuture;
-use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
+use futures_util::{FutureExt, StreamExt, stream};
 use prost::Message;
 use std::sync::Arc;
 use tonic::codegen::{BoxStream, http};
@@ -158,22 +157,6 @@ fn respond(result: Result<UnaryBody, Status>) -> http::Response<UnaryBody> {
     result.map_or_else(Status::into_http, grpc_response)
 }
 
-/// Reads the next page of a scan of at most `keys_left` keys, and divides it into responses that
-/// stay below the message size limit of gRPC clients.
-async fn scan_page<K: Keyspace>(
-    scanner: &mut Scanner<K>,
-    keys_left: &mut usize,
-) -> Result<Vec<Result<pb::ScanResponse, Status>>, Status> {
-    let pairs = scanner.next(*keys_left).await?;
-    *keys_left -= pairs.len();
-
-    let pairs = pairs
-        .into_iter()
-        .map(|(key, value)| pb::Pair { key, value });
-    let parts = batches(pairs.collect(), usize::MAX, pb::Pair::encoded_len).into_iter();
-    Ok(parts.map(|pairs| Ok(pb::ScanResponse { pairs })).collect())
-}
-
 #[async_trait]
 impl<K: Keyspace> data_server::Data for Data<K> {
     type ScanStream = BoxStream<pb::ScanResponse>;
@@ -230,29 +213,9 @@ impl<K: Keyspace> data_server::Data for Data<K> {
         request: Request<pb::ScanRequest>,
     ) -> Result<Response<Self::ScanStream>, Status> {
         let request = request.into_inner();
-        if !request.end.is_empty() && request.end < request.start {
-            return Err(Status::invalid_argument("the range ends before it starts"));
-        }
-
-        // Scan only the keys that are both in the range and under the prefix. An empty end means
-        // that there is no limit.
-        let ends = [request.end, prefix_end(&request.prefix).unwrap_or_default()];
-        let end = ends.into_iter().filter(|end| !end.is_empty()).min();
-        let start = request.start.max(request.prefix);
-        let scanner = Scanner::new(self.plane.router.clone(), start, end, request.stale);
-
-        let limit = usize::try_from(request.limit)
-            .ok()
-            .filter(|limit| *limit > 0);
-        let state = (scanner, limit.unwrap_or(usize::MAX));
-        let pages = stream::try_unfold(state, |(mut scanner, mut keys_left)| async move {
-            let page = scan_page(&mut scanner, &mut keys_left).await?;
-            if page.is_empty() {
-                return Ok::<_, Status>(None);
-            }
-            Ok(Some((stream::iter(page), (scanner, keys_left))))
-        });
-        Ok(Response::new(pages.try_flatten().boxed()))
+        let limit = request.limit;
+        let scanner = ranges::scanner(&self.plane.router, request)?;
+        Ok(Response::new(ranges::responses(scanner, limit)))
     }
 
     async fn changes(

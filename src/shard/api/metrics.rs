@@ -13,7 +13,7 @@ use tonic::codegen::http::{Request, Response};
 /// The start of the paths of all gRPC methods.
 const GRPC_PREFIX: &str = "/kvtool.data.v1.";
 /// The values of the labels `api` and `method`. Other requests are not counted.
-const METHODS: [(&str, &str); 16] = [
+const METHODS: [(&str, &str); 18] = [
     ("grpc", "Get"),
     ("grpc", "Put"),
     ("grpc", "Append"),
@@ -25,6 +25,8 @@ const METHODS: [(&str, &str); 16] = [
     ("grpc", "Acknowledge"),
     ("grpc", "Locate"),
     ("grpc", "CompareAndSwap"),
+    ("grpc", "ScanKeys"),
+    ("grpc", "RemovePrefix"),
     ("rest", "GET"),
     ("rest", "HEAD"),
     ("rest", "PUT"),

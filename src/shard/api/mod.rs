@@ -1,6 +1,6 @@
 //! The APIs of the sharded service, for gateways and shard nodes alike.
 //!
-//! - `data` and `rest`: the data plane over gRPC and over plain HTTP.
+//! - `data`, `ranges` and `rest`: the data plane over gRPC and over plain HTTP.
 //! - `control` and `jobs`: the control plane, and its snapshots and restores.
 //! - `access`: identifies callers by token or certificate.
 //! - `metrics`: counts requests, and reports the health of the service.
@@ -14,6 +14,7 @@ mod control;
 mod data;
 mod jobs;
 pub(crate) mod metrics;
+mod ranges;
 mod rest;
 mod service_id;
 pub(crate) mod wire;
@@ -33,6 +34,7 @@ use crate::net::transport::unary_body::UnaryBody;
 use crate::pb::health::health_server::HealthServer;
 use crate::pb::kvtool::data::v1::conditional_server::{self, ConditionalServer};
 use crate::pb::kvtool::data::v1::data_server::{self, DataServer};
+use crate::pb::kvtool::data::v1::ranges_server::{self, RangesServer};
 use crate::pb::kvtool::master::v1::master_server::{self, MasterServer};
 use crate::shard::api::metrics::{ShardCall, ShardCalls};
 use crate::shard::{DataPlane, Keyspace, Operator};
@@ -106,9 +108,18 @@ impl ShardApi {
         let conditional = ConditionalServer::from_arc(data.clone())
             .max_decoding_message_size(REQUEST_BYTES_MAX)
             .accept_compressed(CompressionEncoding::Gzip);
-        let grpc = reflection(&[data_server::SERVICE_NAME, conditional_server::SERVICE_NAME])
+        let on_ranges = RangesServer::new(ranges::Ranges(plane.clone()))
+            .max_decoding_message_size(REQUEST_BYTES_MAX)
+            .accept_compressed(CompressionEncoding::Gzip);
+        let names = [
+            data_server::SERVICE_NAME,
+            conditional_server::SERVICE_NAME,
+            ranges_server::SERVICE_NAME,
+        ];
+        let grpc = reflection(&names)
             .add_service(server)
             .add_service(conditional)
+            .add_service(on_ranges)
             .add_service(HealthServer::new(Health::new(stopping)));
 
         let precheck = service_id::precheck(plane.router.clone());
@@ -273,6 +284,7 @@ fn data_role(method: &Method, path: &str) -> Option<Role> {
     let is_read = match path.strip_prefix(data::PATH_PREFIX) {
         Some(name) => matches!(name, "Get" | "Scan" | "Changes" | "Locate"),
         None if path == rest::HEALTH || path.starts_with("/grpc.health.") => return None,
+        None if path == ranges::SCAN_KEYS_PATH => true,
         None => method.is_safe() || path.starts_with("/grpc.reflection."),
     };
     Some(if is_read { Role::Read } else { Role::Write })

@@ -17,6 +17,9 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tonic::Status;
 
+/// How many keys of a prefix one call deletes, so that it ends well within its timeout.
+const REMOVED_PER_CALL: u64 = 5000;
+
 /// A client for the sharded service. Clones share their connections and request numbers.
 ///
 /// Every call fails with the server's status if the server rejects it, or with the last transient
@@ -63,9 +66,9 @@ impl ShardClient {
     }
 
     async fn read(&self, key: Bytes, stale: bool) -> Result<Option<Bytes>, Status> {
-        let response = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let response = self.routing.call(Target::Key(key.clone()), |stub| {
             let key = key.clone();
-            async move { stub.get(pb::GetRequest { key, stale }).await }
+            async move { stub.data().get(pb::GetRequest { key, stale }).await }
         });
         let response = response.await?;
         Ok(response.found.then_some(response.value))
@@ -81,13 +84,13 @@ impl ShardClient {
         let value = value.into();
         let ticket = self.ticket().await?;
 
-        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |stub| {
             let request = pb::PutRequest {
                 key: key.clone(),
                 value: value.clone(),
                 id: request_id(&ticket),
             };
-            async move { stub.put(request).await }
+            async move { stub.data().put(request).await }
         });
         call.await
     }
@@ -102,13 +105,13 @@ impl ShardClient {
         let value = value.into();
         let ticket = self.ticket().await?;
 
-        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |stub| {
             let request = pb::AppendRequest {
                 key: key.clone(),
                 value: value.clone(),
                 id: request_id(&ticket),
             };
-            async move { stub.append(request).await }
+            async move { stub.data().append(request).await }
         });
         call.await
     }
@@ -118,12 +121,12 @@ impl ShardClient {
         let key = key.into();
         let ticket = self.ticket().await?;
 
-        let call = self.routing.call(Target::Key(key.clone()), |mut stub| {
+        let call = self.routing.call(Target::Key(key.clone()), |stub| {
             let request = pb::RemoveRequest {
                 key: key.clone(),
                 id: request_id(&ticket),
             };
-            async move { stub.remove(request).await }
+            async move { stub.data().remove(request).await }
         });
         call.await
     }
@@ -134,12 +137,12 @@ impl ShardClient {
         let target = Target::Key(first.unwrap_or_default());
         let ticket = self.ticket().await?;
 
-        let call = self.routing.call(target, |mut stub| {
+        let call = self.routing.call(target, |stub| {
             let request = pb::UpsertRequest {
                 pairs: pairs.clone(),
                 id: request_id(&ticket),
             };
-            async move { stub.upsert(request).await }
+            async move { stub.data().upsert(request).await }
         });
         call.await
     }
@@ -147,6 +150,38 @@ impl ShardClient {
     /// Starts a scan, which continues after the last key if its connection breaks.
     pub fn scan(&self, request: pb::ScanRequest) -> Scan {
         Scan::new(self.routing.clone(), request)
+    }
+
+    /// Like [`scan`](Self::scan), but all values are empty.
+    pub fn scan_keys(&self, request: pb::ScanRequest) -> Scan {
+        self.scan(request).keys_only()
+    }
+
+    /// Deletes the keys that have `prefix`, which must not be empty, and returns their number.
+    ///
+    /// This is not atomic. After an error, some of the keys may be gone, and a key that is written
+    /// meanwhile may be deleted or stay. The number lacks the keys of an attempt whose response was
+    /// lost.
+    pub async fn remove_prefix(&self, prefix: impl Into<Bytes>) -> Result<u64, Status> {
+        let prefix = prefix.into();
+        let mut start = prefix.clone();
+        let mut removed = 0;
+        loop {
+            let call = self.routing.call(Target::Key(start.clone()), |stub| {
+                let request = pb::RemovePrefixRequest {
+                    prefix: prefix.clone(),
+                    limit: REMOVED_PER_CALL,
+                    start: start.clone(),
+                };
+                async move { stub.ranges().remove_prefix(request).await }
+            });
+            let response = call.await?;
+            removed += response.removed;
+            if response.next.is_empty() {
+                return Ok(removed);
+            }
+            start = response.next;
+        }
     }
 
     /// Starts reading a partition's change log, which continues at the last position if its
@@ -172,9 +207,9 @@ impl ShardClient {
             client: session.client.to_string(),
             acknowledged: session.acknowledged(),
         };
-        let call = self.routing.call(Target::Any, |mut stub| {
+        let call = self.routing.call(Target::Any, |stub| {
             let request = request.clone();
-            async move { stub.acknowledge(request).await }
+            async move { stub.data().acknowledge(request).await }
         });
         let _ = tokio::time::timeout(self.routing.attempt_timeout(), call).await;
     }
@@ -186,8 +221,8 @@ impl ShardClient {
             return Ok(session.ticket());
         }
 
-        let call = self.routing.call(Target::Any, |mut stub| async move {
-            stub.register(pb::RegisterRequest {}).await
+        let call = self.routing.call(Target::Any, |stub| async move {
+            stub.data().register(pb::RegisterRequest {}).await
         });
         let registration = call.await?;
         let client: ClientId = registration.client.parse()?;

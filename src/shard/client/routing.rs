@@ -13,6 +13,7 @@ use crate::client::endpoint::{ClientArgs, Unprotected};
 use crate::client::errors::error_message;
 use crate::error::retry::{Backoff, is_transient};
 use crate::pb::kvtool::data::v1::data_client::DataClient;
+use crate::pb::kvtool::data::v1::ranges_client::RangesClient;
 use crate::pb::kvtool::data::v1::{BadNode, LocateRequest, LocateResponse};
 use crate::shard::api::wire::SERVICE_HEADER;
 use crate::shard::api::wire::bad_node;
@@ -33,7 +34,20 @@ use tonic::{Code, Request, Response, Status};
 pub(super) const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection to one server.
-pub(super) type Stub = DataClient<InterceptedService<Channel, Headers>>;
+#[derive(Clone)]
+pub(super) struct Stub(Connection);
+
+pub(super) type Connection = InterceptedService<Channel, Headers>;
+
+impl Stub {
+    pub(super) fn data(self) -> DataClient<Connection> {
+        DataClient::new(self.0).max_decoding_message_size(MESSAGE_LIMIT_BYTES)
+    }
+
+    pub(super) fn ranges(self) -> RangesClient<Connection> {
+        RangesClient::new(self.0).max_decoding_message_size(MESSAGE_LIMIT_BYTES)
+    }
+}
 
 /// What the client adds to every request.
 #[derive(Clone)]
@@ -254,8 +268,8 @@ impl Routing {
             }
             Ok(Err(status)) if status.code() == Code::Unimplemented => {
                 Status::unimplemented(format!(
-                    "{url} is not a shard node: start it with --shard-group, or connect to \
-                     `kvtool shard serve`"
+                    "{url} is not a shard node, or is too old for this call: start it with \
+                     --shard-group, upgrade it, or connect to `kvtool shard serve`"
                 ))
             }
             Ok(Err(status)) => status,
@@ -282,14 +296,13 @@ impl Routing {
         let channel =
             channel.map_err(|cause| Status::unavailable(format!("cannot reach {url}: {cause}")))?;
 
-        let stub = DataClient::with_interceptor(channel, self.headers.clone());
-        let stub = stub.max_decoding_message_size(MESSAGE_LIMIT_BYTES);
+        let stub = Stub(InterceptedService::new(channel, self.headers.clone()));
         // If a concurrent call has connected in the meantime, its connection is kept.
         let mut stubs = self.stubs.lock();
         Ok(stubs.entry(url.to_owned()).or_insert(stub).clone())
     }
 }
 
-async fn send_locate(mut stub: Stub) -> Result<Response<LocateResponse>, Status> {
-    stub.locate(LocateRequest {}).await
+async fn send_locate(stub: Stub) -> Result<Response<LocateResponse>, Status> {
+    stub.data().locate(LocateRequest {}).await
 }

@@ -27,6 +27,7 @@ pub struct Scan {
     /// The rest of the scan, or `None` if it has ended.
     request: Option<pb::ScanRequest>,
     responses: Option<Streaming<pb::ScanResponse>>,
+    omits_values: bool,
 }
 
 impl Scan {
@@ -35,6 +36,14 @@ impl Scan {
             routing,
             request: Some(request),
             responses: None,
+            omits_values: false,
+        }
+    }
+
+    pub(super) fn keys_only(self) -> Self {
+        Self {
+            omits_values: true,
+            ..self
         }
     }
 
@@ -51,9 +60,16 @@ impl Scan {
                 None => {
                     // The call goes to the owner of the first key that can still match.
                     let start = request.start.clone().max(request.prefix.clone());
-                    let call = self.routing.call(Target::Key(start), |mut stub| {
+                    let omits_values = self.omits_values;
+                    let call = self.routing.call(Target::Key(start), |stub| {
                         let request = request.clone();
-                        async move { stub.scan(request).await }
+                        async move {
+                            if omits_values {
+                                stub.ranges().scan_keys(request).await
+                            } else {
+                                stub.data().scan(request).await
+                            }
+                        }
                     });
                     call.await?
                 }
@@ -114,8 +130,8 @@ impl Changes {
             let mut responses = match self.responses.take() {
                 Some(responses) => responses,
                 None => {
-                    let call = self.routing.call(Target::Any, |mut stub| async move {
-                        stub.changes(pb::ChangesRequest { after }).await
+                    let call = self.routing.call(Target::Any, |stub| async move {
+                        stub.data().changes(pb::ChangesRequest { after }).await
                     });
                     call.await?
                 }

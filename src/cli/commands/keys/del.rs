@@ -10,9 +10,10 @@ use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::successor;
 use crate::output::progress;
 use crate::pb::etcdserverpb::{DeleteRangeRequest, DeleteRangeResponse, RangeRequest};
-use crate::shard::batches;
+use crate::shard::pipeline::Pipeline;
+use crate::shard::remote::Remote;
+use crate::shard::{self, DataPlane, Removal, Scanner};
 use anyhow::{Context, Result, bail};
-use bytes::Bytes;
 use clap::Args;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
@@ -22,6 +23,8 @@ use tonic::Code;
 const AT_ONCE_KEYS_MAX: i64 = 100_000;
 /// The most keys that one request deletes with `--rate`.
 const BATCH_KEYS_MAX: u32 = 500;
+/// How many keys of a sharded service are deleted between two updates of the progress bar.
+const STEP_KEYS: u32 = 10_000;
 /// How many keys `--rate` lists before it deletes them. A scan reads at one revision, so a single
 /// scan that lasted for the whole delete could fail because that revision has been compacted.
 const LISTED_KEYS: i64 = 100_000;
@@ -171,59 +174,87 @@ async fn in_keyspace(
 }
 
 async fn in_service(args: &DelArgs, service: &Service) -> Result<DeleteRangeResponse> {
-    // Counting also shows that all groups respond, before any key is deleted.
-    let counting = args.delete.range.scanner(service, false)?.count();
-    let total = counting.await.map_err(Error::from)?;
+    let DeleteArgs { range, prev_kv, .. } = &args.delete;
     let mut done = DeleteRangeResponse::default();
+    // Of two clients that delete the same key, only one must print 1.
+    if let Some(key) = range.single_key().filter(|_| !args.dry_run) {
+        let previous = service.replace(key, None).await?;
+        done.deleted = previous.is_some().into();
+        done.prev_kvs.extend(previous.filter(|_| *prev_kv));
+        return Ok(done);
+    }
+
+    // Counting also shows that all groups respond, before any key is deleted.
+    let counting = range.scanner(service, false)?.count();
+    let total = counting.await.map_err(Error::from)?;
     if args.dry_run {
         done.deleted = total;
         return Ok(done);
     }
-    if args.delete.prev_kv && total > AT_ONCE_KEYS_MAX && !args.delete.force {
+    if *prev_kv && total > AT_ONCE_KEYS_MAX && !args.delete.force {
         bail!(UsageError::new(format!(
             "--prev-kv would hold {total} values in memory: omit it, or add --force"
         )));
     }
 
-    let mut scanner = args.delete.range.scanner(service, false)?.keys_only(true);
-    let batch_keys = args.rate.unwrap_or(u32::MAX).min(BATCH_KEYS_MAX) as usize;
-    // Only a delete of one key tells what it has removed. Of two clients that delete the same key,
-    // only one must print 1.
-    let is_one_by_one = args.delete.prev_kv || total == 1;
+    let keys = range.scanner(service, false)?.keys_only(true);
     let bar = progress::counted("deleting", "keys");
-    let deleting = service.write(async |router| {
-        loop {
-            let started = Instant::now();
-            let pairs = scanner.next(batch_keys).await?;
-            let keys = Vec::from_iter(pairs.into_iter().map(|(key, _)| key));
-            let listed = keys.len() as u64;
-            if listed == 0 {
-                return Ok(());
-            }
-
-            if is_one_by_one {
-                for key in keys {
-                    let previous = router.replace(key.clone(), None).await?;
-                    done.deleted += i64::from(previous.is_some());
-                    let shown = previous.filter(|_| args.delete.prev_kv);
-                    done.prev_kvs.extend(shown.map(|value| pair(key, value)));
-                }
-            } else {
-                for batch in batches(keys, batch_keys, Bytes::len) {
-                    router.remove_all(&batch).await?;
-                    done.deleted += batch.len() as i64;
-                }
-            }
-
-            progress::advance(&bar, done.deleted as u64, total as u64);
-            if let Some(rate) = args.rate {
-                sleep_until(started + Duration::from_secs(listed) / rate).await;
-            }
+    let report = |deleted: i64| progress::advance(&bar, deleted as u64, total as u64);
+    let deleting = service.in_session(async {
+        if *prev_kv {
+            one_by_one(service, keys, &mut done, report).await
+        } else {
+            at_rate(service, keys, args.rate, &mut done, report).await
         }
     });
     let outcome = deleting.await;
     outcome.with_context(|| format!("stopped after {} of {total} keys", done.deleted))?;
     Ok(done)
+}
+
+/// Deletes keys of a service singly, because only such a delete tells which value it has removed.
+async fn one_by_one(
+    service: &Service,
+    mut keys: Scanner<Remote>,
+    done: &mut DeleteRangeResponse,
+    report: impl Fn(i64),
+) -> shard::Result<()> {
+    while keys.next_key().is_some() {
+        for (key, _) in keys.next(usize::MAX).await? {
+            if let Some(previous) = service.router.replace(key.clone(), None).await? {
+                done.deleted += 1;
+                done.prev_kvs.push(pair(key, previous));
+                report(done.deleted);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Deletes keys of a service in batches, and at most `rate` of them per second.
+async fn at_rate(
+    service: &Service,
+    keys: Scanner<Remote>,
+    rate: Option<u32>,
+    done: &mut DeleteRangeResponse,
+    report: impl Fn(i64),
+) -> shard::Result<()> {
+    let plane = DataPlane::new(service.router.clone(), Pipeline::default());
+    let mut removal = Removal::new(plane, keys);
+    let step_keys = rate.map_or(STEP_KEYS, |rate| rate.min(BATCH_KEYS_MAX));
+    while removal.next_key().is_some() {
+        let started = Instant::now();
+        let before = removal.removed;
+        let advanced = removal.advance(step_keys as usize).await;
+        done.deleted = removal.removed as i64;
+        advanced?;
+
+        report(done.deleted);
+        if let Some(rate) = rate {
+            sleep_until(started + Duration::from_secs(removal.removed - before) / rate).await;
+        }
+    }
+    Ok(())
 }
 
 /// Deletes about `total` keys in key order, and adds up the responses in `done`.

@@ -153,11 +153,14 @@ pub(crate) async fn run(mut args: GetArgs) -> Result<()> {
     let dialer = Dialer::new(connection)?;
     let client = dialer.connect().await?;
     if let Some(service) = args.keyspace.service(&dialer, &client).await? {
-        reject(&[
-            ("--rev", request.revision != 0),
-            ("--sort-by", request.sort_target() != SortTarget::Key),
-            ("--order", request.sort_order() == SortOrder::Descend),
-        ])?;
+        reject("revisions", &[("--rev", request.revision != 0)])?;
+        reject(
+            "order but the ascending one",
+            &[
+                ("--sort-by", request.sort_target() != SortTarget::Key),
+                ("--order", request.sort_order() == SortOrder::Descend),
+            ],
+        )?;
         return print_from_service(&service, &args.read, limit, list).await;
     }
 
@@ -255,11 +258,20 @@ async fn print_from_service(
     limit: i64,
     mut list: List,
 ) -> Result<()> {
-    let scanner = args.range.scanner(service, args.consistency == "s")?;
+    let is_stale = args.consistency == "s";
+    let scanner = args.range.scanner(service, is_stale)?;
     if args.count_only {
         let count = scanner.count().await.map_err(Error::from)?;
         let head = json!({"count": count});
         return list.printer.response(head, &count.to_string(), &[]);
+    }
+
+    if let Some(key) = args.range.single_key().filter(|_| !args.keys_only) {
+        if let Some(value) = service.get(&key, is_stale).await? {
+            list.push(&pair(key, value))?;
+        }
+        let head = json!({"count": list.pushed});
+        return list.finish(head);
     }
 
     let mut scanner = scanner.keys_only(args.keys_only);

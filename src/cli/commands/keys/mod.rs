@@ -63,8 +63,9 @@ impl RangeArgs {
         })
     }
 
-    /// Returns a scan of the selected keys in a sharded service, where the empty key can exist.
-    fn scanner(&self, service: &Service, is_stale: bool) -> Result<Scanner<Remote>, UsageError> {
+    /// Returns the selected range in a sharded service, where the empty key can exist. `None` means
+    /// no upper bound.
+    fn bounds(&self) -> Result<(Bytes, Option<Bytes>), UsageError> {
         let start = Bytes::copy_from_slice(self.start.as_bytes());
         let end = self.request()?.range_end;
         let end = match end[..] {
@@ -72,7 +73,18 @@ impl RangeArgs {
             [0] => None,
             _ => Some(end),
         };
+        Ok((start, end))
+    }
+
+    fn scanner(&self, service: &Service, is_stale: bool) -> Result<Scanner<Remote>, UsageError> {
+        let (start, end) = self.bounds()?;
         Ok(Scanner::new(service.router.clone(), start, end, is_stale))
+    }
+
+    /// Returns the key, unless a range is selected.
+    fn single_key(&self) -> Option<Bytes> {
+        let is_range = self.range_end.is_some() || self.prefix || self.from_key;
+        (!is_range).then(|| Bytes::copy_from_slice(self.start.as_bytes()))
     }
 }
 

@@ -14,7 +14,7 @@ use crate::pb::etcdserverpb::response_op::Response;
 use crate::pb::etcdserverpb::{
     LeaseGrantRequest, LeaseRevokeRequest, PutRequest, PutResponse, RangeRequest, TxnRequest,
 };
-use crate::shard::Write;
+use crate::shard::{Condition, Version, Write};
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 use std::ffi::OsString;
@@ -28,7 +28,8 @@ const INPUT_BYTES_MAX: usize = 64 << 20;
 ///
 /// If a condition does not hold, nothing is written, and the exit code is 4.
 ///
-/// On the master of a sharded service, this writes a key of that service.
+/// On the master of a sharded service, this writes a key of that service, which has no leases and
+/// no revisions.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -167,12 +168,7 @@ async fn put_in_keyspace(
     };
 
     let lease = request.lease;
-    let key = printable_key(&request.key);
-    let problem = match expected {
-        TargetUnion::ModRevision(0) => "exists already",
-        TargetUnion::ModRevision(_) => "is missing or has another revision",
-        _ => "is missing or has another value",
-    };
+    let refused = unmet(&request.key, &expected);
     if let Some(response) = put_if(&mut client, request, expected).await? {
         return Ok(response);
     }
@@ -183,7 +179,7 @@ async fn put_in_keyspace(
         let revoke = client.request(LeaseRevokeRequest { id: lease });
         let _ = client.lease.lease_revoke(revoke).await;
     }
-    Err(refusal(&format!("{key} {problem}, so nothing was written")))
+    Err(refused)
 }
 
 /// Writes a key if it has the `expected` field, and otherwise returns `None`.
@@ -226,26 +222,52 @@ async fn put_in_service(
     service: &Service,
     request: PutRequest,
 ) -> Result<PutResponse> {
-    reject(&[
+    let lease_flags = [
         ("--ttl", args.ttl.is_some()),
-        ("a condition", args.expected().is_some()),
         ("--lease", request.lease != 0),
         ("--ignore-lease", request.ignore_lease),
         ("--ignore-value", request.ignore_value),
-    ])?;
+    ];
+    reject("leases", &lease_flags)?;
+    let has_revision = args.if_revision.is_some_and(|revision| revision > 0);
+    reject("revisions", &[("--if-revision", has_revision)])?;
     let PutRequest { key, value, .. } = request;
     ensure!(!key.is_empty(), UsageError::new("the key is empty"));
 
-    let writing = service.write(async |router| {
-        if request.prev_kv {
-            return router.replace(key.clone(), Some(value)).await;
-        }
-        let write = Write::Put([(key.clone(), value)].into());
-        router.write(write).await.map(|()| None)
-    });
-    let previous = writing.await?;
+    let expected = args.expected();
+    if expected.is_none() && request.prev_kv {
+        return Ok(PutResponse {
+            header: None,
+            prev_kv: service.replace(key, Some(value)).await?,
+        });
+    }
+
+    let previous = match &expected {
+        Some(TargetUnion::Value(value)) => Some(value.clone()),
+        _ => None,
+    };
+    let version = previous.as_deref().map(Version::of);
+    let write = Write::Put([(key.clone(), value)].into());
+    let precondition = expected.is_some().then(|| Condition::has_version(version));
+    let is_written = service.write(write, precondition).await?;
+    if !is_written && let Some(expected) = expected {
+        return Err(unmet(&key, &expected));
+    }
+
+    let previous = previous.filter(|_| request.prev_kv);
     Ok(PutResponse {
+        header: None,
         prev_kv: previous.map(|value| pair(key, value)),
-        ..PutResponse::default()
     })
+}
+
+/// Returns the error for a key that does not have the `expected` field.
+fn unmet(key: &[u8], expected: &TargetUnion) -> anyhow::Error {
+    let problem = match expected {
+        TargetUnion::ModRevision(0) => "exists already",
+        TargetUnion::ModRevision(_) => "is missing or has another revision",
+        _ => "is missing or has another value",
+    };
+    let key = printable_key(key);
+    refusal(&format!("{key} {problem}, so nothing was written"))
 }

@@ -1,4 +1,4 @@
-//! Reaches the keys of a sharded service through its master, for `get`, `put` and `del` as well as
+//! Reaches the keys of a sharded service through its master, for the toolkit's commands as well as
 //! for `shard get` and its siblings. Requests go to the groups directly, so no pipeline applies.
 
 use crate::client::{Client, Dialer, is_denied, is_unsupported};
@@ -6,7 +6,9 @@ use crate::error::{Error, UsageError};
 use crate::pb::etcdserverpb::RangeRequest;
 use crate::pb::mvccpb::KeyValue;
 use crate::shard::remote::Remote;
-use crate::shard::{self, CONFIGURATION_KEY, Router};
+use crate::shard::{
+    self, CONFIGURATION_KEY, Condition, DataError, Identity, Router, Write, WriteRequest,
+};
 use anyhow::Result;
 use bytes::Bytes;
 use clap::Args;
@@ -46,7 +48,7 @@ impl KeyspaceArgs {
         if !found.iter().any(|kv| kv.key == CONFIGURATION_KEY) {
             return Ok(None);
         }
-        Service::behind(dialer).map(Some)
+        Service::behind(dialer, client.clone()).map(Some)
     }
 }
 
@@ -56,10 +58,10 @@ pub(in crate::cli::commands) struct Service {
 }
 
 impl Service {
-    /// Returns the service whose master `dialer` reaches. The groups get the same credentials.
-    pub(in crate::cli::commands) fn behind(dialer: &Dialer) -> Result<Self> {
+    /// Returns the service whose `master` has been reached by `dialer`. The groups get the same credentials.
+    pub(in crate::cli::commands) fn behind(dialer: &Dialer, master: Client) -> Result<Self> {
         Ok(Self {
-            router: Router::new(Remote::with_login_of(dialer)?),
+            router: Router::new(Remote::connected_by(dialer, master)?),
         })
     }
 
@@ -72,24 +74,53 @@ impl Service {
         Ok(value.map_err(shard::Error::from)?)
     }
 
-    /// Runs `writes` unless the master is a copy, and then deletes the records of their retries.
-    pub(in crate::cli::commands) async fn write<T>(
+    /// Applies a write, unless its condition does not hold. Returns whether it has.
+    pub(in crate::cli::commands) async fn write(
         &self,
-        writes: impl AsyncFnOnce(&Router<Remote>) -> shard::Result<T>,
+        write: Write,
+        condition: Option<Condition>,
+    ) -> Result<bool, Error> {
+        let mut request = WriteRequest::new(write, Identity::Automatic);
+        request.condition = condition;
+        let writing = self.in_session(async {
+            match self.router.apply(request).await {
+                Ok(_) => Ok(true),
+                Err(DataError::ConditionFailed) => Ok(false),
+                Err(error) => Err(shard::Error::from(error)),
+            }
+        });
+        writing.await
+    }
+
+    /// Sets a key, or deletes it if `value` is `None`. Returns what this has replaced.
+    pub(super) async fn replace(
+        &self,
+        key: Bytes,
+        value: Option<Bytes>,
+    ) -> Result<Option<KeyValue>, Error> {
+        let replacing = self.in_session(self.router.replace(key.clone(), value));
+        Ok(replacing.await?.map(|previous| pair(key, previous)))
+    }
+
+    /// Runs `writes` unless the master is a copy, and then deletes the records of their retries.
+    pub(super) async fn in_session<T>(
+        &self,
+        writes: impl Future<Output = shard::Result<T>>,
     ) -> Result<T, Error> {
         self.router.fail_if_master_is_copy().await?;
-        let written = writes(&self.router).await;
+        let written = writes.await;
         self.router.close().await;
         Ok(written?)
     }
 }
 
-/// Fails for the first of `options` that was given. Each has its name and whether it was given.
-pub(super) fn reject(options: &[(&str, bool)]) -> Result<(), UsageError> {
-    match options.iter().find(|(_, is_given)| *is_given) {
-        Some((option, _)) => Err(UsageError::new(format!(
-            "{option} does not work on the keys of a sharded service, whose master this is: omit \
-             it, or add --own-keyspace to use the master's own keys"
+/// Fails for the first of `flags` that was given, because the keys of a service have no `missing`
+/// thing. Each flag has its name and whether it was given.
+pub(super) fn reject(missing: &str, flags: &[(&str, bool)]) -> Result<(), UsageError> {
+    match flags.iter().find(|(_, is_given)| *is_given) {
+        Some((flag, _)) => Err(UsageError::new(format!(
+            "this is the master of a sharded service, whose keys have no {missing}: omit {flag}, or \
+             add --own-keyspace to use the master's own keys"
         ))),
         None => Ok(()),
     }

@@ -2,16 +2,19 @@
 
 use super::RangeArgs;
 use super::print::{PrintArgs, Printer, header, without_defaults};
-use super::service::KeyspaceArgs;
+use super::service::{KeyspaceArgs, Service, pair, reject};
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::status_message;
 use crate::client::{Client, Dialer};
+use crate::error::Error;
 use crate::error::retry::{Backoff, may_succeed_later};
-use crate::error::{Error, UsageError};
 use crate::output::{one_line, progress};
 use crate::pb::etcdserverpb::watch_request::RequestUnion;
 use crate::pb::etcdserverpb::{WatchCreateRequest, WatchRequest, WatchResponse};
-use anyhow::{Context, Result, bail};
+use crate::pb::mvccpb::Event;
+use crate::pb::mvccpb::event::EventType;
+use crate::shard::RangeWatch;
+use anyhow::{Context, Result};
 use clap::Args;
 use futures_util::{StreamExt, stream};
 use serde_json::json;
@@ -27,6 +30,10 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
 ///
 /// If the server or its leader is lost, the command tries all endpoints for a minute, and continues
 /// without a gap. If changes have been compacted before they were printed, the exit code is 4.
+///
+/// On the master of a sharded service, this watches the keys of that service, also while their
+/// partitions move. The changes of each key are in order, but those of different partitions are not.
+/// It waits 30 seconds for a group.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -34,7 +41,8 @@ Examples:
   kvtool watch /registry/pods/shop/ --prefix --decode kubernetes
 
 JSON fields, with one response on each line:
-  Header, Events (type, which is 1 for a deletion, and kv and prev_kv as in `kvtool get`)")]
+  Header, Events (type, which is 1 for a deletion, and kv and prev_kv as in `kvtool get`)
+  A sharded service has no Header.")]
 pub(crate) struct WatchArgs {
     #[command(flatten)]
     range: RangeArgs,
@@ -70,11 +78,13 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
     let mut printer = Printer::new(&args.print)?;
     let dialer = Dialer::new(&args.client)?;
     let mut client = dialer.connect().await?;
-    if args.keyspace.service(&dialer, &client).await?.is_some() {
-        bail!(UsageError::new(
-            "this is the master of a sharded service, whose keys cannot be watched: read its change \
-             logs with the gRPC call Changes, or add --own-keyspace to watch the master's own keys"
-        ));
+    if let Some(service) = args.keyspace.service(&dialer, &client).await? {
+        reject("revisions", &[("--rev", watch.start_revision != 0)])?;
+        reject(
+            "previous values in their change logs",
+            &[("--prev-kv", args.prev_kv)],
+        )?;
+        return watch_service(service, &args.range, printer).await;
     }
     let mut responses = open(&mut client, &watch).await;
 
@@ -128,6 +138,38 @@ pub(crate) async fn run(args: WatchArgs) -> Result<()> {
     }
 }
 
+async fn watch_service(service: Service, range: &RangeArgs, mut printer: Printer) -> Result<()> {
+    let (start, end) = range.bounds()?;
+    let started = RangeWatch::start(service.router, &start, end.as_deref()).await;
+    let mut watch = started.map_err(Error::from)?;
+    loop {
+        let changes = match watch.next().await.map_err(Error::from) {
+            Err(error) if error.code() == Code::OutOfRange => {
+                return Err(Error::Compacted).context("the watch has fallen behind");
+            }
+            changes => changes?,
+        };
+
+        let events = changes.into_iter().map(|change| {
+            let kind = if change.removed {
+                EventType::Delete
+            } else {
+                EventType::Put
+            };
+            Event {
+                r#type: kind.into(),
+                kv: Some(pair(change.key, change.value)),
+                prev_kv: None,
+            }
+        });
+        let response = WatchResponse {
+            events: events.collect(),
+            ..WatchResponse::default()
+        };
+        print(&mut printer, &response)?;
+    }
+}
+
 pub(super) async fn open(
     client: &mut Client,
     watch: &WatchCreateRequest,
@@ -160,7 +202,7 @@ fn print(printer: &mut Printer, response: &WatchResponse) -> io::Result<()> {
 
     if printer.is_json {
         let line = json!({"Header": header(response.header), "Events": events});
-        printer.line(one_line(line))?;
+        printer.line(one_line(without_defaults(line)))?;
     }
     printer.out.flush()
 }

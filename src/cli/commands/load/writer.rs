@@ -223,7 +223,7 @@ impl Writer {
         let service = match scope {
             Scope::Keyspace => None,
             Scope::Service => {
-                let service = Service::behind(&dialer)?;
+                let service = Service::behind(&dialer, client.clone())?;
                 let checked = service.router.fail_if_master_is_copy().await;
                 checked.map_err(Error::from)?;
                 Some(service)

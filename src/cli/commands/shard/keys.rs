@@ -1,8 +1,8 @@
 //! The subcommands that read and write single keys.
 
-use super::connect;
 use crate::cli::commands::keys::service::Service;
 use crate::cli::commands::member::Common;
+use crate::client::Dialer;
 use crate::client::endpoint::ClientArgs;
 use crate::output::Format;
 use crate::shard::{PAIR_BYTES_MAX, Write};
@@ -47,10 +47,13 @@ struct Found {
     value_base64: Option<String>,
 }
 
+async fn service_at(master: &ClientArgs) -> Result<Service> {
+    let dialer = Dialer::new(master)?;
+    Service::behind(&dialer, dialer.connect().await?)
+}
+
 pub(super) async fn get(key: String, common: Common) -> Result<()> {
-    let service = Service {
-        router: connect(common.client).await?,
-    };
+    let service = service_at(&common.client).await?;
     let value = service.get(key.as_bytes(), false).await?;
 
     if common.output.format != Format::Table {
@@ -71,9 +74,7 @@ pub(super) async fn get(key: String, common: Common) -> Result<()> {
 }
 
 pub(super) async fn write(client: ClientArgs, write: Write) -> Result<()> {
-    let service = Service {
-        router: connect(client).await?,
-    };
-    let writing = service.write(async |router| router.write(write).await);
-    Ok(writing.await?)
+    let service = service_at(&client).await?;
+    service.write(write, None).await?;
+    Ok(())
 }

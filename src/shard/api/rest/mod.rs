@@ -1,7 +1,7 @@
 //! The REST API of the sharded service, which `openapi.json` describes.
 
 mod headers;
-mod list;
+mod ranges;
 
 use super::REQUEST_BYTES_MAX;
 use crate::api::gateway::{Allowed, host};
@@ -13,7 +13,7 @@ use crate::shard::{
 };
 use axum::extract::{DefaultBodyLimit, FromRequestParts, Json, Request, State};
 use axum::http::request::Parts;
-use axum::http::{StatusCode, header};
+use axum::http::{Method, StatusCode, header};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -50,9 +50,12 @@ pub(super) fn routes<K: Keyspace>(
         .put(write::<K>)
         .post(append::<K>)
         .delete(remove::<K>);
+    let many_keys = get(ranges::list::<K>)
+        .put(write_all::<K>)
+        .delete(ranges::remove_prefix::<K>);
 
     axum::Router::new()
-        .route("/v1/kv", get(list::list::<K>).put(write_all::<K>))
+        .route("/v1/kv", many_keys)
         .route("/v1/kv/{*key}", single_key.clone())
         .route("/v1/kv/", single_key)
         .route_layer(from_fn(reject_write_parameters))
@@ -102,7 +105,8 @@ async fn reject_browsers(
 /// Rejects a write with a query, such as `?ttl=5`. Ignoring it would hide that it has no effect.
 async fn reject_write_parameters(request: Request, next: Next) -> Response {
     let has_query = request.uri().query().is_some_and(|query| !query.is_empty());
-    if has_query && !request.method().is_safe() {
+    let deletes_prefix = request.method() == Method::DELETE && request.uri().path() == "/v1/kv";
+    if has_query && !request.method().is_safe() && !deletes_prefix {
         let problem = "a write takes no parameters: remove the query, or write a `?` in the key as \
                        %3F\n";
         return (StatusCode::BAD_REQUEST, problem).into_response();
