@@ -1,6 +1,8 @@
-//! `dump`, `load` and `undelete` at the master and at a group of a service.
+//! `dump`, `load`, `diff` and `check` on a service and on its snapshot.
 
 use super::toolkit::{Service, assert_fails, kvtool, path_in, report};
+use crate::support::prompt::sync_around;
+use crate::support::skip;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -33,11 +35,11 @@ async fn load_at_the_master_writes_the_keys_of_the_service() {
         before,
         json!({"apple": "old", "melon": "new", "zebra": "old"})
     );
-    assert_fails(&service.run(&["load", &file]), 4, "\"melon\" exists");
     report(&service.run(&["load", &file, "--overwrite", "--dry-run", "-o=json"]));
     assert_eq!(contents(&service), before);
 
     assert_eq!(counts("--skip-existing"), [2, 0, 1, 1]);
+    assert_fails(&service.run(&["load", &file]), 4, "\"melon\" exists");
     assert_eq!(counts("--overwrite"), [0, 1, 3, 0]);
     let mut expected = fruit;
     expected["zebra"] = json!("old");
@@ -99,4 +101,62 @@ async fn sync_and_move_delete_keys_of_the_service() {
         contents(&service),
         json!({"apple": "old", "melon": "new", "n/1": "2", "n/4": "2", "zebra": "old"})
     );
+}
+
+#[tokio::test]
+async fn sync_keeps_a_write_that_follows_its_comparison() {
+    let service = Service::with_fruit().await;
+    let client = service.client();
+    for key in ["n/a", "n/b", "n/c"] {
+        client.put(key, "1").await.unwrap();
+    }
+    let files = tempfile::tempdir().unwrap();
+    let file = path_in(&files, "map");
+    fs::write(&file, "n/a: ours").unwrap();
+    let sync_during_write = async |key: &'static str| {
+        let write = async {
+            client.put(key, "theirs").await.unwrap();
+        };
+        let code = sync_around(&service.plane.0, &file, "n/", write).await?;
+        let found = contents(&service);
+        Some(json!([code, found["n/a"], found["n/b"], found["n/c"]]))
+    };
+
+    let Some(outcome) = sync_during_write("n/a").await else {
+        return skip("load --sync beside a writer", "script is not installed");
+    };
+    assert_eq!(outcome, json!([4, "theirs", "1", "1"]));
+    let outcome = sync_during_write("n/b").await;
+    assert_eq!(outcome, Some(json!([4, "ours", "theirs", null])));
+}
+
+#[tokio::test]
+async fn check_and_diff_read_the_snapshot_of_a_service() {
+    let service = Service::with_fruit().await;
+    let files = tempfile::tempdir().unwrap();
+    let saved = path_in(&files, "saved");
+    report(&service.run(&["snapshot", "save", &saved, "-o=json"]));
+
+    let checked = report(&kvtool(&["check", &saved, "-o=json"]));
+    assert_eq!(checked["checked"], json!({"keys": 3, "partitions": 3}));
+    let compared = report(&service.run(&["diff", &saved, "-o=json"]));
+    assert_eq!(compared["unchanged"], 3);
+    service.plane.done(&["put", "melon", "ripe"]);
+    let changed = service.run(&["diff", &saved, "--prefix=m", "--keys-only"]);
+    assert_fails(&changed, 1, "differ");
+    assert!(changed.stdout.starts_with(b"~ melon\n"), "{changed:?}");
+    assert_fails(&kvtool(&["check", &saved, "--rev=2"]), 2, "no revisions");
+
+    let partition = format!("{saved}/partitions/50.snapshot");
+    let melon = kvtool(&["get", "melon", "--source", &partition]);
+    assert_eq!(melon.stdout, b"melon\nnew\n");
+    let mut bytes = fs::read(&partition).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(&partition, bytes).unwrap();
+    fs::remove_file(format!("{saved}/partitions/77.snapshot")).unwrap();
+    let damaged = kvtool(&["check", &saved, "-o=json"]);
+    assert_fails(&damaged, 5, "failed the check");
+    let found: Value = serde_json::from_slice(&damaged.stdout).unwrap();
+    assert_eq!(found["problem_count"], 2);
+    assert_fails(&service.run(&["diff", &saved]), 5, "50.snapshot");
 }

@@ -96,7 +96,10 @@ async fn options_that_a_service_lacks_fail_before_any_change() {
         "put melon x --lease=1f",
         "put melon x --ignore-lease",
         "put melon --ignore-value",
+        "put melon x --ttl=60",
+        "put melon x --if-revision=5",
         "watch melon --rev=1",
+        "watch melon --prev-kv",
     ] {
         assert_fails(&run(&service, line), 2, "--own-keyspace");
     }
@@ -105,9 +108,38 @@ async fn options_that_a_service_lacks_fail_before_any_change() {
 }
 
 #[tokio::test]
-async fn a_ttl_or_a_condition_is_not_dropped_in_silence() {
+async fn put_writes_only_if_its_condition_holds() {
     let service = Service::with_fruit().await;
-    for flag in ["--ttl=60", "--if-absent"] {
-        assert_fails(&service.run(&["put", "a", "1", flag]), 2, "sharded service");
+    for (line, problem) in [
+        ("put melon x --if-absent", "exists already"),
+        ("put melon x --if-revision=0", "exists already"),
+        ("put melon x --if-value=old", "another value"),
+        ("put pear x --if-value=", "is missing"),
+    ] {
+        assert_fails(&run(&service, line), 4, problem);
+    }
+    assert_eq!(service.contents().await, fruit());
+
+    for (line, expected) in [
+        (
+            "put pear green --if-absent",
+            "OK
+",
+        ),
+        (
+            "put pear red --if-value=green --prev-kv",
+            "OK
+pear
+green
+",
+        ),
+        (
+            "get pear",
+            "pear
+red
+",
+        ),
+    ] {
+        assert_eq!(printed(&service, line), expected, "{line}");
     }
 }

@@ -22,6 +22,7 @@ pub mod network;
 pub mod openssl;
 pub mod permits;
 pub mod port;
+pub mod prompt;
 pub mod raft_cluster;
 pub mod random;
 pub mod recorder;

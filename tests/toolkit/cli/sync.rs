@@ -1,13 +1,11 @@
 //! Tests of `load --sync` and `load --move`, which delete keys.
 
 use super::{Keyspace, lines, path_in, programs};
+use crate::support::prompt::sync_around;
 use crate::support::server::Program;
-use crate::support::wait::block_until;
-use crate::support::{self, skip};
+use crate::support::skip;
 use serde_json::{Value, json};
 use std::fs;
-use std::io::Write;
-use std::process::Stdio;
 
 impl Keyspace {
     /// Returns all keys with their values.
@@ -131,31 +129,13 @@ async fn a_doubtful_sync_changes_nothing() {
     assert_eq!(keyspace.map()["/locks/held"], Value::Null);
 }
 
-/// Starts a sync in a terminal, changes `key` while it waits for the confirmation, and confirms.
-/// Returns the exit code, or `None` without util-linux's `script`.
+/// Changes `key` while a sync waits for its confirmation.
 async fn sync_during_write(keyspace: &mut Keyspace, input: &str, key: &str) -> Option<i32> {
-    let screen = path_in(&keyspace.data, "screen");
-    let line = r#""$PROGRAM" load "$INPUT" --sync=/app/ --max-deletes=9"#;
-    let mut script = support::clean("script")
-        .args(["-qefc", line, "/dev/null"])
-        .envs([
-            ("PROGRAM", support::KVTOOL),
-            ("INPUT", input),
-            ("SHELL", "/bin/sh"),
-        ])
-        .env("KVTOOL_ENDPOINTS", keyspace.server.endpoint())
-        .stdin(Stdio::piped())
-        .stdout(fs::File::create(&screen).unwrap())
-        .spawn()
-        .ok()?;
-
-    block_until("the prompt", || {
-        fs::read_to_string(&screen).is_ok_and(|text| text.contains("to confirm"))
-    });
-    keyspace.put(key, "theirs").await;
-    let mut keyboard = script.stdin.take().unwrap();
-    keyboard.write_all(b"/app/\n").unwrap();
-    script.wait().unwrap().code()
+    let endpoint = keyspace.server.endpoint();
+    let write = async {
+        keyspace.put(key, "theirs").await;
+    };
+    sync_around(&endpoint, input, "/app/", write).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
