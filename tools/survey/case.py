@@ -43,6 +43,12 @@ SERVICE = f"""
     kvtool shard join b $HOST:2479
     ready 2390
 """
+# About half of the keys are in the group `b`.
+SPREAD_SERVICE = f"""
+    {SERVICE}
+    kvtool shard add-partition /app/flags/ --id 100
+    kvtool shard move 100 b
+"""
 
 
 @dataclass(frozen=True)

@@ -11,6 +11,7 @@ from .case import (
     MEMBER,
     ROOT_USER,
     SERVICE,
+    SPREAD_SERVICE,
     STOPPED,
     TWO_MEMBERS,
     Case,
@@ -93,6 +94,22 @@ def shard(arguments: str, before: str = "", spoils: bool = False) -> None:
     )
 
 
+def on_service(
+    name: str,
+    ours: str,
+    peer: str,
+    times: int = 1,
+    *,
+    before: str = "",
+    until: bytes | None = None,
+    spoils: bool = False,
+) -> None:
+    """Adds a command at the master of a sharded service. Its peer runs on one etcd."""
+    work = script(ours, SPREAD_SERVICE, before, until)
+    theirs = script(ours if peer == ON_ETCD else peer, MEMBER, before, until)
+    CASES.append(Case(f"command/service-{name}", work, theirs, times, spoils))
+
+
 def instance(
     arguments: str,
     before: str = "kvtool instance create $NEW --control-url unix://control",
@@ -108,6 +125,8 @@ HASH = "etcdutl hashkv copy.db"
 COPY = "cp ../data.db copy.db"
 DUMP = "kvtool dump --prefix /app/config/ >config.jsonl"
 REVISION = "kvtool status -o json | jq '.[0].revision' >revision"
+DUMP_APP = "kvtool dump --prefix /app/ >app.jsonl"
+KEEP_WRITING = "sh -c 'while kvtool put /app/tick tock; do sleep 0.01; done' &"
 COMPACT = "etcdctl compaction $(<revision) --physical"
 PUT = "etcdctl put /new/$NEW value"
 TXN = r"""printf 'mod("%s") = "0"\n\nput %s value\n\n\n' $NEW $NEW >txn.txt"""
@@ -254,6 +273,20 @@ instance("suspend $NEW")
 instance("resume $NEW")
 instance("restore $NEW --snapshot ../data.db")
 instance("delete $NEW --yes", before="kvtool instance restore $NEW --snapshot ../data.db --control-url unix://control")
+
+on_service("get", "kvtool get /app/last-write", "etcdctl get /app/last-write", QUICK)
+on_service("get-prefix", "kvtool get /app/ --prefix", "etcdctl get /app/ --prefix")
+on_service("get-keys", "kvtool get /app/ --prefix --keys-only", "etcdctl get /app/ --prefix --keys-only")
+on_service("get-count", "kvtool get /app/ --prefix --count-only", "etcdctl get /app/ --prefix --count-only -w fields", QUICK)
+on_service("diff", "kvtool diff app.jsonl --prefix /app/", ON_ETCD, before=DUMP_APP)
+on_service("check-snapshot", "kvtool check $NEW", ON_ETCD, before="kvtool snapshot save $NEW")
+on_service("diff-snapshot", "kvtool diff $NEW --prefix /app/", ON_ETCD, before="kvtool snapshot save $NEW")
+on_service("load-unchanged", "kvtool load app.jsonl", ON_ETCD, before=DUMP_APP)
+on_service("put", "kvtool put /new/$NEW value", PUT, QUICK)
+on_service("del", "kvtool del /new/$NEW", "etcdctl del /new/$NEW", QUICK, before="kvtool put /new/$NEW value")
+on_service("load", "kvtool load app.jsonl --no-leases", ON_ETCD, before=f"{DUMP_APP}\n kvtool del /app/ --prefix")
+on_service("del-prefix", "kvtool del /app/ --prefix", "etcdctl del /app/ --prefix", spoils=True)
+on_service("watch", "kvtool watch /app/ --prefix", "etcdctl watch /app/ --prefix", before=KEEP_WRITING, until=b"tock", spoils=True)
 
 shard("list")
 shard("put $NEW value")

@@ -77,10 +77,12 @@ def after_put(case: Case) -> Case:
     return replace(case, ours=work, peer=work)
 
 
-def sharded(name: str, work: Work, peer: str | None, times: int = OFTEN) -> None:
+def sharded(
+    name: str, work: Work, peer: str | None, times: int = OFTEN, *, spoils: bool = False
+) -> None:
     """Adds a request of the sharded service. `peer` names the nearest case on etcd."""
     peers = {case.name: case.peer for case in CASES}
-    CASES.append(Case(name, work, peers[peer] if peer else None, times))
+    CASES.append(Case(name, work, peers[peer] if peer else None, times, spoils))
 
 
 def data(method: str, fields: Input, until: bytes | None = None) -> Work:
@@ -271,6 +273,8 @@ etcd(RANGE, "page-at-old-revision", lambda side: page(side) | {"revision": side.
 etcd(RANGE, "list", APP, 2)
 etcd(RANGE, "list-pods", under("/registry/pods/"), 2)
 etcd(RANGE, "list-keys", ALL | {"keys_only": True}, 2)
+etcd(RANGE, "page-keys", lambda side: page(side) | {"keys_only": True}, 5)
+etcd(RANGE, "prefix-keys", APP | {"keys_only": True}, 2)
 etcd(RANGE, "count", ALL | {"count_only": True}, 5)
 etcd(RANGE, "first-key", ALL | {"limit": 1}, 5)
 etcd(RANGE, "last-key", ALL | {"limit": 1, "sort_order": "DESCEND"}, 2)
@@ -345,6 +349,10 @@ sharded("data/get", data("Data.Get", lambda side: {"key": side.data.key()}), "gr
 sharded("rest/get", rest("GET /v1/kv/{key}"), "json/get")
 sharded("data/scan", data("Data.Scan", {"prefix": b"/app/"}), "grpc/list", 2)
 sharded("rest/page", rest("GET /v1/kv?prefix=/app/config/&limit={page}"), "json/page", 5)
+sharded("data/range", data("Data.Scan", lambda side: {"start": b"/app/config/", "end": b"/app/config0", "limit": side.data.scaled(400)}), "grpc/page", 5)
+sharded("rest/range", rest("GET /v1/kv?start=/app/config/&end=/app/config0&limit={page}"), "json/page", 5)
+sharded("data/scan-keys", data("Ranges.ScanKeys", {"prefix": b"/app/"}), "grpc/prefix-keys", 2)
+sharded("rest/page-keys", rest("GET /v1/kv?prefix=/app/config/&limit={page}&keys_only=true"), "json/page-keys", 5)
 sharded("data/changes", data("Data.Changes", {"after": {"partition": 1}}, FIRST_RESPONSE), "grpc/watch-create", 20)
 sharded("data/locate", data("Data.Locate", {}), None)
 sharded("rest/shards", rest("GET /v1/shards"), None)
@@ -364,4 +372,6 @@ sharded("data/register", data("Data.Register", {}), None, 20)
 sharded("data/acknowledge", data("Data.Acknowledge", session), None, 20)
 sharded("data/remove", data("Data.Remove", lambda side: {"key": side.data.key()}), "grpc/delete", 20)
 sharded("rest/delete", rest("DELETE /v1/kv/{key}"), "json/delete", 20)
+sharded("data/remove-prefix", data("Ranges.RemovePrefix", {"prefix": b"/app/"}), "grpc/delete-prefix", 1, spoils=True)
+sharded("rest/delete-prefix", rest("DELETE /v1/kv?prefix=/app/"), "json/delete-prefix", 1, spoils=True)
 # fmt: on
