@@ -17,10 +17,10 @@ use tracing::Level;
 /// The gateway sends each request to the group that owns its key. It also finishes interrupted
 /// changes and deletes the keys that moves leave behind. It may start before the master.
 ///
-/// The gRPC services are kvtool.data.v1.Data and kvtool.data.v1.Conditional, with reflection. Over
-/// HTTP, /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of
-/// keys and values (Content-Type: application/json), which must all be in one partition. GET
-/// /v1/kv?prefix=PREFIX lists keys. GET /openapi.json describes all routes and headers.
+/// The gRPC services are Data, Conditional and Ranges in kvtool.data.v1, with reflection. Over HTTP,
+/// /v1/kv/KEY supports GET, PUT, POST (append) and DELETE. PUT /v1/kv writes a JSON object of keys
+/// and values (Content-Type: application/json), which must all be in one partition. GET and DELETE
+/// /v1/kv?prefix=PREFIX list and delete keys. GET /openapi.json describes all routes and headers.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

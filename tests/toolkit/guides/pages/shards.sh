@@ -4,11 +4,13 @@ block "Start a service"
 eventually curl --fail http://127.0.0.1:2390/health
 block "Start a service"
 kvtool shard list -o json | grep -q '"group": "b"'
+block "Import and inspect keys" "~ stock/pears"
 block "Change the assignment" users/
 
 block "REST API" "apple, pear"
 block "Conditions and retries"
 block Listing '"value":"plum, cherry"'
+block Listing '{"removed":1}'
 
 if needs grpcurl gRPC; then
     block gRPC aGVsbG8=
