@@ -26,6 +26,10 @@ const SHARED_BYTES_MIN: usize = 32;
 const COMPARED_BYTES: usize = 32;
 /// The size of the buffer that reassembled values share, which avoids one allocation per value.
 const JOINED_BYTES: usize = 64 << 10;
+/// The space for what precedes the ops, and for the tag and the lengths of each op. An entry that
+/// needs more is copied into a buffer of twice the size.
+const HEAD_BYTES: usize = 256;
+const OP_FRAME_BYTES: usize = 6;
 
 const NO_GUARD: u8 = 0;
 const GUARD_ABSENT: u8 = 1;
@@ -42,8 +46,8 @@ pub struct Malformed;
 
 /// Encodes a batch as the data of a log entry.
 pub fn encode(batch: &Batch) -> Bytes {
-    let bytes: usize = batch.ops.iter().map(Op::size_bytes).sum();
-    let mut out = BytesMut::with_capacity(bytes + 64);
+    let op_bytes = batch.ops.iter().map(|op| op.size_bytes() + OP_FRAME_BYTES);
+    let mut out = BytesMut::with_capacity(HEAD_BYTES + op_bytes.sum::<usize>());
     out.put_u8(VERSION);
     out.put_u64(batch.id.writer);
     out.put_u64(batch.id.sequence);
