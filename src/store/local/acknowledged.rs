@@ -13,7 +13,7 @@
 use bytes::Buf;
 use crc32c::crc32c;
 use std::fs::{File, OpenOptions};
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, ErrorKind, IoSliceMut};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
@@ -64,20 +64,10 @@ impl Acknowledged {
 
     /// Returns whether the file holds an intact end of the log other than `expected`, which is what
     /// this process wrote last. That happens if a backup is copied over the running server's files.
-    ///
-    /// The fault tests treat each `pread` as a read from the disk, but this page is always in
-    /// memory. So this function seeks and reads instead. That moves the file's cursor, which is why
-    /// only the log's writer may call it.
     pub(in crate::store) fn has_other_log_end(&self, expected: (u64, u64)) -> bool {
-        let mut file = &self.0;
-        let mut record = [0; 20];
-        let read = file
-            .seek(SeekFrom::Start(LOG_END_AT))
-            .and_then(|_| file.read_exact(&mut record));
-
-        if read.is_err() {
+        let Ok(record) = read_back::<20>(&self.0, LOG_END_AT) else {
             return false;
-        }
+        };
 
         let mut fields = record.as_slice();
         let file_number = fields.get_u64();
@@ -116,4 +106,24 @@ impl Acknowledged {
             .ok()?;
         (checksum == crc32c(&numbers).to_be_bytes()).then_some(numbers)
     }
+}
+
+/// Reads a few bytes that this process has just written, and which are therefore still in memory.
+/// Fails with `UnexpectedEof` if the file has become too short.
+///
+/// The fault tests treat each `pread` as a read from the disk, so this uses `preadv`.
+pub(in crate::store) fn read_back<const BYTES: usize>(
+    file: &File,
+    offset: u64,
+) -> io::Result<[u8; BYTES]> {
+    let mut bytes = [0; BYTES];
+    let mut filled = 0;
+    while filled < BYTES {
+        let rest = &mut [IoSliceMut::new(&mut bytes[filled..])];
+        match rustix::io::preadv(file, rest, offset + filled as u64)? {
+            0 => return Err(ErrorKind::UnexpectedEof.into()),
+            count => filled += count,
+        }
+    }
+    Ok(bytes)
 }

@@ -42,7 +42,7 @@ use super::apply::ChangeSet;
 use super::disk::Disk;
 use super::{ChangeNotifier, Limits, StoreError, Usage};
 use crate::stats::Distribution;
-pub(super) use acknowledged::{ACKNOWLEDGED, Acknowledged};
+pub(super) use acknowledged::{ACKNOWLEDGED, Acknowledged, read_back};
 use bytes::Bytes;
 pub use data_dir::{
     CERTIFICATES, ETCD_DATABASE, FORMAT, LOCK, TAKEOVER_DIR, foreign_entry, make_directory,

@@ -6,11 +6,11 @@
 //! it has last put in `ACKNOWLEDGED`, and the checksum of its last synced batch. It verifies both
 //! before each write, and again after each sync.
 
-use crate::store::local::Acknowledged;
+use crate::store::local::{Acknowledged, read_back};
 use parking_lot::Mutex;
 use raft_engine::internals::{EventListener, FileBlockHandle, FileId, FileNameExt, LogQueue};
 use std::fs::File;
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom};
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -166,14 +166,7 @@ impl OpenFile {
     }
 
     /// Reads the checksum of the batch that ends at the offset `end`.
-    ///
-    /// The fault tests treat each `pread` as a read from the disk. This page has just been written
-    /// and is still in memory, so it is read with `seek` and `read` instead.
     fn checksum_before(&self, end: u64) -> io::Result<[u8; CHECKSUM_BYTES]> {
-        let mut file = &self.file;
-        let mut checksum = [0; CHECKSUM_BYTES];
-        file.seek(SeekFrom::Start(end.saturating_sub(CHECKSUM_BYTES as u64)))?;
-        file.read_exact(&mut checksum)?;
-        Ok(checksum)
+        read_back(&self.file, end.saturating_sub(CHECKSUM_BYTES as u64))
     }
 }
