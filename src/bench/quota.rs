@@ -8,22 +8,21 @@
 use super::area::find_other_key;
 use super::stop::Stop;
 use super::target::BenchServer;
-use crate::client::metrics::Metrics;
+use crate::client::Dialer;
 use crate::client::scan::KeyRange;
-use crate::client::{Client, Dialer};
+use crate::client::space::{Space, read_space};
 use crate::error::Error;
 use crate::output::bytes;
 use anyhow::Result;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 use tonic::Code;
 
 /// The share of its quota up to which a store may be filled.
 const FILL_PERCENT_MAX: u64 = 80;
 /// etcd updates its size every 100 ms.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const METRICS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Refuses a load that is known to be too large, and stops one that turns out to be.
 #[derive(Clone)]
@@ -114,28 +113,6 @@ fn check(name: &str, expected: u64, quota: u64) -> Result<(), Error> {
          add --ignore-quota"
     );
     Err(Error::relayed(Code::FailedPrecondition, &message))
-}
-
-/// The size of a store and its limit, in bytes.
-struct Space {
-    used: u64,
-    quota: u64,
-}
-
-/// Returns `None` if the server does not respond or reports no quota. The quota comes from the
-/// metrics or, if those cannot be fetched, from the Status RPC.
-async fn read_space(client: &Client) -> Option<Space> {
-    let (status, _) = client.status().await.ok()?;
-    let quota = match timeout(METRICS_TIMEOUT, Metrics::fetch(client.endpoint())).await {
-        Ok(Ok(metrics)) => metrics.quota_bytes(),
-        _ => u64::try_from(status.db_size_quota)
-            .ok()
-            .filter(|quota| *quota > 0),
-    };
-    Some(Space {
-        used: status.db_size_in_use.max(0) as u64,
-        quota: quota?,
-    })
 }
 
 /// Returns `true` unless the server is known to have only the keys of benchmarks.

@@ -15,6 +15,7 @@
 // - `scan`: scans a key range at one revision.
 // - `server_kind`: tells kvtool, etcd and kine apart.
 // - `sharded`: exports the client of the sharded service, which lives in `shard/client/`.
+// - `space`: reads the size and the quota of a store.
 // - `split`: finds servers that look like one cluster, but are separate ones.
 // - `survey`: finds the members of a cluster, and connects to each.
 // - `watch`: watches a key range from a given revision.
@@ -35,6 +36,7 @@ pub(crate) mod metrics;
 pub(crate) mod scan;
 mod server_kind;
 pub mod sharded;
+pub(crate) mod space;
 pub(crate) mod split;
 pub(crate) mod survey;
 pub(crate) mod tenant;
@@ -43,7 +45,7 @@ pub(crate) mod testing;
 mod tls_files;
 mod transport;
 pub(crate) mod watch;
-mod windows;
+pub(crate) mod windows;
 
 pub(crate) use builder::default_args;
 pub use builder::{ClientBuilder, DialError};

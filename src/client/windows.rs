@@ -26,7 +26,7 @@ const WINDOW_PAGES_MAX: u64 = 4;
 const FIRST_STEP_BITS: usize = 3;
 
 /// The position of a scan among its windows.
-pub(super) struct Windows {
+pub(crate) struct Windows {
     /// The windows that have unread keys. The first is the whole range, and each contains the next.
     open: Vec<Window>,
     /// The depth of the next new window, in bits.
@@ -44,7 +44,7 @@ struct Window {
 
 impl Windows {
     /// Starts with one window, which reaches to the `end` of the scan.
-    pub(super) fn new(end: Bytes, page_keys: usize) -> Self {
+    pub(crate) fn new(end: Bytes, page_keys: usize) -> Self {
         Self {
             open: vec![Window {
                 end,
@@ -57,7 +57,7 @@ impl Windows {
     }
 
     /// Returns the range to request for the page that begins at `start`, or `None` after the last.
-    pub(super) fn range_from(&self, start: &Bytes) -> Option<KeyRange> {
+    pub(crate) fn range_from(&self, start: &Bytes) -> Option<KeyRange> {
         let innermost = self.open.last()?;
         let mut range = KeyRange {
             start: start.clone(),
@@ -73,7 +73,7 @@ impl Windows {
     }
 
     /// Takes note of the response for `range`, and returns the start of the next page.
-    pub(super) fn advance(&mut self, range: KeyRange, page: &RangeResponse) -> Bytes {
+    pub(crate) fn advance(&mut self, range: KeyRange, page: &RangeResponse) -> Bytes {
         let KeyRange { end, .. } = range;
         let was_open = self.open.pop_if(|window| window.end == end).is_some();
         let keys = page.kvs.len() as u64;

@@ -1,5 +1,6 @@
 //! The interface to a group's keyspace, and helpers that build its transactions.
 
+use crate::client::space::Space;
 use crate::error::Error;
 use crate::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use crate::pb::etcdserverpb::request_op::Request;
@@ -84,6 +85,9 @@ pub(crate) trait Keyspace: Clone + Send + Sync + 'static {
 
     /// Returns the whole seconds that a lease has left, or -1 if it has expired.
     fn time_to_live(&self, lease: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
+
+    /// Returns the size and the quota of the keyspace, or `None` if it reports no quota.
+    fn space(&self) -> impl Future<Output = Option<Space>> + Send;
 
     /// Reads a range.
     fn range(

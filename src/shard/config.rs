@@ -58,6 +58,13 @@ pub(crate) struct Partition {
     pub is_atomic: Option<bool>,
 }
 
+impl Partition {
+    /// Returns `is_atomic` for an operator who has declared all ranges that must stay whole.
+    pub(super) fn declared_or_splittable(&self) -> Option<bool> {
+        self.is_atomic.or(Some(false))
+    }
+}
+
 /// Release 0.8.0 drops `is_atomic`, and must still agree with this one on how a change has ended.
 impl PartialEq for Partition {
     fn eq(&self, other: &Self) -> bool {
@@ -411,30 +418,6 @@ impl Configuration {
             partition: id,
             to: to.to_owned(),
         })
-    }
-
-    /// Returns a move that evens out the groups' partition counts or, with `leaving`, one that
-    /// drains that group. Repeating this until it returns `None` takes the fewest possible moves.
-    pub fn next_move(&self, leaving: Option<&str>) -> Option<(u64, String)> {
-        let others = self
-            .groups
-            .keys()
-            .filter(|group| Some(group.as_str()) != leaving);
-        let least_loaded = others.min_by_key(|group| self.load(group))?;
-        let source = match leaving {
-            Some(leaving) => leaving,
-            None => {
-                let most_loaded = self.groups.keys().max_by_key(|group| self.load(group))?;
-                if self.load(most_loaded) <= self.load(least_loaded) + 1 {
-                    return None;
-                }
-                most_loaded.as_str()
-            }
-        };
-
-        let mut partitions = self.partitions.iter();
-        let partition = partitions.find(|partition| partition.group == source)?;
-        Some((partition.id, least_loaded.clone()))
     }
 
     /// Returns the next configuration, with the current change applied.

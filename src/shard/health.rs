@@ -291,7 +291,7 @@ impl<K: Keyspace> Router<K> {
 
     /// Watches the change of `known` until it makes progress or counts as stuck. The stored records
     /// have no times, and the clocks of other processes could not be trusted anyway.
-    async fn is_stuck(&self, known: &Configuration) -> bool {
+    pub(super) async fn is_stuck(&self, known: &Configuration) -> bool {
         let working_group = match known.task() {
             None => return false,
             Some(Task::Move { to, .. }) => Ok(to.as_str()),

@@ -335,28 +335,8 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Moves a group's partitions to other groups and removes the group.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the group does not exist, no other group can take its partitions, or a move fails.
-    pub async fn leave(&self, name: &str) -> Result<()> {
-        loop {
-            let known = self.configuration(None).await?;
-            // This fails if the group does not exist.
-            known.endpoints(name)?;
-            if known.load(name) == 0 {
-                return self.remove_and_release(&known, name).await;
-            }
-
-            let refusal = "no other group can take its partitions: the last group cannot leave";
-            let (id, to) = known.next_move(Some(name)).ok_or(Error::Refused(refusal))?;
-            self.relocate(id, &to).await?;
-        }
-    }
-
     /// Removes a group that owns no partitions, and frees its keyspace for other uses.
-    async fn remove_and_release(&self, known: &Configuration, name: &str) -> Result<()> {
+    pub(super) async fn remove_and_release(&self, known: &Configuration, name: &str) -> Result<()> {
         // The name is read before the group leaves. If the keyspace joins again right afterwards,
         // the name gets a later mod revision, which stops the release.
         let group = self.0.group(known, name)?;

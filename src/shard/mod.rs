@@ -22,8 +22,9 @@
 // Operations on the assignment:
 // - `snapshot`: saves and restores partitions.
 // - `upkeep`: the background work of a gateway or node.
+// - `balance`: evens out the groups, and empties one that leaves.
 // - `usage`: measures partitions.
-// - `balance`: evens out their sizes.
+// - `survey`: reads or samples the keys of a group.
 // - `partitions`: adds and removes partitions.
 // - `membership`: adds and removes groups.
 // - `rebuild`: refills a lost master.
@@ -115,6 +116,7 @@ pub(crate) mod server;
 mod service;
 mod session;
 pub(crate) mod snapshot;
+mod survey;
 mod swap;
 #[cfg(test)]
 #[allow(clippy::unwrap_used)]
@@ -129,6 +131,7 @@ mod write;
 pub use request::{Batch, Operation};
 
 pub(crate) use backend::{Fault, Keyspace, batches};
+pub(crate) use balance::{BalanceEvent, Pace, Plan, is_far_from_even};
 pub(crate) use config::{Change, Configuration, Partition};
 pub(crate) use health::{ProblemKind, ServiceHealth};
 pub(crate) use master::NEWEST as CONFIGURATION_KEY;
@@ -142,7 +145,7 @@ pub(crate) use service::DataPlane;
 pub(crate) use session::{CLIENT_TTL, ClientId, RequestId, Session, Ticket};
 pub(crate) use swap::{SWAP_KEYS, Swap};
 pub(crate) use unfinished_restore::Unfinished;
-pub(crate) use usage::Usage;
+pub(crate) use usage::{Usage, group_bytes};
 pub(crate) use watch::RangeWatch;
 pub(crate) use write::PAIR_BYTES_MAX;
 

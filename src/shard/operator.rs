@@ -90,21 +90,6 @@ impl<K: Keyspace> Operator<K> {
         self.0.configuration(number).await
     }
 
-    /// Moves partitions until the groups' counts differ by at most one. Returns the number of
-    /// moves.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the master is unavailable or a move fails.
-    pub async fn balance(&self) -> Result<usize> {
-        let mut moved = 0;
-        while let Some((id, to)) = self.configuration(None).await?.next_move(None) {
-            self.relocate(id, &to).await?;
-            moved += 1;
-        }
-        Ok(moved)
-    }
-
     /// Moves a partition to a group. The old group keeps its copy until [`clean`](Self::clean) or
     /// [`attend`](Self::attend) deletes it.
     ///
@@ -112,15 +97,47 @@ impl<K: Keyspace> Operator<K> {
     ///
     /// Fails if the move is invalid, a keyspace is unavailable, or another change interferes.
     pub async fn relocate(&self, id: u64, to: &str) -> Result<()> {
-        // A move that cannot start must not block other changes.
         let known = self.configuration(None).await?;
         known.moved(id, to)?;
-        for group in [to, &known.find(id)?.0.group] {
-            self.probe(&known, group).await?;
-            self.0.require_data(&known, group).await?;
-        }
-
+        self.check_move(&known, &known.find(id)?.0.group, to)
+            .await?;
         self.run_change(|known| known.moved(id, to)).await
+    }
+
+    /// Fails unless both groups of a move are up and have their data. A move that cannot start
+    /// must not block other changes.
+    pub(super) async fn check_move(
+        &self,
+        known: &Configuration,
+        from: &str,
+        to: &str,
+    ) -> Result<()> {
+        for group in [to, from] {
+            self.probe(known, group).await?;
+            self.0.require_data(known, group).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the latest configuration, as soon as it has no change in progress.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the master is unavailable or the change is stuck.
+    pub async fn wait_until_free(&self) -> Result<Configuration> {
+        loop {
+            let known = self.configuration(None).await?;
+            let Some(task) = known.task() else {
+                return Ok(known);
+            };
+            // A change can only be watched in groups whose URLs this process accepts.
+            for name in known.groups.keys() {
+                self.0.group(&known, name)?;
+            }
+            if self.0.is_stuck(&known).boxed().await {
+                return Err(Error::Busy(task.to_string()));
+            }
+        }
     }
 
     /// Splits the partition that contains `at`, so that a new one starts there.

@@ -65,8 +65,7 @@ impl<K: Keyspace> Operator<K> {
 
     /// Lets balancing split the partitions of which it is unknown whether they were declared.
     pub(crate) async fn allow_splitting_old_partitions(&self) -> Result<()> {
-        self.declare(|partition| partition.is_atomic.or(Some(false)))
-            .await
+        self.declare(Partition::declared_or_splittable).await
     }
 
     /// Stores what `choose` says about whether each partition is atomic, unless that is no change.

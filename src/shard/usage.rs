@@ -3,23 +3,18 @@
 use super::backend::{Keyspace, with_values};
 use super::config::Configuration;
 use super::group::Group;
-use super::layout::{Range, data_range, fence_key, fence_range, user_key};
+use super::layout::{data_range, fence_key, fence_range, user_key};
 use super::operator::Operator;
 use super::page::{FIRST_PAGE_KEYS, next_page_keys};
 use super::retry::Retry;
+use super::survey::{Survey, Tally};
 use super::{Error, Result, history};
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::RangeRequest;
-use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
 use futures_util::future::join_all;
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap};
 use tonic::Code;
-
-/// The number of keys after which a partition's size is extrapolated.
-const SAMPLE_KEYS: u64 = 100_000;
-/// The number of bytes after which it is extrapolated.
-const SAMPLE_BYTES: u64 = 64 << 20;
 
 /// The size of a partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
@@ -27,9 +22,32 @@ pub(crate) struct Usage {
     pub(crate) keys: u64,
     /// The size of the keys and values.
     pub(crate) bytes: u64,
-    /// Whether `bytes` is extrapolated from the first keys.
+    /// Whether `bytes` is estimated from a sample of the values.
     #[serde(rename = "bytes_estimated")]
     pub(crate) is_estimate: bool,
+}
+
+impl From<Tally> for Usage {
+    fn from(tally: Tally) -> Self {
+        Self {
+            keys: tally.slices.iter().map(|slice| slice.keys).sum(),
+            bytes: tally.bytes,
+            is_estimate: tally.is_estimate,
+        }
+    }
+}
+
+/// Returns the bytes of each group, given the `usages` of the partitions of `known`. Returns `None`
+/// if one of them was not measured.
+pub(crate) fn group_bytes(
+    known: &Configuration,
+    usages: &[Option<Usage>],
+) -> Option<BTreeMap<String, u64>> {
+    let mut groups = BTreeMap::from_iter(known.groups.keys().map(|name| (name.clone(), 0)));
+    for (index, partition) in known.partitions.iter().enumerate() {
+        *groups.get_mut(&partition.group)? += usages.get(index)?.as_ref()?.bytes;
+    }
+    Some(groups)
 }
 
 /// Reads a partition as it was at one revision of its group, even if it moves meanwhile.
@@ -72,106 +90,6 @@ impl<K: Keyspace> PartitionReader<K> {
         self.page_keys = next_page_keys(&page.kvs);
         let pairs = page.kvs.into_iter().map(|kv| (user_key(&kv.key), kv.value));
         Ok(pairs.collect())
-    }
-}
-
-/// Measures the partitions of one group, in key order and at one revision.
-///
-/// A page may reach into the following partitions, so that small ones need no requests of their own.
-struct Survey<K> {
-    group: Group<K>,
-    revision: i64,
-    /// The values of the group's fences at that revision, by key.
-    fences: HashMap<Bytes, Bytes>,
-    /// The keys that have been read and not yet measured.
-    unmeasured: VecDeque<KeyValue>,
-    /// The storage key at which the next page starts.
-    next: Bytes,
-    page_keys: usize,
-}
-
-impl<K: Keyspace> Survey<K> {
-    async fn start(group: Group<K>) -> Result<Self> {
-        group.probe().await?;
-        let (start, end) = fence_range();
-        let response = group.read(with_values(&start, &end, 0)).await?;
-        let fences = response.kvs.into_iter().map(|kv| (kv.key, kv.value));
-        Ok(Self {
-            group,
-            revision: response.header.unwrap_or_default().revision,
-            fences: fences.collect(),
-            unmeasured: VecDeque::new(),
-            next: Bytes::new(),
-            page_keys: FIRST_PAGE_KEYS,
-        })
-    }
-
-    /// Measures a storage range that follows all earlier ones. Unless `is_exact` is set, a large one
-    /// is only sampled.
-    async fn measure(&mut self, (start, end): &Range, is_exact: bool) -> Result<Usage> {
-        let skipped = self.unmeasured.partition_point(|kv| kv.key < *start);
-        self.unmeasured.drain(..skipped);
-        if self.next < *start {
-            self.next = start.clone();
-        }
-
-        let mut keys = 0;
-        let mut bytes = 0;
-        loop {
-            let within = self.unmeasured.partition_point(|kv| kv.key < *end);
-            for kv in self.unmeasured.drain(..within) {
-                keys += 1;
-                bytes += (user_key(&kv.key).len() + kv.value.len()) as u64;
-            }
-            if self.next >= *end {
-                return Ok(Usage {
-                    keys,
-                    bytes,
-                    is_estimate: false,
-                });
-            }
-            if !is_exact && (keys >= SAMPLE_KEYS || bytes >= SAMPLE_BYTES) {
-                break;
-            }
-
-            // etcd walks all keys to the end of the requested range, whatever the limit. So only the
-            // first page of a partition may go beyond it.
-            let (_, data_end) = data_range(b"", None);
-            let page_end = if keys == 0 { &data_end } else { end };
-            self.read_page(page_end).await?;
-        }
-
-        // The number of keys is exact. The size is scaled from the keys that were read to all keys.
-        let count = RangeRequest {
-            count_only: true,
-            revision: self.revision,
-            ..with_values(start, end, 0)
-        };
-        let all_keys = self.group.read(count).await?.count as u64;
-        Ok(Usage {
-            keys: all_keys,
-            bytes: (u128::from(bytes) * u128::from(all_keys) / u128::from(keys)) as u64,
-            is_estimate: keys < all_keys,
-        })
-    }
-
-    /// Reads the next page, which reaches at most to the storage key `end`.
-    async fn read_page(&mut self, end: &Bytes) -> Result<()> {
-        let request = RangeRequest {
-            revision: self.revision,
-            ..with_values(&self.next, end, self.page_keys as i64)
-        };
-        let page = self.group.read(request).await?;
-
-        match page.kvs.last() {
-            Some(last) if page.more => {
-                self.next = successor(&last.key);
-                self.page_keys = next_page_keys(&page.kvs);
-            }
-            _ => self.next = end.clone(),
-        }
-        self.unmeasured.extend(page.kvs);
-        Ok(())
     }
 }
 
@@ -225,79 +143,58 @@ impl<K: Keyspace> Operator<K> {
         }
     }
 
-    /// Returns the size of a partition's keys and values. It reads all of them.
-    pub(super) async fn partition_bytes(&self, id: u64) -> Result<u64> {
-        let mut reader = self.read_partition(id).await?;
-        let mut bytes = 0;
-        loop {
-            let pairs = reader.next().await?;
-            if pairs.is_empty() {
-                return Ok(bytes);
-            }
-            for (key, value) in pairs {
-                bytes += (key.len() + value.len()) as u64;
-            }
-        }
-    }
-
     /// Measures the partitions of `known`, and returns the results in their order. A partition that
     /// its group does not serve at the moment has no result.
     pub(crate) async fn usages(&self, known: &Configuration, is_exact: bool) -> Vec<Option<Usage>> {
         let mut groups = Vec::new();
         for name in known.groups.keys() {
-            groups.push(self.group_usages(known, name, is_exact));
+            groups.push(self.survey(known, name, is_exact));
         }
+
         let mut usages = vec![None; known.partitions.len()];
-        for (index, usage) in join_all(groups).await.into_iter().flatten() {
-            usages[index] = Some(usage);
+        for (name, tallies) in known.groups.keys().zip(join_all(groups).await) {
+            match tallies {
+                Ok(tallies) => {
+                    for (index, tally) in tallies {
+                        usages[index] = Some(tally.into());
+                    }
+                }
+                Err(error) => tracing::debug!(%error, name, "cannot measure a group"),
+            }
         }
         usages
     }
 
     /// Measures the partitions of one group. Each result comes with the partition's index in
-    /// `known`.
-    async fn group_usages(
+    /// `known`. A partition whose fence is missing is left out rather than waited for, so that a
+    /// stuck change can be inspected.
+    pub(super) async fn survey(
         &self,
         known: &Configuration,
         name: &str,
         is_exact: bool,
-    ) -> Vec<(usize, Usage)> {
-        let mut usages = Vec::new();
-        if let Err(error) = self.survey(known, name, is_exact, &mut usages).await {
-            tracing::debug!(%error, name, "cannot measure the partitions of a group");
-        }
-        usages
-    }
-
-    /// Adds to `usages` until the group fails. A partition whose fence is missing is left out rather
-    /// than waited for, so that a stuck change can be inspected.
-    async fn survey(
-        &self,
-        known: &Configuration,
-        name: &str,
-        is_exact: bool,
-        usages: &mut Vec<(usize, Usage)>,
-    ) -> Result<()> {
+    ) -> Result<Vec<(usize, Tally)>> {
         let group = self.0.group(known, name)?;
-        let mut survey = Survey::start(group.clone()).await?;
-        for (index, partition) in known.partitions.iter().enumerate() {
-            let fence = survey.fences.get(&fence_key(partition.id));
-            let is_served = fence.is_some_and(|fence| *fence == known.fence_value(partition.since));
-            if partition.group != name || !is_served {
-                continue;
-            }
+        group.probe().await?;
 
-            let end = known.partitions.get(index + 1).map(|next| &next.start[..]);
-            let range = data_range(&partition.start, end);
-            match survey.measure(&range, is_exact).await {
-                Ok(usage) => usages.push((index, usage)),
-                // The group has compacted the revision, so the other partitions need a later one.
-                Err(error) if history::is_missing(&error) => {
-                    survey = Survey::start(group.clone()).await?;
-                }
-                Err(error) => return Err(error),
+        let mut survey = Survey::new(group.clone(), is_exact);
+        let mut tallies = Vec::new();
+        for (index, (partition, end)) in known.ranges().into_iter().enumerate() {
+            if partition.group == name {
+                let range = data_range(&partition.start, end.map(AsRef::as_ref));
+                tallies.push((index, survey.measure(&range).await?));
             }
         }
-        Ok(())
+
+        // A fence that is still in place shows that the group had the keys while they were read.
+        let (start, end) = fence_range();
+        let fences = group.read(with_values(&start, &end, 0)).await?.kvs;
+        let fences: HashMap<_, _> = fences.into_iter().map(|kv| (kv.key, kv.value)).collect();
+        tallies.retain(|(index, _)| {
+            let partition = &known.partitions[*index];
+            let fence = fences.get(&fence_key(partition.id));
+            fence.is_some_and(|fence| *fence == known.fence_value(partition.since))
+        });
+        Ok(tallies)
     }
 }

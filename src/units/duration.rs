@@ -19,6 +19,14 @@ pub fn parse(text: &str) -> Result<Duration, String> {
     }
 }
 
+/// Like [`parse`], but rejects zero.
+pub(crate) fn parse_positive(text: &str) -> Result<Duration, String> {
+    match parse(text)? {
+        Duration::ZERO => Err("the duration must be greater than 0".to_owned()),
+        length => Ok(length),
+    }
+}
+
 /// Parses only the syntax of etcd's flags, with `d` for days.
 pub(crate) fn parse_compact(text: &str) -> Result<Duration, String> {
     if text == "0" {

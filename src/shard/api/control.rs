@@ -82,7 +82,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
             let urls = request.urls;
             operator.join(&request.group, urls, request.force).await?;
             if request.rebalance {
-                operator.balance_by_size().await?;
+                operator.balance().await?;
             }
             Ok(())
         })
@@ -106,7 +106,7 @@ impl<K: Keyspace> master_server::Master for Control<K> {
     ) -> Result<Response<Configuration>, Status> {
         let pb::MoveRequest { partition, group } = request.into_inner();
         let operator = self.operator.clone();
-        detached(async move { operator.relocate(partition, &group).await }).await?;
+        detached(async move { operator.place(partition, &group).await }).await?;
         self.configuration(None).await
     }
 

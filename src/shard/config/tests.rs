@@ -48,29 +48,6 @@ fn invalid_changes_are_rejected() {
     assert!(matches!(two.merged(id), Err(Error::Refused(_))));
 }
 
-#[test]
-fn leaving_group_is_drained_evenly() {
-    let mut configuration = with_groups(3);
-    for at in [b"b", b"d", b"f", b"h", b"j", b"l", b"n", b"p"] {
-        configuration = finished(configuration.split(at));
-    }
-    let mut moves = 0;
-    while let Some((id, to)) = configuration.next_move(None) {
-        configuration = finished(configuration.moved(id, &to));
-        moves += 1;
-    }
-    assert_eq!(moves, 6);
-    while let Some((id, to)) = configuration.next_move(Some("g0")) {
-        configuration = finished(configuration.moved(id, &to));
-        moves += 1;
-    }
-    assert_eq!(moves, 9);
-    let configuration = configuration.left("g0").unwrap();
-    let loads = ["g0", "g1", "g2"].map(|group| configuration.load(group));
-    assert_eq!(loads[0], 0);
-    assert!(loads[1].abs_diff(loads[2]) <= 1, "{loads:?}");
-}
-
 proptest! {
     #[test]
     fn each_key_is_always_in_one_partition(

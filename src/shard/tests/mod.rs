@@ -72,7 +72,7 @@ async fn shuffle(operator: Operator<Network>, seed: u64) {
                 0 => operator.split(&at).await,
                 1 => operator.merge(id).await,
                 2 => operator.resume().await.map(drop),
-                3 => operator.balance().await.map(drop),
+                3 => operator.place(id, group).await,
                 4 => operator.cancel().await,
                 5 => operator.join(group, vec![group.to_owned()], false).await,
                 6 => operator.clean().await,
@@ -196,7 +196,7 @@ async fn move_transfers_all_keys_and_leaves_none() {
             .unwrap();
     }
     operator.split(b"01500").await.unwrap();
-    assert_eq!(operator.balance().await, Ok(1));
+    operator.relocate(1, "b").await.unwrap();
     assert_no_leftovers(&network).await;
     let refused = router.write(pairs(1450..1550, "")).await;
     assert_eq!(refused, Err(Error::SeveralPartitions));

@@ -290,7 +290,11 @@ async fn balancing_evens_out_bytes_with_one_move_per_group() {
     let network = with_groups(1).await;
     let operator = network.operator();
     fill(&network, 900, |number| if number < 100 { 1000 } else { 50 }).await;
-    assert_eq!(operator.balance_by_size().await, Ok(2));
+    let steps = async || {
+        let plan = operator.balance_as_far_as_possible(|_, _| {}).await;
+        plan.unwrap().steps.len()
+    };
+    assert_eq!(steps().await, 2);
     let known = operator.configuration(None).await.unwrap();
     let usages = operator.usages(&known, false).await;
     let mean = (100 * 1005 + 800 * 55) / 3;
@@ -300,7 +304,7 @@ async fn balancing_evens_out_bytes_with_one_move_per_group() {
         assert_eq!(known.load(group), 1);
         assert!(usage.unwrap().bytes.abs_diff(mean) < 1100, "{usage:?}");
     }
-    assert_eq!(operator.balance_by_size().await, Ok(0));
+    assert_eq!(steps().await, 0);
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Keyspaces for tests.
 
 use crate::client::any_stale_read;
+use crate::client::space::Space;
 use crate::mvcc::{Instance, Options};
 use crate::pb::etcdserverpb::request_op::Request;
 use crate::pb::etcdserverpb::{
@@ -284,6 +285,10 @@ impl Keyspace for Network {
         let requests = create_watch_with_progress(request);
         let responses = local::watch(&self.instance()?, requests);
         self.deliver(responses).map(Some)
+    }
+
+    async fn space(&self) -> Option<Space> {
+        None
     }
 
     async fn time_to_live(&self, lease: i64) -> Result<i64, Fault> {

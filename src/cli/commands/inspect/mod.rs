@@ -115,7 +115,7 @@ pub struct InspectArgs {
     #[arg(long)]
     versions: bool,
     /// Watch for this long and report write rates
-    #[arg(long, value_name = "DURATION", value_parser = positive_duration, conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
+    #[arg(long, value_name = "DURATION", value_parser = crate::units::duration::parse_positive, conflicts_with_all = ["rev", "snapshot", "data_dir", "store"])]
     growth: Option<Duration>,
     /// Also write a page with a zoomable treemap to this HTML file
     ///
@@ -192,13 +192,6 @@ fn separator(text: &str) -> Result<u8, String> {
     match text.as_bytes() {
         [byte] => Ok(*byte),
         _ => Err("the separator must be one ASCII character".to_owned()),
-    }
-}
-
-fn positive_duration(text: &str) -> Result<Duration, String> {
-    match crate::units::duration::parse(text)? {
-        Duration::ZERO => Err("the duration must be greater than 0".to_owned()),
-        length => Ok(length),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::output::encoding::{NAME_CHARS_MAX, printable, printable_key};
 use crate::output::{OutputArgs, bytes, or_dash, table};
 use crate::shard::Unfinished;
-use crate::shard::{Change, Configuration, Partition, Usage};
+use crate::shard::{Change, Configuration, Partition, Plan, Usage};
 use anyhow::Result;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -24,6 +24,9 @@ pub(super) struct State {
     pub(super) is_change_stuck: bool,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) restores: Vec<Unfinished>,
+    /// What `shard balance` has done.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) balance: Option<Plan>,
 }
 
 /// The fields of a [`Configuration`], with sizes added to its partitions.
@@ -107,6 +110,9 @@ fn draw(configuration: &Configuration, rows: &[Row<'_>], state: &State) -> Strin
         Some(Change { task, .. }) => format!("\nin progress: {task}\n"),
         None => String::new(),
     };
+    if let Some(plan) = &state.balance {
+        notes += &format!("\n{}", super::balance::draw(plan));
+    }
     if state.is_change_stuck {
         notes += "That change is stuck. Finish it with `kvtool shard resume <connection flags>`, \
                   or abort it with `kvtool shard cancel <connection flags>`.\n";

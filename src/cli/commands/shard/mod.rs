@@ -1,5 +1,6 @@
 //! `kvtool shard`: one key-value space, sharded across several groups.
 
+mod balance;
 mod demo;
 mod keys;
 mod list;
@@ -35,8 +36,7 @@ Examples:
   export KVTOOL_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
   kvtool shard join a 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
   kvtool shard join b 10.0.1.1:2379,10.0.1.2:2379,10.0.1.3:2379
-  kvtool shard split m
-  kvtool shard balance
+  kvtool shard balance --follow &
   kvtool shard put greeting hello
   kvtool shard get greeting
   kvtool shard list -o json | jq -r '.partitions[] | select(.group == \"b\").id'
@@ -58,6 +58,7 @@ pub struct ShardArgs {
 enum Action {
     #[command(flatten)]
     Short(Box<OneShot>),
+    Balance(Box<balance::BalanceArgs>),
     Serve(Box<serve::ServeArgs>),
     Demo(demo::DemoArgs),
 }
@@ -67,15 +68,15 @@ enum Action {
 enum OneShot {
     /// List the partitions and groups
     ///
-    /// Counts the keys of each partition and reads them to sum their size. Beyond 100,000 keys or 64
-    /// MiB, the size is extrapolated and marked with ~. It also reports a group that is down, full,
+    /// Counts the keys of each partition and reads them to sum their size. Beyond 256 MiB, it reads
+    /// a sample of the values, and marks the size with ~. It also reports a group that is down, full,
     /// fenced, without a quorum or without its data, a change that is stuck, and unfinished restores.
     #[command(after_help = "Examples:\n  kvtool shard list -o json")]
     List {
         /// Show the configuration with this number
         #[arg(long, value_name = "NUMBER")]
         number: Option<u64>,
-        /// Read all keys instead of extrapolating sizes
+        /// Read all values instead of estimating sizes
         #[arg(long, conflicts_with = "number")]
         exact: bool,
         #[command(flatten)]
@@ -103,7 +104,7 @@ Examples:
         /// group's keys. The lost keyspace must never come back.
         #[arg(long)]
         force: bool,
-        /// Then spread the data evenly, as `balance --split` does
+        /// Then spread the data evenly, as `balance` does
         #[arg(long)]
         rebalance: bool,
         #[command(flatten)]
@@ -111,6 +112,7 @@ Examples:
     },
     /// Move all partitions off a group and remove it
     ///
+    /// Its keys go to the smallest groups, and partitions are split as needed to leave those even.
     /// The group stays out, also if its shard nodes restart, until `kvtool shard join` adds it
     /// again.
     #[command(after_help = "Examples:\n  kvtool shard leave b")]
@@ -125,7 +127,7 @@ Examples:
     ///
     /// Gateways and shard nodes then delete the old group's copy in the background. If none is
     /// running, use `kvtool shard resume`. If a group is full or stops responding, the move is
-    /// rolled back.
+    /// rolled back. `balance --follow` does not move the keys back for a day.
     #[command(after_help = "Examples:\n  kvtool shard move 2 b")]
     Move {
         /// Partition ID
@@ -134,24 +136,6 @@ Examples:
         /// Destination group
         #[arg(value_name = "GROUP")]
         group: String,
-        #[command(flatten)]
-        common: Common,
-    },
-    /// Spread the partitions evenly across the groups
-    #[command(after_help = "Examples:\n  kvtool shard balance\n  kvtool shard balance --split")]
-    Balance {
-        /// Even out bytes instead of partition counts, splitting as needed
-        ///
-        /// Reads all keys, and cuts a partition at the key that leaves the groups with equal sizes.
-        /// A partition from `add-partition` moves only as a whole.
-        #[arg(long)]
-        split: bool,
-        /// Allow splits of partitions from release 0.8.0 or earlier
-        ///
-        /// Those releases did not record which partitions came from `add-partition`. Repeat that
-        /// command for each of them first. This flag is needed only once.
-        #[arg(long, requires = "split")]
-        force: bool,
         #[command(flatten)]
         common: Common,
     },
@@ -271,6 +255,7 @@ Examples:
 pub(crate) async fn run(args: ShardArgs) -> Result<()> {
     match args.action {
         Action::Serve(args) => serve::run(*args).await,
+        Action::Balance(args) => balance::run(*args).await,
         Action::Demo(args) => demo::run(args).await,
         Action::Short(action) => interruptible(act(*action)).await,
     }
@@ -293,7 +278,7 @@ async fn act(action: OneShot) -> Result<()> {
             let join = async |operator: &Operator<_>| {
                 operator.join(&group, urls.clone(), force).await?;
                 if rebalance {
-                    operator.balance_by_size().await?;
+                    operator.balance().await?;
                 }
                 Ok(())
             };
@@ -310,25 +295,8 @@ async fn act(action: OneShot) -> Result<()> {
             common,
         } => {
             common
-                .change(async |operator| operator.relocate(partition, &group).await)
+                .change(async |operator| operator.place(partition, &group).await)
                 .await
-        }
-        OneShot::Balance {
-            split,
-            force,
-            common,
-        } => {
-            let balance = async |operator: &Operator<_>| {
-                if force {
-                    operator.allow_splitting_old_partitions().await?;
-                }
-                if split {
-                    operator.balance_by_size().await.map(drop)
-                } else {
-                    operator.balance().await.map(drop)
-                }
-            };
-            common.change(balance).await
         }
         OneShot::AddPartition {
             start,
@@ -440,16 +408,22 @@ impl Common {
     /// Applies a configuration change and prints the resulting configuration.
     async fn change(
         self,
-        change: impl AsyncFnOnce(&Operator<Remote>) -> crate::shard::Result<()>,
+        change: impl AsyncFn(&Operator<Remote>) -> crate::shard::Result<()>,
     ) -> Result<()> {
         let operator = Operator::new(connect(self.client).await?);
         let spinner = progress::status().with_message("changing the configuration");
-        let changed = change(&operator).await;
+        let mut changed = change(&operator).await;
+        // A balancer may be moving a range, and gives way after that.
+        while let Err(crate::shard::Error::Busy(_)) = changed
+            && operator.wait_until_free().await.is_ok()
+        {
+            changed = change(&operator).await;
+        }
         spinner.finish_and_clear();
         changed.map_err(Error::from)?;
 
         let configuration = operator.configuration(None).await.map_err(Error::from)?;
-        // Without a service, `balance` and `resume` find nothing to do.
+        // Without a service, `resume` finds nothing to do.
         if configuration.groups.is_empty() {
             return Err(Error::from(crate::shard::Error::NoGroups).into());
         }
