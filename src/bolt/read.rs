@@ -1,6 +1,7 @@
 //! Reads untrusted bbolt files. Every offset is checked, and every walk terminates.
 
 use super::*;
+use bytes::Bytes;
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 
@@ -8,6 +9,8 @@ use std::os::unix::fs::FileExt;
 pub(super) const DEPTH_MAX: usize = 32;
 /// The maximum size of a page including its overflow. It exceeds etcd's largest request.
 const RUN_BYTES_MAX: usize = 1 << 30;
+/// The most that is read at once for pages that follow each other in the file.
+const READ_AHEAD_BYTES_MAX: usize = 128 << 10;
 /// The supported page sizes.
 const PAGE_BYTES_RANGE: std::ops::RangeInclusive<usize> = 1024..=65536;
 
@@ -30,7 +33,7 @@ pub struct Database {
 pub struct Bucket<'a> {
     database: &'a Database,
     /// The page of an inline bucket, which has no root page.
-    inline: Option<Vec<u8>>,
+    inline: Option<Bytes>,
     root: u64,
 }
 
@@ -44,7 +47,7 @@ pub(super) struct Record<'a> {
 
 /// A page including its overflow pages.
 pub(super) struct Page {
-    pub(super) bytes: Vec<u8>,
+    pub(super) bytes: Bytes,
     pub(super) flags: u16,
     pub(super) count: usize,
     /// The position in the file. The page of an inline bucket has none.
@@ -116,7 +119,7 @@ impl Database {
         };
         Ok(Some(Bucket {
             database: self,
-            inline: (root == 0).then(|| value[16..].to_vec()),
+            inline: (root == 0).then(|| Bytes::copy_from_slice(&value[16..])),
             root,
         }))
     }
@@ -148,35 +151,72 @@ impl Database {
         }
     }
 
+    /// Reads `length` bytes at a position in the file.
+    pub(crate) fn read_at(&self, at: u64, length: usize) -> Result<Vec<u8>> {
+        let mut bytes = vec![0; length];
+        self.file.read_exact_at(&mut bytes, at)?;
+        Ok(bytes)
+    }
+}
+
+/// Reads pages, and reads ahead for as long as they follow each other in the file.
+pub(super) struct PageReader<'a> {
+    database: &'a Database,
+    /// What was read last, and its position in the file.
+    window: Bytes,
+    window_at: u64,
+}
+
+impl<'a> PageReader<'a> {
+    pub(super) fn new(database: &'a Database) -> Self {
+        Self {
+            database,
+            window: Bytes::new(),
+            window_at: 0,
+        }
+    }
+
     /// Reads a page with its overflow pages. The IDs 0 and 1 are the meta pages, and are refused.
-    pub(super) fn page(&self, id: u64) -> Result<Page> {
-        if id < 2 || id >= self.pages {
+    pub(super) fn page(&mut self, id: u64) -> Result<Page> {
+        let Database {
+            pages, page_bytes, ..
+        } = *self.database;
+        if id < 2 || id >= pages {
             return corrupt("a page ID is out of range");
         }
 
-        let at = id * self.page_bytes as u64;
-        let mut bytes = self.read_at(at, self.page_bytes)?;
-        let overflow = u32_at(&bytes, 12).unwrap_or_default();
-        let total_bytes = (u64::from(overflow) + 1).saturating_mul(self.page_bytes as u64);
-        if id + u64::from(overflow) >= self.pages || total_bytes > RUN_BYTES_MAX as u64 {
+        let at = id * page_bytes as u64;
+        let overflow = u32_at(&self.read(at, page_bytes)?, 12).unwrap_or_default();
+        let total_bytes = (u64::from(overflow) + 1).saturating_mul(page_bytes as u64);
+        if id + u64::from(overflow) >= pages || total_bytes > RUN_BYTES_MAX as u64 {
             return corrupt("a page's overflow count is too large");
         }
 
-        bytes.resize(total_bytes as usize, 0);
-        let overflow_bytes = &mut bytes[self.page_bytes..];
-        self.file
-            .read_exact_at(overflow_bytes, at + self.page_bytes as u64)?;
+        let bytes = self.read(at, total_bytes as usize)?;
         if u64_at(&bytes, 0) != Some(id) {
             return corrupt("a page's ID does not match its position");
         }
         Page::new(bytes, Some(at))
     }
 
-    /// Reads `length` bytes at a position in the file.
-    pub(crate) fn read_at(&self, at: u64, length: usize) -> Result<Vec<u8>> {
-        let mut bytes = vec![0; length];
-        self.file.read_exact_at(&mut bytes, at)?;
-        Ok(bytes)
+    /// Returns `length` bytes at a position. They must lie within the database.
+    fn read(&mut self, at: u64, length: usize) -> Result<Bytes> {
+        let window_end = self.window_at + self.window.len() as u64;
+        if at < self.window_at || at + length as u64 > window_end {
+            let is_sequential = (self.window_at..=window_end).contains(&at);
+            let ahead_bytes = if is_sequential {
+                READ_AHEAD_BYTES_MAX.min(2 * self.window.len())
+            } else {
+                0
+            };
+            let left_bytes = self.database.pages * self.database.page_bytes as u64 - at;
+            let read_bytes = length.max(left_bytes.min(ahead_bytes as u64) as usize);
+            self.window = self.database.read_at(at, read_bytes)?.into();
+            self.window_at = at;
+        }
+
+        let start = (at - self.window_at) as usize;
+        Ok(self.window.slice(start..start + length))
     }
 }
 
@@ -213,7 +253,7 @@ pub(super) fn meta(bytes: &[u8]) -> Option<Meta> {
 }
 
 impl Page {
-    pub(super) fn new(bytes: Vec<u8>, at: Option<u64>) -> Result<Self> {
+    pub(super) fn new(bytes: Bytes, at: Option<u64>) -> Result<Self> {
         let (Some(flags), Some(count)) = (u16_at(&bytes, 8), u16_at(&bytes, 10)) else {
             return corrupt("a page is truncated");
         };
@@ -285,9 +325,10 @@ impl Bucket<'_> {
         &self,
         mut visit: impl FnMut(&[u8], &[u8], bool, Option<u64>) -> std::result::Result<(), E>,
     ) -> std::result::Result<(), E> {
+        let mut reader = PageReader::new(self.database);
         let mut last_key: Option<Vec<u8>> = None;
         // The pages from the root down, each with the index of its next element.
-        let mut path = vec![(self.root()?, 0)];
+        let mut path = vec![(self.root(&mut reader)?, 0)];
         // More visits than pages means that the page references form a cycle.
         let mut visits_left = self.database.pages;
         while let Some((page, next)) = path.last_mut() {
@@ -326,15 +367,15 @@ impl Bucket<'_> {
                 return Err(BoltError::Damaged("its page references form a cycle").into());
             }
             visits_left -= 1;
-            path.push((self.expect_tree_page(self.database.page(child)?)?, 0));
+            path.push((self.expect_tree_page(reader.page(child)?)?, 0));
         }
         Ok(())
     }
 
-    fn root(&self) -> Result<Page> {
+    fn root(&self, reader: &mut PageReader<'_>) -> Result<Page> {
         self.expect_tree_page(match &self.inline {
             Some(bytes) => Page::new(bytes.clone(), None)?,
-            None => self.database.page(self.root)?,
+            None => reader.page(self.root)?,
         })
     }
 

@@ -1,7 +1,7 @@
 //! Verifies the parts of a file that a walk through its records does not need, but on which bbolt
 //! relies: both meta pages, the keys in branch pages, and the use of every page.
 
-use super::read::{DEPTH_MAX, Page, Result, meta};
+use super::read::{DEPTH_MAX, Page, PageReader, Result, meta};
 use super::*;
 
 /// The page flag of a free list.
@@ -73,18 +73,22 @@ impl Database {
 /// Tracks which pages are accounted for.
 struct Pages<'a> {
     database: &'a Database,
+    reader: PageReader<'a>,
     is_used: Vec<bool>,
 }
 
 impl<'a> Pages<'a> {
     fn new(database: &'a Database) -> Self {
-        let is_used = vec![false; database.pages as usize];
-        Self { database, is_used }
+        Self {
+            database,
+            reader: PageReader::new(database),
+            is_used: vec![false; database.pages as usize],
+        }
     }
 
     /// Reads a page, and marks it and its overflow pages as used.
     fn claim(&mut self, id: u64) -> Checked<Page> {
-        let page = self.database.page(id).map_err(|error| match error {
+        let page = self.reader.page(id).map_err(|error| match error {
             BoltError::Io(error) => Failure::Io(error),
             BoltError::Damaged(what) => Failure::Corrupt(format!("page {id} is invalid: {what}")),
         })?;
@@ -161,7 +165,7 @@ impl<'a> Pages<'a> {
             return self.verify_tree(root, &[], None, depth);
         }
 
-        match Page::new(inline.to_vec(), None) {
+        match Page::new(inline.to_vec().into(), None) {
             Ok(page) if page.flags == LEAF => self.verify_node(&page, id, &[], None, depth),
             _ => invalid(),
         }
