@@ -10,6 +10,7 @@
 
 use super::corrupt_file;
 use crate::error::{Error, Result};
+use crate::mvcc::keyspace::arena::Arena;
 use crate::mvcc::keyspace::{
     BLOB_THRESHOLD_BYTES, Change, Current, FORMAT, Layout, Replaced, Revision, State, Value,
 };
@@ -18,7 +19,7 @@ use crate::pb::mvccpb::KeyValue;
 use crate::store::local::TableLoader;
 use crate::store::{ApplyError, Batch, BatchId, Consistency, Guard, Op, Store, StoreError};
 use bytes::Bytes;
-use std::collections::HashMap;
+use foldhash::HashMap;
 
 /// The usual limits of one batch, unless the store's are lower.
 const BATCH_BYTES_MAX: usize = 1 << 20;
@@ -31,6 +32,23 @@ const LIVE_KEY_BYTES: usize = 160;
 /// Attempts to write one batch, or to read a key.
 const BATCH_ATTEMPTS_MAX: usize = 10;
 
+/// The memory of the records. Each kind has its own, because they are kept for different times, and
+/// because keys that lie together are sorted faster.
+struct Arenas {
+    history: Arena,
+    current_keys: Arena,
+    current_records: Arena,
+}
+
+/// Returns the operations that store the value of a change as a blob, or none for a small value.
+/// Compression makes this the slowest part of loading a change.
+pub(super) fn blob_chunks(layout: &Layout, at: Revision, value: &Bytes) -> Vec<Op> {
+    if value.len() <= BLOB_THRESHOLD_BYTES {
+        return Vec::new();
+    }
+    blob::compressed_chunks(layout, &blob::restored_ref(at, value), value).collect()
+}
+
 /// Writes a keyspace in batches. The keyspace cannot be opened while it is incomplete.
 pub struct KeyspaceLoader<'a> {
     store: &'a Store,
@@ -41,6 +59,7 @@ pub struct KeyspaceLoader<'a> {
     batch_ops_max: usize,
     /// Takes the records of changes, if the keyspace began empty and the store offers this.
     tables: Option<TableLoader>,
+    arenas: Arenas,
     ops: Vec<Op>,
     bytes: usize,
     /// The ID of the last batch written.
@@ -79,6 +98,11 @@ impl<'a> KeyspaceLoader<'a> {
             batch_bytes_max,
             batch_ops_max,
             tables: store.table_loader().filter(|_| state.is_none()),
+            arenas: Arenas {
+                history: Arena::new(),
+                current_keys: Arena::new(),
+                current_records: Arena::new(),
+            },
             ops: Vec::new(),
             bytes: 0,
             id: BatchId {
@@ -86,7 +110,7 @@ impl<'a> KeyspaceLoader<'a> {
                 sequence: previous.batch.sequence,
             },
             state: state.map(State::encode),
-            live: HashMap::new(),
+            live: HashMap::default(),
             live_bytes: 0,
             has_forgotten: false,
             keys: 0,
@@ -155,6 +179,19 @@ impl<'a> KeyspaceLoader<'a> {
         stored: KeyValue,
         is_deletion: bool,
     ) -> Result<()> {
+        let chunks = blob_chunks(self.layout, at, &stored.value);
+        self.change_with_chunks(at, stored, is_deletion, chunks)
+            .await
+    }
+
+    /// Like [`change`](Self::change), with the result of [`blob_chunks`].
+    pub(super) async fn change_with_chunks(
+        &mut self,
+        at: Revision,
+        stored: KeyValue,
+        is_deletion: bool,
+        chunks: Vec<Op>,
+    ) -> Result<()> {
         self.newest = self.newest.max(at.main);
         if stored.key.is_empty() {
             // etcd's tools write an empty key to mark a revision bump.
@@ -169,7 +206,7 @@ impl<'a> KeyspaceLoader<'a> {
         let put = if is_deletion {
             None
         } else {
-            Some(self.version(at, stored).await?)
+            Some(self.version(at, stored, chunks).await?)
         };
         self.keys += isize::from(put.is_some()) - isize::from(before.is_some());
 
@@ -186,9 +223,13 @@ impl<'a> KeyspaceLoader<'a> {
                 .await?;
         }
 
+        let arenas = &mut self.arenas;
+        let current = arenas
+            .current_keys
+            .alloc(|out| layout.put_current(&key, out));
         let op = match &put {
-            Some(put) => Op::Set(layout.current(&key), put.encode()),
-            None => Op::Clear(layout.current(&key)),
+            Some(put) => Op::Set(current, arenas.current_records.alloc(|out| put.put(out))),
+            None => Op::Clear(current),
         };
         self.add_record(op).await?;
         if let Some(put) = &put {
@@ -205,22 +246,27 @@ impl<'a> KeyspaceLoader<'a> {
             self.add_record(Op::Set(layout.index(&change.key, at), record))
                 .await?;
         }
-        self.add_record(Op::Set(layout.history(at), change.encode()))
-            .await
+        let arena = &mut self.arenas.history;
+        let position = arena.alloc(|out| layout.put_history(at, out));
+        let record = arena.alloc(|out| change.put(out));
+        self.add_record(Op::Set(position, record)).await
     }
 
     /// Builds a key's version. A large value is first written in chunks.
-    async fn version(&mut self, at: Revision, stored: KeyValue) -> Result<Current> {
-        let value = if stored.value.len() <= BLOB_THRESHOLD_BYTES {
+    async fn version(
+        &mut self,
+        at: Revision,
+        stored: KeyValue,
+        chunks: Vec<Op>,
+    ) -> Result<Current> {
+        let value = if chunks.is_empty() {
             Value::Inline(stored.value)
         } else {
-            let blob_ref = blob::restored_ref(at, &stored.value);
-            let layout = self.layout;
-            for chunk in blob::compressed_chunks(layout, &blob_ref, &stored.value) {
-                self.add_record(chunk).await?;
-            }
-            Value::Blob(blob_ref)
+            Value::Blob(blob::restored_ref(at, &stored.value))
         };
+        for chunk in chunks {
+            self.add_record(chunk).await?;
+        }
 
         if stored.create_revision < 1 || stored.create_revision > at.main || stored.version < 1 {
             return Err(corrupt_file("invalid create revision or version of a key"));

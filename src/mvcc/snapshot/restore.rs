@@ -1,6 +1,6 @@
 //! Restores a keyspace from an etcd snapshot file.
 
-use super::loader::KeyspaceLoader;
+use super::loader::{KeyspaceLoader, blob_chunks};
 use super::*;
 use crate::bolt::Database;
 use crate::error::Result;
@@ -13,15 +13,19 @@ use crate::mvcc::write::apply::alarm;
 use crate::pb::etcdserverpb::AlarmMember;
 use crate::pb::mvccpb::KeyValue;
 use crate::store::local::memory_limit_bytes;
-use crate::store::{Consistency, Direction, PageLimit, Store};
+use crate::store::{Consistency, Direction, Op, PageLimit, Store};
 use bytes::{BufMut, Bytes, BytesMut};
+use futures_util::StreamExt;
 use prost::Message;
 use std::convert::identity;
 use std::sync::Arc;
 use tokio::sync::mpsc;
+use tokio_stream::wrappers::ReceiverStream;
 
 /// Bytes of records read from the file at a time. The next chunk is read while one is being stored.
 const CHUNK_BYTES: usize = 1 << 20;
+/// How many of those chunks are decoded and compressed at the same time.
+const CHUNKS_AT_ONCE: usize = 4;
 /// The maximum revision bump: a thousand years at a million writes per second, and still a small
 /// part of the revision range.
 pub(crate) const BUMP_MAX: i64 = i64::MAX >> 8;
@@ -117,7 +121,7 @@ pub(crate) async fn restore_with_progress(
     let mut loader = KeyspaceLoader::new(store, &layout, None);
     // Mark the keyspace as incomplete at once, so that no server opens it as a new, empty one.
     loader.commit_incomplete().await?;
-    load_changes(&mut loader, &database, move |done_bytes| {
+    load_changes(&mut loader, &layout, &database, move |done_bytes| {
         progress(done_bytes, total_bytes)
     })
     .await?;
@@ -173,13 +177,53 @@ async fn check_limits(store: &Store, layout: &Layout, database: &Arc<Database>) 
     task.await.unwrap_or(Err(Error::Stopped))
 }
 
+/// A change of the file that is ready to be loaded.
+struct Decoded {
+    at: Revision,
+    is_deletion: bool,
+    stored: KeyValue,
+    blob_chunks: Vec<Op>,
+    record_bytes: usize,
+}
+
+impl Decoded {
+    fn of(layout: &Layout, (key, record): Record) -> Result<Self> {
+        let record_bytes = record.len();
+        let (at, is_deletion) = revision(&key).ok_or(corrupt_file("invalid revision"))?;
+        let stored =
+            KeyValue::decode(record).map_err(|_| corrupt_file("invalid key-value record"))?;
+        Ok(Self {
+            at,
+            is_deletion,
+            blob_chunks: blob_chunks(layout, at, &stored.value),
+            stored,
+            record_bytes,
+        })
+    }
+}
+
+/// Decodes records on a blocking thread.
+async fn decode(layout: Layout, records: Result<Vec<Record>>) -> Result<Vec<Decoded>> {
+    let records = records?.into_iter();
+    let decode_all = move || -> Result<Vec<Decoded>> {
+        records.map(|record| Decoded::of(&layout, record)).collect()
+    };
+    let task = crate::runtime::task::spawn_blocking(decode_all);
+    task.await.unwrap_or(Err(Error::Stopped))
+}
+
 /// Loads the changes of a file, and calls `progress` with the bytes read so far.
 async fn load_changes(
     loader: &mut KeyspaceLoader<'_>,
+    layout: &Layout,
     database: &Arc<Database>,
     progress: impl Fn(u64),
 ) -> Result<()> {
-    let mut changes = read(database, bucket::KEY);
+    let layout = layout.clone();
+    let mut chunks = ReceiverStream::new(read(database, bucket::KEY).chunks)
+        .map(move |records| decode(layout.clone(), records))
+        .buffered(CHUNKS_AT_ONCE)
+        .boxed();
     let mut done_bytes = 0;
     // Unit tests use a low limit, so that they reach it.
     let live_bytes_max = if cfg!(test) {
@@ -188,15 +232,22 @@ async fn load_changes(
         memory_limit_bytes() / 8
     };
 
-    while let Some((key, value)) = changes.next().await? {
-        done_bytes += value.len() as u64;
+    while let Some(changes) = chunks.next().await {
+        for change in changes? {
+            let Decoded {
+                at,
+                is_deletion,
+                stored,
+                blob_chunks,
+                record_bytes,
+            } = change;
+            loader.prepare(&stored, live_bytes_max).await?;
+            loader
+                .change_with_chunks(at, stored, is_deletion, blob_chunks)
+                .await?;
+            done_bytes += record_bytes as u64;
+        }
         progress(done_bytes);
-
-        let (at, is_deletion) = revision(&key).ok_or(corrupt_file("invalid revision"))?;
-        let stored =
-            KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
-        loader.prepare(&stored, live_bytes_max).await?;
-        loader.change(at, stored, is_deletion).await?;
     }
     Ok(())
 }
@@ -326,9 +377,14 @@ fn check_keys(database: &Database, layout: &Layout, key_bytes_max: usize) -> Res
     let Some(changes) = database.bucket(bucket::KEY)? else {
         return Ok(0);
     };
+    // A record of this length has no key that is too long, even if each byte counts twice.
+    let safe_bytes = key_bytes_max.saturating_sub(layout.longest_bytes(&[])) / 2;
     let mut bytes = 0;
     changes.walk::<Error>(|_, value, _| {
         bytes += value.len() as u64;
+        if value.len() <= safe_bytes {
+            return Ok(());
+        }
         let KeyValue { key, .. } =
             KeyValue::decode(value).map_err(|_| corrupt_file("invalid key-value record"))?;
         check_key(&key, layout, key_bytes_max)
