@@ -4,7 +4,7 @@
 use super::{Findings, Kind, quoted};
 use crate::error::{Error, Result};
 use crate::mvcc::snapshot::reader::{SnapshotReader, StoredChange};
-use std::collections::BTreeMap;
+use foldhash::HashMap;
 
 /// The latest version of a key.
 struct Live {
@@ -20,7 +20,7 @@ pub(crate) fn check(
     findings: &mut Findings,
     progress: &dyn Fn(u64),
 ) -> Result<i64> {
-    let mut live = BTreeMap::new();
+    let mut live = HashMap::default();
     let mut newest = reader.compacted.max(1);
     let walked = reader.changes::<Error>(|change| {
         findings.count("changes", 1);
@@ -68,7 +68,7 @@ pub(crate) fn check(
 /// Applies a change to `live`. Returns a description if it does not follow from the previous one.
 fn apply_and_verify(
     change: &StoredChange<'_>,
-    live: &mut BTreeMap<Box<[u8]>, Live>,
+    live: &mut HashMap<Box<[u8]>, Live>,
     compacted: i64,
 ) -> Option<String> {
     let kv = &change.kv;
@@ -121,19 +121,20 @@ fn apply_and_verify(
 
 fn check_leases(
     reader: &SnapshotReader,
-    live: &BTreeMap<Box<[u8]>, Live>,
+    live: &HashMap<Box<[u8]>, Live>,
     findings: &mut Findings,
 ) -> Result<()> {
     let leases = reader.leases()?;
     findings.count("leases", leases.len());
-    for (key, Live { lease, .. }) in live {
-        if *lease != 0 && !leases.contains_key(lease) {
-            let message = format!(
-                "key {} has lease {lease:x}, which does not exist",
-                quoted(key)
-            );
-            findings.add(Kind::Lease, message);
-        }
+
+    let leased = live.iter().map(|(key, live)| (key, live.lease));
+    let is_missing = |lease: &i64| *lease != 0 && !leases.contains_key(lease);
+    let mut orphans = Vec::from_iter(leased.filter(|(_, lease)| is_missing(lease)));
+    orphans.sort_unstable();
+    for (key, lease) in orphans {
+        let key = quoted(key);
+        let message = format!("key {key} has lease {lease:x}, which does not exist");
+        findings.add(Kind::Lease, message);
     }
     Ok(())
 }

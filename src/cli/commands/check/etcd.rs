@@ -15,6 +15,8 @@ use anyhow::Result;
 use prost::Message;
 use serde_json::Value;
 use std::io::{self, ErrorKind};
+use std::panic::resume_unwind;
+use std::thread;
 
 /// The buckets whose records etcd parses when it starts, apart from keys, leases and alarms.
 const PARSED_BUCKETS: [&str; 7] = [
@@ -35,22 +37,21 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
     // The bar covers the hash and the changes, each of which reads the file.
     bar.set_length(2 * snapshot.file.metadata()?.len());
 
+    let advance = |bytes| bar.inc(bytes);
+    let (hash_matches, newest) = thread::scope(|scope| {
+        let hashing = scope.spawn(|| matches_hash(&snapshot.file, &advance));
+        let newest = check_database(snapshot, findings, &advance);
+        let hashed = hashing.join();
+        (hashed.unwrap_or_else(|panic| resume_unwind(panic)), newest)
+    });
     // This is `None` if the file has no hash at its end.
-    let hash_matches = matches_hash(&snapshot.file, &|bytes| bar.inc(bytes))?;
+    let hash_matches = hash_matches?;
     if hash_matches == Some(false) {
         let message = "the snapshot does not match the SHA-256 at its end";
         findings.add(Kind::Checksum, message.to_owned());
     }
-    for problem in database.verify().map_err(Error::from)? {
-        findings.add(Kind::Checksum, problem);
-    }
-
-    let newest = check::snapshot::check(&snapshot.reader, findings, &|bytes| bar.inc(bytes))?;
-    if let Err(error) = check_records(database, findings) {
-        findings.add_damage("the members and users", error)?;
-    }
     bar.finish_and_clear();
-    report.revision = Some(newest);
+    report.revision = Some(newest?);
 
     if hash_matches.is_none() {
         // Such a file is either a copy of a live database, which never had a hash, or a snapshot
@@ -69,6 +70,24 @@ pub(super) fn check(snapshot: &Snapshot, needs_hash: bool, report: &mut Report) 
         check_log(snapshot, report)?;
     }
     Ok(())
+}
+
+/// Checks the pages and the records, and returns the latest revision.
+fn check_database(
+    snapshot: &Snapshot,
+    findings: &mut Findings,
+    progress: &dyn Fn(u64),
+) -> Result<i64, Error> {
+    let database = &snapshot.reader.database;
+    for problem in database.verify()? {
+        findings.add(Kind::Checksum, problem);
+    }
+
+    let newest = check::snapshot::check(&snapshot.reader, findings, progress)?;
+    if let Err(error) = check_records(database, findings) {
+        findings.add_damage("the members and users", error)?;
+    }
+    Ok(newest)
 }
 
 fn check_records(database: &Database, findings: &mut Findings) -> Result<(), Error> {
