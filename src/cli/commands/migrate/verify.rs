@@ -51,7 +51,10 @@ async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Opti
     let revision = mirror.revision();
     let mut maintenance = source.client.maintenance.clone();
     // Set no timeout, because the server reads all its data.
-    let response = match maintenance.hash_kv(HashKvRequest { revision }).await {
+    let request = maintenance.hash_kv(HashKvRequest { revision });
+    // Both sides hash at the same time, because their compacted revisions are usually equal.
+    let (response, own_hash) = tokio::join!(request, mirror.hash(mirror.compacted()));
+    let response = match response {
         Ok(response) => response.into_inner(),
         Err(status) if is_compacted(&status) || is_unsupported(&status) => return Ok(None),
         Err(status) => return Err(status.into()),
@@ -60,6 +63,10 @@ async fn hashes_match(source: &Upstream<'_>, mirror: &Mirror<'_>) -> Result<Opti
     if response.compact_revision < mirror.compacted() {
         return Ok(None);
     }
-    let hash = mirror.hash(response.compact_revision).await?;
+    let hash = if response.compact_revision == mirror.compacted() {
+        own_hash?
+    } else {
+        mirror.hash(response.compact_revision).await?
+    };
     Ok(Some(hash == response.hash))
 }
