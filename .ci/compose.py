@@ -208,22 +208,26 @@ def check_etcd_api(project: Project) -> None:
 
 
 def check_rest_api(project: Project) -> None:
-    """Checks that keys can be spread over both groups, and survive a restart."""
+    """Checks that the balancer spreads keys over both groups, and that they persist."""
     [url] = project.up()
-    wait_until("both groups", lambda: len(group_names(project)) == 2)
-    keys = ["greeting", "zebra"]
-    for key in keys:
-        http(f"{url}/v1/kv/{key}", key.encode(), "PUT")
-    assert project.run("gateway", ["kvtool", "shard", "balance", "--split"]) is not None
+    wait_until("both groups", lambda: len(configuration(project)["groups"]) == 2)
+    values = {f"key{number}": str(number).encode() * 500_000 for number in range(6)}
+    for key, value in values.items():
+        http(f"{url}/v1/kv/{key}", value, "PUT")
+    wait_until("the balancer", lambda: len(owners(project)) == 2)
     project.stop()
     project.up()
-    for key in keys:
-        assert http(f"{url}/v1/kv/{key}") == key.encode()
+    for key, value in values.items():
+        assert http(f"{url}/v1/kv/{key}") == value
 
 
-def group_names(project: Project) -> list[Any]:
+def configuration(project: Project) -> Any:
     listed = project.run("gateway", ["kvtool", "shard", "list", "--output", "json"])
-    return list(json.loads(listed)["groups"]) if listed else []
+    return json.loads(listed) if listed else {"groups": {}, "partitions": []}
+
+
+def owners(project: Project) -> set[str]:
+    return {partition["group"] for partition in configuration(project)["partitions"]}
 
 
 def check_metrics(project: Project) -> None:

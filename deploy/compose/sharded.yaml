@@ -1,9 +1,9 @@
-# The sharded service: a master, two groups of one server each, and a gateway that serves REST and
-# gRPC on 127.0.0.1:2390. The first group to register owns all keys until you spread them:
+# The sharded service: a master, two groups of one server each, a balancer, and a gateway that serves
+# REST and gRPC on 127.0.0.1:2390. The first group to register owns all keys. The balancer spreads
+# them once there is over 1 MiB, and also over any group that you add:
 #
 #   curl -X PUT -d hello http://127.0.0.1:2390/v1/kv/greeting
-#   curl -X PUT -d stripes http://127.0.0.1:2390/v1/kv/zebra
-#   docker compose -f deploy/compose/sharded.yaml exec gateway kvtool shard balance --split
+#   docker compose -f deploy/compose/sharded.yaml exec gateway kvtool shard list
 name: kvtool-sharded
 
 x-server: &server
@@ -52,6 +52,14 @@ services:
       KVTOOL_ENDPOINTS: master:2379
     networks: [clients, storage]
     ports: ["127.0.0.1:2390:2390"]
+    depends_on: *after-master
+    restart: unless-stopped
+  balancer:
+    build: *build
+    command: [shard, balance, --follow]
+    environment:
+      KVTOOL_ENDPOINTS: master:2379
+    networks: [storage]
     depends_on: *after-master
     restart: unless-stopped
 

@@ -19,6 +19,7 @@ fn the_demo_verifies_its_appends_and_cleans_up() {
     assert!(output.status.success(), "{errors}");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["keys_intact"], 60);
+    assert!(report["balancer_steps"].as_u64().unwrap() >= 1);
     assert!(report["appends_acknowledged"].as_u64().unwrap() >= 200);
     let servers = report["servers"].as_array().unwrap();
     let kills: u64 = servers.iter().map(|it| it["kills"].as_u64().unwrap()).sum();

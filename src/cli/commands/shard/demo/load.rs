@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// The key prefixes. Each becomes a partition.
-pub(super) const PREFIXES: [&str; 6] = ["ant/", "bee/", "cat/", "dog/", "eel/", "fox/"];
+/// The key prefixes.
+const PREFIXES: [&str; 6] = ["ant/", "bee/", "cat/", "dog/", "eel/", "fox/"];
 /// The number of keys in each batch of the initial data.
 const BATCH_KEYS: usize = 500;
 /// The pause between the appends of one writer.
@@ -27,8 +27,8 @@ fn pair(number: usize) -> Pair {
     }
 }
 
-fn log_key(partition: usize) -> String {
-    format!("{}log", PREFIXES[partition])
+fn log_key(index: usize) -> String {
+    format!("{}log", PREFIXES[index])
 }
 
 /// Writes the initial data, while all keys are still in one partition.
@@ -50,7 +50,7 @@ pub(super) struct Verdict {
     pub(super) appends_duplicated: usize,
 }
 
-/// Writers that append unique words to one key in each partition, which is called its log.
+/// Writers that append unique words to one key under each prefix, which is called its log.
 ///
 /// An acknowledged word must end up in its log exactly once. A word whose append has failed may be
 /// there or not, but never twice.
@@ -74,11 +74,11 @@ impl Load {
     pub(super) async fn write(&self, client: &ShardClient, writer: usize) {
         let mut number = 0;
         while !self.is_over.load(Ordering::Relaxed) {
-            let partition = (writer + number) % PREFIXES.len();
+            let index = (writer + number) % PREFIXES.len();
             let word = format!("{writer}.{number}");
-            let appended = client.append(log_key(partition), format!("{word} ")).await;
+            let appended = client.append(log_key(index), format!("{word} ")).await;
             if appended.is_ok() {
-                self.acknowledged.lock().push((partition, word));
+                self.acknowledged.lock().push((index, word));
             }
             number += 1;
             sleep(APPEND_PAUSE).await;
@@ -93,8 +93,8 @@ impl Load {
             stored.extend(page.into_iter().map(|pair| (pair.key, pair.value)));
         }
 
-        let log = |partition: usize| {
-            let value = stored.get(log_key(partition).as_bytes()).cloned();
+        let log = |index: usize| {
+            let value = stored.get(log_key(index).as_bytes()).cloned();
             String::from_utf8_lossy(&value.unwrap_or_default()).into_owned()
         };
         let logs: Vec<String> = (0..PREFIXES.len()).map(log).collect();
@@ -108,14 +108,13 @@ impl Load {
 
 fn compare(acknowledged: &[(usize, String)], logs: &[String]) -> Verdict {
     let mut counts: HashMap<(usize, &str), usize> = HashMap::new();
-    for (partition, log) in logs.iter().enumerate() {
+    for (index, log) in logs.iter().enumerate() {
         for word in log.split_whitespace() {
-            *counts.entry((partition, word)).or_default() += 1;
+            *counts.entry((index, word)).or_default() += 1;
         }
     }
 
-    let is_lost =
-        |(partition, word): &&(usize, String)| !counts.contains_key(&(*partition, word.as_str()));
+    let is_lost = |(index, word): &&(usize, String)| !counts.contains_key(&(*index, word.as_str()));
     let lost = acknowledged.iter().filter(is_lost);
     Verdict {
         keys_intact: 0,

@@ -8,16 +8,18 @@ use crate::client::default_args;
 use crate::output::{OutputArgs, or_dash, progress, table};
 use crate::shard::client::ShardClient;
 use crate::shard::remote::Remote;
-use crate::shard::{Configuration, Operator, Router};
+use crate::shard::{BalanceEvent, Configuration, Operator, Pace, Router};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, value_parser};
-use futures_util::future::{join_all, try_join_all};
+use futures_util::FutureExt;
+use futures_util::future::{join, join_all, try_join_all};
 use indicatif::{ProgressBar, ProgressStyle};
-use load::{Load, PREFIXES, Verdict};
+use load::{Load, Verdict};
 use parking_lot::Mutex;
 use serde::Serialize;
 use servers::{GROUPS, MEMBERS, Row, Server, Servers};
 use std::time::Duration;
+use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
 /// The number of concurrent writers.
@@ -28,6 +30,8 @@ const APPENDS_PER_STEP: usize = 100;
 const INTERVAL: Duration = Duration::from_millis(400);
 /// How long after the start of a move its leader is killed, at most.
 const KILL_DELAY_MS: u64 = 100;
+/// The difference between groups that the balancer ignores. It is small because the data is.
+const GAP_BYTES_MIN: u64 = 4 << 10;
 /// How long a step is retried.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long the demo may take after a signal to kill its servers and delete their files.
@@ -36,9 +40,10 @@ const CLEANUP_GRACE: Duration = Duration::from_secs(60);
 /// Run a local service under moves and kills, and verify its data
 ///
 /// Starts a master and three groups of three servers on 127.0.0.1, in a temporary directory, and
-/// loads keys into six partitions. While clients append to every partition, each round moves a
-/// partition, kills the leader of the source or destination group with SIGKILL, and restarts it. The
-/// demo then checks that every acknowledged append is stored exactly once, and exits with 1 if not.
+/// loads keys into one group. While clients append to keys, the balancer of `kvtool shard balance
+/// --follow` spreads them, and keeps running. Each round then moves a partition, kills the leader of
+/// the source or destination group with SIGKILL, and restarts it. The demo finally checks that every
+/// acknowledged append is stored exactly once, and exits with 1 if not.
 ///
 /// The servers and their files are removed at the end, and after Ctrl-C.
 #[derive(Debug, Args)]
@@ -48,8 +53,8 @@ Examples:
   kvtool shard demo --rounds 20 --keys 100000 -o json
 
 JSON and YAML fields:
-  servers (each with name, group, url, state, revision, kills), configuration, moves, keys,
-  keys_intact, appends_acknowledged, appends_lost, appends_duplicated")]
+  servers (each with name, group, url, state, revision, kills), configuration, balancer_steps,
+  moves, keys, keys_intact, appends_acknowledged, appends_lost, appends_duplicated")]
 pub(super) struct DemoArgs {
     /// Number of moves, each with a kill
     #[arg(long, value_name = "COUNT", default_value_t = 6, value_parser = value_parser!(u32).range(1..=100))]
@@ -65,6 +70,7 @@ pub(super) struct DemoArgs {
 struct Report {
     servers: Vec<Row>,
     configuration: Configuration,
+    balancer_steps: u32,
     moves: u32,
     keys: usize,
     #[serde(flatten)]
@@ -79,6 +85,15 @@ struct Demo {
     /// The live table, which is hidden unless stderr is a terminal.
     view: ProgressBar,
     step: Mutex<String>,
+    balancer: Mutex<Balancer>,
+}
+
+/// What the balancer has done so far.
+#[derive(Default)]
+struct Balancer {
+    steps: u32,
+    /// Whether it has once found nothing more to do.
+    has_rested: bool,
 }
 
 pub(super) async fn run(args: DemoArgs) -> Result<()> {
@@ -101,6 +116,7 @@ async fn run_to_end(args: DemoArgs) -> Result<()> {
         load: Load::default(),
         view: ProgressBar::no_length().with_style(ProgressStyle::with_template("{msg}")?),
         step: Mutex::default(),
+        balancer: Mutex::default(),
     };
 
     let report = tokio::select! {
@@ -166,34 +182,37 @@ impl Demo {
         self.announce(format!("loading {keys} keys"));
         load::fill(&self.client, keys).await?;
 
-        self.announce("splitting the keys into partitions and spreading them".to_owned());
-        retry(async || {
-            self.operator.resume().await?;
-            let configuration = self.operator.configuration(None).await?;
-            // The first partition needs no split, and an earlier attempt may have made some others.
-            for prefix in PREFIXES.iter().skip(configuration.partitions.len()) {
-                self.operator.split(prefix.as_bytes()).await?;
-            }
-            self.operator.balance().await?;
-            Ok(())
-        })
-        .await?;
-
-        self.announce("appending to every partition".to_owned());
+        self.announce("appending to keys, while the balancer spreads them".to_owned());
         let writers = join_all((0..WRITERS).map(|writer| self.load.write(&self.client, writer)));
+        let (stop, stopped) = oneshot::channel::<()>();
+        let balancing = Box::pin(self.balance(stopped.map(drop)));
         let faults = async {
+            retry(async || {
+                ensure!(
+                    self.balancer.lock().has_rested,
+                    "the balancer has not finished"
+                );
+                Ok(())
+            })
+            .await?;
             for round in 1..=rounds {
                 self.round(round, rounds).await?;
             }
             self.load.stop();
+            drop(stop);
             anyhow::Ok(())
         };
-        tokio::try_join!(faults, async { anyhow::Ok(writers.await) })?;
+        tokio::try_join!(faults, join(writers, balancing).map(anyhow::Ok))?;
+
+        // A kill may have interrupted the balancer's last change.
+        retry(async || Ok(self.operator.resume().await?)).await?;
 
         self.announce("verifying every key and append".to_owned());
         let verdict = self.load.verify(&self.client, keys).await?;
+        let configuration = self.operator.configuration(None).await?;
         Ok(Report {
-            configuration: self.operator.configuration(None).await?,
+            configuration,
+            balancer_steps: self.balancer.lock().steps,
             servers: self.servers.rows(),
             moves: rounds,
             keys,
@@ -201,11 +220,31 @@ impl Demo {
         })
     }
 
+    /// Runs the balancer until `stop` ends.
+    async fn balance(&self, stop: impl Future<Output = ()>) {
+        let pace = Pace {
+            interval: INTERVAL,
+            gap_bytes_min: GAP_BYTES_MIN,
+            ..Pace::default()
+        };
+        let report = |event: BalanceEvent| {
+            self.announce(format!("balancer: {event}"));
+            let mut balancer = self.balancer.lock();
+            match event {
+                BalanceEvent::Step(_) => balancer.steps += 1,
+                BalanceEvent::Even | BalanceEvent::Uneven(_) => balancer.has_rested = true,
+                _ => {}
+            }
+        };
+        self.operator.follow(&pace, stop, report).await;
+    }
+
     /// Moves a partition to the next group, and kills and restarts the leader of one of the two.
     async fn round(&self, round: u32, rounds: u32) -> Result<()> {
         let configuration = self.operator.configuration(None).await?;
         let index = (round as usize - 1) % configuration.partitions.len();
         let id = configuration.partitions[index].id;
+        let start = &configuration.partitions[index].start;
         let from = &configuration.partitions[index].group;
         let position = GROUPS.iter().position(|group| *group == from.as_str());
         let to = GROUPS[(position.unwrap_or_default() + 1) % GROUPS.len()];
@@ -221,12 +260,14 @@ impl Demo {
             "{title}: moving partition {id} from {from} to {to}, and killing leader {name}"
         ));
         // The kill may interrupt the move. The next attempt then resumes it, and starts a new move
-        // only if the partition is still not in its new group.
+        // only if the partition is still not in its new group. The balancer may have merged it
+        // meanwhile, so it is found by its first key.
         let moving = retry(async || {
             self.operator.resume().await?;
             let configuration = self.operator.configuration(None).await?;
-            if configuration.find(id)?.0.group != to {
-                self.operator.relocate(id, to).await?;
+            let partition = configuration.partition_of(start).context("no partitions")?;
+            if partition.group != to {
+                self.operator.relocate(partition.id, to).await?;
             }
             Ok(())
         });
@@ -295,9 +336,10 @@ impl Report {
     fn draw(&self) -> String {
         let verdict = &self.verdict;
         format!(
-            "{}\n\nmoves    {}, each with a killed leader\nkeys     {} of {} intact\n\
-             appends  {} acknowledged, {} lost, {} duplicated\n",
+            "{}\n\nbalancer  {} steps\nmoves     {}, each with a killed leader\n\
+             keys      {} of {} intact\nappends   {} acknowledged, {} lost, {} duplicated\n",
             draw(&self.servers, &self.configuration),
+            self.balancer_steps,
             self.moves,
             verdict.keys_intact,
             self.keys,
