@@ -21,3 +21,20 @@ tests:
           - {labels: '{alertname="KvtoolShardGroupUnhealthy"}', value: 1}
           - {labels: '{alertname="KvtoolShardMasterUnhealthy"}', value: 1}
           - {labels: '{alertname="KvtoolShardChangeStuck"}', value: 1}
+  - name: Only a large and lasting difference between groups is reported
+    interval: 1m
+    input_series:
+      - {series: 'kvtool_shard_group_bytes{job="uneven",group="a"}', values: 9000000+0x70}
+      - {series: 'kvtool_shard_group_bytes{job="uneven",group="b"}', values: 5000000+0x70}
+      - {series: 'kvtool_shard_group_bytes{job="even",group="a"}', values: 9000000+0x70}
+      - {series: 'kvtool_shard_group_bytes{job="even",group="b"}', values: 6000000+0x70}
+      - {series: 'kvtool_shard_group_bytes{job="small",group="a"}', values: 900000+0x70}
+      - {series: 'kvtool_shard_group_bytes{job="small",group="b"}', values: 0+0x70}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 50m
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="KvtoolShardGroupsUneven",job="uneven"}', value: 1}

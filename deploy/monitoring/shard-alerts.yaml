@@ -23,3 +23,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A change of partitions is stuck. Run `kvtool shard resume` or `kvtool shard cancel`."
+      - alert: KvtoolShardGroupsUneven
+        # The largest and the smallest group differ by more than half the mean, and by over 1 MiB.
+        expr: >-
+          max by (job) (kvtool_shard_group_bytes) - min by (job) (kvtool_shard_group_bytes)
+          > clamp_min(avg by (job) (avg by (job, group) (kvtool_shard_group_bytes)) / 2, 2^20)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The groups are far from even. Run `kvtool shard balance`, or see why `--follow` does not help."

@@ -34,6 +34,8 @@ pub(crate) const BACKUP_SNAPSHOT_PAUSE: Timer = Pause(10);
 pub(crate) const SHARD_CLEANUP_INTERVAL: Timer = Pause(30);
 /// The pause between two health checks of the sharded service, for its metrics.
 pub(crate) const SHARD_HEALTH_INTERVAL: Timer = Pause(10);
+/// The pause before a gateway or node first measures the sizes of groups, for its metrics.
+pub(crate) const SHARD_FIRST_MEASUREMENT: Timer = Pause(30);
 /// How long FoundationDB's status is reused, for which the cluster controller asks every process.
 pub(crate) const FDB_STATUS_INTERVAL: Timer = Pause(5);
 /// The pause between two surveys while a managed cluster is as desired.

@@ -216,11 +216,17 @@ impl<K: Keyspace> Router<K> {
     /// shard node checks only its own group. It is meant to be repeated.
     pub(crate) async fn monitored_health(&self) -> ServiceHealth {
         let stored = self.cached();
-        let mut groups = Vec::from_iter(stored.configuration.groups.keys().cloned());
+        let groups = self.monitored_groups(&stored.configuration);
+        self.health_of(&stored.configuration, groups).boxed().await
+    }
+
+    /// Returns the groups that the metrics cover: a shard node's own, or else all.
+    pub(super) fn monitored_groups(&self, known: &Configuration) -> Vec<String> {
+        let mut groups = Vec::from_iter(known.groups.keys().cloned());
         if let Some(home) = self.home() {
             groups.retain(|name| name == home);
         }
-        self.health_of(&stored.configuration, groups).boxed().await
+        groups
     }
 
     async fn health_of(&self, known: &Configuration, groups: Vec<String>) -> ServiceHealth {

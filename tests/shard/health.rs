@@ -27,8 +27,12 @@ async fn wait_for_metric(server: &Server, line: &str) {
 
 /// Returns the evidence of doctor's findings of this kind.
 pub(super) fn evidence(plane: &Plane, kind: &str) -> String {
-    let flags = ["--no-keys", "--interval=100ms", "-o", "json"];
-    let output = kvtool(&[&["doctor", "--endpoints", &plane.0], &flags[..]].concat());
+    evidence_with(plane, kind, &["--no-keys"])
+}
+
+fn evidence_with(plane: &Plane, kind: &str, flags: &[&str]) -> String {
+    let command = ["doctor", "--interval=100ms", "-o", "json"];
+    let output = kvtool(&[&command[..], &["--endpoints", &plane.0], flags].concat());
     let report: Value =
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", stderr(&output)));
     let findings = report["findings"].as_array().unwrap().iter();
@@ -54,6 +58,31 @@ async fn assert_reported(plane: &Plane, gateway: &Server, kind: &str, text: &str
         group["healthy"] == false
             && group["problem"] == kind
             && reports.iter().all(|report| report.contains(text))
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn uneven_groups_are_reported_until_they_are_balanced() {
+    let service = Service::start(&["a", "b"]).await;
+    let plane = &service.plane;
+    let client = service.client();
+    for number in 10..30 {
+        let value = "v".repeat(99_998);
+        client.put(number.to_string(), value).await.unwrap();
+    }
+
+    let gateway = plane.serve();
+    let found = evidence_with(plane, "shard-balance", &[]);
+    assert!(found.contains("a has 1.9 MiB, b has 0 B"), "{found}");
+    wait_for_metric(&gateway, r#"kvtool_shard_group_bytes{group="a"} 2000000"#).await;
+    wait_for_metric(&gateway, r#"kvtool_shard_group_bytes{group="b"} 0"#).await;
+
+    plane.done(&["balance"]);
+    assert_eq!(evidence_with(plane, "shard-balance", &[]), "");
+    eventually("the end of the outdated sizes", async || {
+        let page = call(&gateway, "GET", "/metrics", "").await.1;
+        !page.contains("kvtool_shard_group_bytes{")
     })
     .await;
 }

@@ -46,6 +46,8 @@ pub(crate) struct ShardCalls {
     /// The number of errors, by index in `METHODS` and code.
     errors: Mutex<BTreeMap<(usize, String), u64>>,
     last_check: Mutex<Option<HealthCheck>>,
+    /// The bytes of each group that has been measured, by its name.
+    sizes: Mutex<BTreeMap<String, u64>>,
 }
 
 /// What a gateway or node has found out about its service.
@@ -110,11 +112,16 @@ impl ShardCalls {
             times: std::array::from_fn(|_| Histogram::of_times(FIRST_BOUND, BOUNDS)),
             errors: Mutex::default(),
             last_check: Mutex::default(),
+            sizes: Mutex::default(),
         }
     }
 
     pub(crate) fn note_health(&self, check: HealthCheck) {
         *self.last_check.lock() = Some(check);
+    }
+
+    pub(crate) fn note_sizes(&self, sizes: BTreeMap<String, u64>) {
+        *self.sizes.lock() = sizes;
     }
 
     /// Counts a request when its response starts. A gRPC call that fails before its first message
@@ -164,6 +171,16 @@ impl MetricsSource for ShardCalls {
 
         if let Some(check) = &*self.last_check.lock() {
             check.write(page);
+        }
+
+        let name = "kvtool_shard_group_bytes";
+        page.family(
+            name,
+            "gauge",
+            "Size of the keys and values that a group owns.",
+        );
+        for (group, bytes) in self.sizes.lock().iter() {
+            page.sample(name, &[("group", group.as_str())], bytes);
         }
     }
 }

@@ -1,10 +1,12 @@
 //! Runs the sharded service, as a gateway or as a node inside a server.
 //!
 //! - `registration`: adds a node's group to the configuration.
+//! - `sizes`: measures the groups for the metrics.
 //! - `open_keyspaces`: warns about keyspaces that serve anonymous clients.
 
 mod open_keyspaces;
 mod registration;
+mod sizes;
 
 use super::api::ShardApi;
 use super::api::access::{Access, Clients};
@@ -103,6 +105,8 @@ impl Service {
 
         let checking = check_health_forever(router.clone(), service.api.calls());
         service.tasks.spawn(checking);
+        let measuring = sizes::measure_forever(operator.clone(), service.api.calls());
+        service.tasks.spawn(measuring);
 
         // Credentials for this service are of no use if a client can reach the same keys through
         // the etcd API of a group.

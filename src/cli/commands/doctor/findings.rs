@@ -67,6 +67,7 @@ pub enum Kind {
     Certificate,
     ShardGroup,
     ShardChange,
+    ShardBalance,
     Tenant,
 }
 

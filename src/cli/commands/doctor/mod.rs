@@ -30,7 +30,6 @@ use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::snapshot::matches_hash;
 use crate::kubernetes::key::DEFAULT_PREFIX;
 use crate::output::OutputArgs;
-use crate::shard::ServiceHealth;
 use crate::source::{HashCheck, OperandArgs, Source};
 use anyhow::{Result, ensure};
 use clap::Args;
@@ -45,8 +44,8 @@ use std::time::Duration;
 /// other, alarms and expiring certificates. It names a disk, the network, expensive lists or
 /// FoundationDB as the cause only with evidence. Each finding has the next command. It changes
 /// nothing. The keys of a running etcd are read from a snapshot in TMPDIR. On the master of a
-/// sharded service, it also reports unhealthy groups and a change that is stuck. For an operator, it
-/// reports each tenant that has an alarm or is nearly full.
+/// sharded service, it also reports groups that are unhealthy or far from even, and a change that
+/// is stuck. For an operator, it reports each tenant that has an alarm or is nearly full.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -107,7 +106,7 @@ struct Report {
     #[serde(skip)]
     splits: Vec<Split>,
     #[serde(skip)]
-    service: ServiceHealth,
+    service: shards::ServiceFacts,
     #[serde(skip)]
     tenant_problems: Vec<String>,
     /// Whether the source is a snapshot that does not match the hash at its end.
@@ -249,7 +248,7 @@ async fn observe_scope(
 ) -> Result<Scope> {
     let scope = Scope::of(dialer, client).await?;
     match scope {
-        Scope::Service => report.service = shards::observe(dialer).await?,
+        Scope::Service => report.service = shards::observe(dialer, args).await?,
         Scope::Tenants => {
             report.tenant_problems = tenants::observe(client).await?;
             if !args.no_keys {
