@@ -9,7 +9,7 @@
 //! then names the *successors*: the assignments that hold the same keys from then on. The client
 //! opens a new reader for each of them.
 
-use super::backend::{Keyspace, WRITE_BYTES};
+use super::backend::{Keyspace, WRITE_BYTES, get, when};
 use super::config::Configuration;
 use super::group::Group;
 use super::history::{self, Event, History};
@@ -75,6 +75,11 @@ impl<K: Keyspace> Router<K> {
     /// - Otherwise, if its `revision` is 0, the reader starts where that assignment began.
     /// - Otherwise the reader continues after that revision.
     pub(crate) async fn changes(&self, after: Position) -> Result<ChangeReader<K>, DataError> {
+        let starts_now = after.since == 0 && after.revision >= 0;
+        if starts_now && let Some(reader) = self.changes_by_cache(after.partition).await {
+            return Ok(reader);
+        }
+
         let mut retry = Retry::new(false);
         loop {
             let stored = self.load().await?;
@@ -86,7 +91,7 @@ impl<K: Keyspace> Router<K> {
                 }
                 _ => self.configuration_of_assignment(after).await?,
             };
-            let (partition, end) = known.find(after.partition)?;
+            let (partition, _) = known.find(after.partition)?;
             let matches_assignment = after.since == 0 || after.since == partition.since;
             if !matches_assignment || after.revision < 0 {
                 let problem = "it was not returned by Changes";
@@ -114,21 +119,34 @@ impl<K: Keyspace> Router<K> {
                 continue;
             };
 
-            return Ok(ChangeReader {
-                router: self.clone(),
-                history: History::after(group, revision),
-                position: Position {
-                    partition: partition.id,
-                    since: partition.since,
-                    revision,
-                },
-                keys: data_range(&partition.start, end.map(AsRef::as_ref)),
-                fence_value,
-                received: VecDeque::new(),
-                last_response_at: None,
-                state: State::Reading,
-            });
+            return Ok(ChangeReader::new(
+                self,
+                &known,
+                partition.id,
+                group,
+                revision,
+            )?);
         }
+    }
+
+    /// Starts reading at the present with one request, if the cached configuration proves right.
+    async fn changes_by_cache(&self, id: u64) -> Option<ChangeReader<K>> {
+        let stored = self.cached();
+        let known = &stored.configuration;
+        let start = &known.find(id).ok()?.0.start[..];
+        let route = self.route(&self.retry(), (start, start)).await.ok()?;
+        if route.configuration != known.number {
+            return None;
+        }
+
+        // Without a read, the transaction would not be linearizable.
+        let request = when(vec![route.fence_compare()], vec![get(&route.fence)]);
+        let response = route.group.attempt(request).await.ok()?;
+        if !response.succeeded {
+            return None;
+        }
+        let revision = response.header?.revision;
+        ChangeReader::new(self, known, id, route.group.clone(), revision).ok()
     }
 
     /// Returns the first configuration after the one that started the assignment of `position`.
@@ -184,6 +202,32 @@ async fn first_revision<K: Keyspace>(
 }
 
 impl<K: Keyspace> ChangeReader<K> {
+    /// Creates a reader for the assignment that partition `id` has in `known`, which starts after
+    /// the `revision` of its group.
+    fn new(
+        router: &Router<K>,
+        known: &Configuration,
+        id: u64,
+        group: Group<K>,
+        revision: i64,
+    ) -> Result<Self> {
+        let (partition, end) = known.find(id)?;
+        Ok(Self {
+            router: router.clone(),
+            history: History::after(group, revision),
+            position: Position {
+                partition: id,
+                since: partition.since,
+                revision,
+            },
+            keys: data_range(&partition.start, end.map(AsRef::as_ref)),
+            fence_value: known.fence_value(partition.since),
+            received: VecDeque::new(),
+            last_response_at: None,
+            state: State::Reading,
+        })
+    }
+
     pub(super) fn position(&self) -> Position {
         self.position
     }

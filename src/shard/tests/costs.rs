@@ -1,6 +1,7 @@
 //! Tests that pages, hot keys, listings and the master's history cost no more than they need to.
 
 use super::{Network, put, with_groups};
+use crate::pb::kvtool::data::v1::Position;
 use crate::shard::backend::with_values;
 use crate::shard::layout::data_range;
 use crate::shard::page::PAGE_BYTES_MAX;
@@ -66,6 +67,25 @@ async fn appends_to_one_key_share_transactions_and_keep_their_order() {
             assert_eq!(outcome.unwrap().value.unwrap(), words[..=index].concat());
         }
     }
+}
+
+#[tokio::test]
+async fn change_log_opens_with_one_request_unless_its_partition_has_moved() {
+    let network = with_groups(1).await;
+    let router = network.router();
+    router.write(put("value")).await.unwrap();
+    let now = Position {
+        partition: 1,
+        ..Position::default()
+    };
+
+    count_requests(&network);
+    let before = router.changes(now).await.unwrap().position();
+    assert_eq!(requests(&network), 1);
+
+    network.operator().relocate(1, "b").await.unwrap();
+    let after = router.changes(now).await.unwrap().position();
+    assert!(after.since > before.since);
 }
 
 #[tokio::test]
@@ -187,7 +207,7 @@ async fn old_configurations_are_deleted_unless_they_are_needed() {
 
     // The long key makes each configuration as large as that of 1,000 partitions.
     operator.split(&[b'm'; 33_000]).await.unwrap();
-    let now = crate::pb::kvtool::data::v1::Position {
+    let now = Position {
         partition: 1,
         ..Default::default()
     };
