@@ -77,3 +77,28 @@ async fn standalone_store_is_converted_and_keeps_its_term() {
         store.close().await.unwrap();
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn leader_hands_over_before_it_installs_its_converted_state() {
+    let root = tempfile::tempdir().unwrap();
+    for id in 1..=3 {
+        let path = root.path().join(id.to_string());
+        fs::create_dir(&path).unwrap();
+        write_journaled(&path, 0..10, 100);
+    }
+    let trio = Trio::new(root.path().to_owned());
+    let (_, leader) = trio.leader().await;
+    // The successor must have caught up.
+    leader.apply(batch("first", "1")).await.unwrap();
+    for member in trio.all() {
+        member.view(Consistency::Linearizable).await.unwrap();
+    }
+
+    assert!(leader.has_old_layout());
+    leader.convert().await.unwrap();
+    assert!(!leader.has_old_layout());
+    let mut leadership = leader.leadership();
+    let handed_over = leadership.wait_for(|leadership| !leadership.is_leader);
+    assert!(tokio::time::timeout(WAIT_MAX, handed_over).await.is_ok());
+    assert_eq!(count(&leader, "a", "c"), 20);
+}
