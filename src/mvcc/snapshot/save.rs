@@ -26,10 +26,11 @@ const PAGE: PageLimit = PageLimit {
     items: if cfg!(test) { 10 } else { 1000 },
     bytes: 1 << 20,
 };
-/// The size of one part. Each costs a hand-over between threads, so it is four times etcd's.
-const PART_BYTES: usize = 128 << 10;
+/// The size of one part. Each costs a hand-over between threads, so it is 16 times etcd's. It is
+/// smaller in unit tests, whose snapshots must have several parts.
+const PART_BYTES: usize = if cfg!(test) { 128 << 10 } else { 512 << 10 };
 /// The number of parts that may wait for their receiver.
-pub(crate) const UNSENT_PARTS_MAX: usize = 4;
+pub(crate) const UNSENT_PARTS_MAX: usize = 2;
 /// How long a snapshot waits for a stalled receiver. It keeps old data from being freed meanwhile.
 const SEND_TIMEOUT: Duration = Duration::from_secs(300);
 
