@@ -37,9 +37,16 @@ impl Overlay {
     }
 
     /// Returns a cursor over the live keys in `range`, given the result of
-    /// [`changed`](Self::changed). It does not see later changes.
-    pub async fn items<'a>(&self, range: KeyRange, changed: &'a KeyOverlay) -> Result<Cursor<'a>> {
-        self.cursor(changed, range, 0, usize::MAX).await
+    /// [`changed`](Self::changed). It does not see later changes, and can load blobs only if the
+    /// caller `needs_values`.
+    pub async fn items<'a>(
+        &self,
+        range: KeyRange,
+        changed: &'a KeyOverlay,
+        needs_values: bool,
+    ) -> Result<Cursor<'a>> {
+        self.cursor(changed, range, 0, usize::MAX, needs_values)
+            .await
     }
 
     /// Executes a range request. The caller must have validated its revision.
@@ -96,10 +103,15 @@ impl Overlay {
                 let tail = changed.range::<Bytes, _>(range.start()..);
                 let changes = tail.take_while(|(key, _)| range.contains(key)).count();
                 let needed = if wanted == 0 { 0 } else { wanted + changes };
-                let cursor = self.cursor(changed, range, revision, needed).await?;
+                let cursor = self
+                    .cursor(changed, range, revision, needed, wanted > 0)
+                    .await?;
                 cursor.with_count(count, wanted)
             }
-            None => self.cursor(changed, range, revision, usize::MAX).await?,
+            None => {
+                self.cursor(changed, range, revision, usize::MAX, wanted > 0)
+                    .await?
+            }
         };
         read::range(cursor, request, self.read_revision(), memory).await
     }
@@ -183,6 +195,7 @@ impl Overlay {
         range: KeyRange,
         revision: i64,
         wanted: usize,
+        needs_values: bool,
     ) -> Result<Cursor<'a>> {
         let layout = self.layout.clone();
         if revision <= 0
@@ -196,7 +209,7 @@ impl Overlay {
         consume_budget().await;
         if revision <= 0
             && let Some(snapshot) = self.base.snapshot(&range, wanted)?
-            && (wanted == 0 || snapshot.has_values())
+            && (!needs_values || snapshot.has_values())
         {
             let overlay = Some(overlay).filter(|changes| !changes.is_empty());
             let cursor = Cursor::cached(layout, snapshot, overlay, range);

@@ -21,7 +21,9 @@ pub async fn holds(overlay: &mut Overlay, compare: &Compare) -> Result<bool> {
         }
         range => {
             let changed = overlay.changed(&range);
-            let mut items = overlay.items(range, &changed).await?;
+            let mut items = overlay
+                .items(range, &changed, targets_value(compare))
+                .await?;
             while let Some(page) = items.next_page().await? {
                 // Each value is dropped once it is compared, because those of a page can be large.
                 let mut page = page.into_iter();

@@ -472,7 +472,7 @@ async fn delete_some(
     response: &mut DeleteRangeResponse,
 ) -> Result<()> {
     let changed = overlay.changed(&range);
-    let mut items = overlay.items(range, &changed).await?;
+    let mut items = overlay.items(range, &changed, request.prev_kv).await?;
     while let Some(page) = items.next_page().await? {
         let mut page = page.into_iter();
         while !page.as_slice().is_empty() {
