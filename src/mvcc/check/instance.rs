@@ -303,7 +303,7 @@ impl Rules {
     /// Checks that the current version of a key matches its change in the history, and that it is
     /// attached to its lease.
     async fn check_current(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
-        let key = self.layout.user_key(store_key);
+        let key = self.layout.user_key(store_key.clone());
         let current = Current::decode(value)?;
         let mod_revision = current.mod_revision;
         let lease = current.lease;

@@ -115,8 +115,10 @@ impl Layout {
     }
 
     /// Returns the user key in a store key from subspace `c`.
-    pub fn user_key(&self, store_key: &Bytes) -> Bytes {
-        store_key.slice(self.head_bytes()..)
+    pub fn user_key(&self, mut store_key: Bytes) -> Bytes {
+        // A slice would allocate a reference count.
+        store_key.advance(self.head_bytes());
+        store_key
     }
 
     /// Returns the key of a change in the history.
@@ -139,7 +141,7 @@ impl Layout {
     ///
     /// Fails if the key has the wrong length.
     pub fn history_revision(&self, store_key: &Bytes) -> Result<Revision> {
-        revision_at(store_key.slice(self.head_bytes()..), 'h')
+        revision_at(&store_key[self.head_bytes()..], 'h')
     }
 
     /// Returns the index key of one version.
@@ -182,7 +184,7 @@ impl Layout {
         let Some(revision_start) = body.len().checked_sub(12) else {
             return Err(truncated('k'));
         };
-        let revision = revision_at(body.slice(revision_start..), 'k')?;
+        let revision = revision_at(&body[revision_start..], 'k')?;
         Ok((unescape(body.slice(..revision_start))?, revision))
     }
 
@@ -342,7 +344,7 @@ impl Layout {
     }
 }
 
-fn revision_at(mut body: Bytes, subspace: char) -> Result<Revision> {
+fn revision_at(mut body: &[u8], subspace: char) -> Result<Revision> {
     if body.len() != 12 {
         return Err(truncated(subspace));
     }

@@ -383,7 +383,7 @@ impl Overlay {
         let view = self.base.view().await?;
         let page = view.scan_once(&start, &end, limit).await?;
         for (store_key, record) in page.items {
-            let key = self.layout.user_key(&store_key);
+            let key = self.layout.user_key(store_key);
             if keys.binary_search(&key).is_ok() && !self.knows(&key) {
                 self.learn(key, Some(Current::decode(record)?));
             }

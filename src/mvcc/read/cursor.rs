@@ -552,7 +552,7 @@ impl<'a> Cursor<'a> {
             At::Revision(_) => view.scan(&start, &end, limit, Direction::Forward).await?,
         };
         let decode = |(store_key, record): (Bytes, Bytes)| {
-            Ok((self.layout.user_key(&store_key), Current::decode(record)?))
+            Ok((self.layout.user_key(store_key), Current::decode(record)?))
         };
         let items: Result<Vec<_>> = page.items.into_iter().map(decode).collect();
         Ok((items?, page.more))
