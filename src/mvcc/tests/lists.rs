@@ -125,6 +125,40 @@ async fn list_at_an_older_revision_reads_only_the_blobs_of_changed_keys() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn long_value_does_not_make_a_list_or_a_delete_scan_cached_keys() {
+    let Server { instance, store } = open(LARGE_CACHE_BYTES).await;
+    put(&instance, 1, vec![7; 2 * BLOB_CHUNK_BYTES].into()).await;
+    instance.counted().await;
+    store.take_records_read();
+    assert_eq!(list(&instance, all_at(0)).await.kvs.len(), PODS + 1);
+    // These are the two chunks of the long value.
+    assert_eq!(store.take_records_read(), 2);
+
+    let delete = DeleteRangeRequest {
+        key: key(0),
+        range_end: key(2 * PODS),
+        prev_kv: false,
+    };
+    let deleted = instance.delete_range(delete).await.unwrap().deleted;
+    assert_eq!(deleted as usize, PODS + 1);
+    assert!(store.take_records_read() < PODS / 2);
+    instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_repeated_list_leaves_its_values_expanded() {
+    let Server { instance, .. } = open(LARGE_CACHE_BYTES).await;
+    let expected = instance.range(all_at(0)).await.unwrap();
+    let value_bytes: usize = expected.kvs.iter().map(|kv| kv.value.len()).sum();
+    for is_expanded in [false, true, true] {
+        assert!(list(&instance, all_at(0)).await == expected);
+        let cached_bytes = instance.observe().await.coverage.bytes;
+        assert_eq!(cached_bytes > value_bytes, is_expanded);
+    }
+    instance.close().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn uncached_list_reads_each_header_and_blob_once() {
     let Server { instance, store } = open(0).await;
     store.take_records_read();
