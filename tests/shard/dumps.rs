@@ -144,7 +144,11 @@ async fn check_and_diff_read_the_snapshot_of_a_service() {
     service.plane.done(&["put", "melon", "ripe"]);
     let changed = service.run(&["diff", &saved, "--prefix=m", "--keys-only"]);
     assert_fails(&changed, 1, "differ");
-    assert!(changed.stdout.starts_with(b"~ melon\n"), "{changed:?}");
+    let expected = format!("--- {saved}\n+++ {}\n~ melon\n", service.plane.0);
+    assert!(
+        changed.stdout.starts_with(expected.as_bytes()),
+        "{changed:?}"
+    );
     assert_fails(&kvtool(&["check", &saved, "--rev=2"]), 2, "no revisions");
 
     let partition = format!("{saved}/partitions/50.snapshot");

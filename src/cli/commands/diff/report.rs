@@ -61,7 +61,11 @@ impl Report {
             Format::Table => {
                 for (sign, origin) in [("---", a), ("+++", b)] {
                     let source = printable(origin.source.as_bytes(), SOURCE_CHARS_MAX);
-                    writeln!(out, "{sign} {source}@{}", origin.revision)?;
+                    // A map of keys and a sharded service have no revision.
+                    match origin.revision {
+                        0 => writeln!(out, "{sign} {source}")?,
+                        revision => writeln!(out, "{sign} {source}@{revision}")?,
+                    }
                 }
             }
             Format::Json => {
