@@ -147,7 +147,7 @@ pub(crate) use swap::{SWAP_KEYS, Swap};
 pub(crate) use unfinished_restore::Unfinished;
 pub(crate) use usage::{Usage, group_bytes};
 pub(crate) use watch::RangeWatch;
-pub(crate) use write::PAIR_BYTES_MAX;
+pub(crate) use write::{PAIR_BYTES_MAX, check_size};
 
 use std::sync::Arc;
 use tonic::Code;

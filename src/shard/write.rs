@@ -607,7 +607,7 @@ impl<K: Keyspace> Router<K> {
 }
 
 /// Fails if a key or its value would not fit into a group with default limits.
-pub(super) fn check_size(key: &[u8], value: &[u8]) -> Result<()> {
+pub(crate) fn check_size(key: &[u8], value: &[u8]) -> Result<()> {
     if key.len() > KEY_BYTES_MAX {
         let problem = format!("the key exceeds {KEY_BYTES_MAX} bytes: use a shorter one");
         return Err(Error::rejected("the write", Code::InvalidArgument, problem));

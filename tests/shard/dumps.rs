@@ -81,6 +81,10 @@ async fn what_has_no_meaning_in_a_service_fails_before_the_first_write() {
 
     report(&service.run(&["load", &file, "--no-leases", "-o=json"]));
     assert_eq!(contents(&service)["/b"], "1");
+
+    let oversized = json!({"key": "/c", "value": "v".repeat(1536 << 10)});
+    fs::write(&file, format!("{plain}\n{oversized}\n")).unwrap();
+    assert_fails(&service.run(&["load", &file, "--dry-run"]), 2, "line 2");
 }
 
 #[tokio::test]

@@ -8,7 +8,7 @@ use super::rewrite::Rewrite;
 use crate::cli::commands::decryption::Decryption;
 use crate::error::UsageError;
 use crate::output::progress;
-use crate::shard::Configuration;
+use crate::shard::{Configuration, check_size};
 use crate::source::dump::{DumpFile, Record, invalid};
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -139,8 +139,11 @@ pub(super) fn read(
     file.read(|mut record| {
         let old_key = rules.apply(&mut record);
         let old_key = old_key.filter(|key| *key != record.kv.key);
-        // Kubernetes does not use a sharded service.
-        if service.is_none() {
+        if service.is_some() {
+            // A dry run must find this too.
+            let checked = check_size(&record.kv.key, &record.kv.value);
+            checked.map_err(|error| invalid(record.line, error))?;
+        } else {
             let Some(other) = objects.hold_if_object(record, old_key, &rules.decryption)? else {
                 bar.inc(1);
                 return Ok(());
