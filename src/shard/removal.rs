@@ -1,6 +1,6 @@
 //! Deletes a range of keys in batches, for the toolkit and for both APIs.
 //!
-//! Each batch lists keys and then deletes exactly those, as an ordinary write. It thus passes
+//! Each batch lists keys and then deletes those, as an ordinary write. It thus passes
 //! through the pipeline, follows a partition that moves, and is applied at most once.
 
 use super::Error;
@@ -78,6 +78,7 @@ impl<K: Keyspace> Removal<K> {
             let batch = Batch::new(Operation::Remove, pairs.collect());
             let mut request = WriteRequest::new(batch, Identity::Automatic);
             request.reaches_all_groups = true;
+            request.removes_span = true;
 
             match self.plane.write(request).await {
                 Ok(outcome) => self.removed += keys.len().saturating_sub(outcome.filtered) as u64,

@@ -218,6 +218,9 @@ pub(crate) struct WriteRequest {
     pub(crate) is_limited: bool,
     /// Whether a shard node sends the write on to another group, instead of returning `BadNode`.
     pub(super) reaches_all_groups: bool,
+    /// Whether a delete may also remove other keys between its first and its last. A group does
+    /// that much faster than it looks up each key.
+    pub(super) removes_span: bool,
 }
 
 impl WriteRequest {
@@ -229,6 +232,7 @@ impl WriteRequest {
             condition: None,
             is_limited: true,
             reaches_all_groups: false,
+            removes_span: false,
         }
     }
 }

@@ -40,6 +40,8 @@ impl<K: Keyspace> DataPlane<K> {
             return self.router.apply(request).await;
         };
 
+        // A stage must see each key that is deleted, and may keep some.
+        request.removes_span = false;
         // The pipeline commits writes together and retries them singly, which needs markers.
         if request.identity == Identity::Unrecorded {
             request.identity = Identity::Automatic;

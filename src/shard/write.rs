@@ -30,6 +30,7 @@ use super::session::{RequestId, Ticket, wall_clock};
 use super::{Error, Result};
 use crate::error;
 use crate::error::retry::is_oversized;
+use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{TxnRequest, TxnResponse};
 use crate::pb::mvccpb::KeyValue;
 use bytes::Bytes;
@@ -54,6 +55,8 @@ pub(super) struct Pending {
     condition: Option<Condition>,
     /// Whether the keys and values must fit into a group with default limits.
     is_limited: bool,
+    /// Whether a delete covers all keys from its first to its last.
+    removes_span: bool,
     marker: Marker,
     pub(super) retry: Retry,
     /// Set once an attempt may have been applied, or may still be.
@@ -163,6 +166,14 @@ impl Pending {
             timestamp: if is_stamped { timestamp } else { 0 },
             ..Outcome::default()
         };
+
+        if self.removes_span {
+            let (first, last) = self.batch.bounds();
+            txn.success
+                .push(delete(&data_key(first), &successor(&data_key(last))));
+            self.plan_marker(txn, outcome.timestamp, lease);
+            return Ok(outcome);
+        }
 
         for (user_key, value) in &self.batch.pairs {
             let key = data_key(user_key);
@@ -338,6 +349,7 @@ impl<K: Keyspace> Router<K> {
             batch: request.batch,
             condition: request.condition,
             is_limited: request.is_limited,
+            removes_span: request.removes_span,
             marker,
             retry,
             unknown: None,
