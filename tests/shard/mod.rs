@@ -5,6 +5,7 @@
 mod access;
 #[cfg(feature = "backup")]
 mod backup;
+mod balance;
 mod control;
 mod demo;
 mod dumps;

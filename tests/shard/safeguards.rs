@@ -47,7 +47,8 @@ async fn balance_splits_any_partition_but_a_declared_one() {
     let plane = &service.plane;
     plane.done(&["add-partition", "users/", "v", "--id", "100"]);
     assert!(upsert(&service, "users/").await);
-    plane.done(&["balance", "--split"]);
+    let refused = service.run(&["shard", "balance"]);
+    assert_fails(&refused, 4, "partition 100 would have to be split");
     assert!(upsert(&service, "users/").await);
 
     plane.done(&["remove-partition", "100"]);
@@ -81,12 +82,14 @@ async fn balance_waits_until_the_partitions_of_an_earlier_release_are_declared()
     };
     master.kv.put(write).await.unwrap();
 
-    let layout = service.layout();
+    // Whole partitions may move, as they did in that release.
+    let partitions = service.layout().len();
     assert_fails(&service.run(&["shard", "balance", "--split"]), 4, "--force");
-    assert_eq!(service.layout(), layout);
+    assert_eq!(service.layout().len(), partitions);
 
     plane.done(&declare);
-    plane.done(&["balance", "--split", "--force"]);
+    let forced = service.run(&["shard", "balance", "--split", "--force"]);
+    assert_fails(&forced, 4, "is declared for atomic writes");
     assert!(is_spread(&service));
     assert!(upsert(&service, "users/").await);
 }

@@ -1,6 +1,7 @@
 //! Evens out the groups, and empties a group that leaves. ADR 63 explains the design.
 //!
-//! - `follow`: keeps balancing, and decides when to wait.
+//! - `follow`: keeps balancing.
+//! - `round`: decides when that has to wait.
 //! - `observe`: gathers the facts.
 //! - `plan`: chooses the next step from the facts.
 //! - `step`: turns a step into changes of the configuration.
@@ -15,11 +16,15 @@ mod follow;
 mod journal;
 mod observe;
 mod plan;
+mod round;
+#[cfg(test)]
+#[allow(clippy::unwrap_used)]
+mod simulation;
 mod span;
 mod step;
 
 pub(crate) use facts::is_far_from_even;
-pub(crate) use follow::{BalanceEvent, Pace};
+pub(crate) use round::{BalanceEvent, Pace};
 
 use super::backend::Keyspace;
 use super::config::{Configuration, Partition};

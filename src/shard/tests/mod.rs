@@ -1,6 +1,7 @@
 //! Tests of reads and writes during splits, merges and moves, with interrupted operators and lost
 //! or delayed messages.
 
+mod balancing;
 mod costs;
 mod data;
 mod markers;

@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 /// A range that is limited by its target's quota moves only if it has the wanted bytes, divided by
 /// this number.
 const SMALLEST_PART: u64 = 8;
+/// A range is busy if its share of the writes exceeds that of its group's bytes by this much.
+const BUSY_MARGIN: f64 = 0.1;
 
 /// Keys of one partition that may move to a certain group.
 pub(super) struct Stretch {
@@ -26,7 +28,7 @@ struct Drawbacks {
     /// Its size cannot be chosen, and an operator may care where it is.
     is_whole: bool,
     /// It has more than its share of the writes. The end of sequential keys is such a range, and
-    /// would keep moving if it were not left in place.
+    /// would make its new group grow in turn.
     is_busy: bool,
     /// It cannot be merged with a neighbor in the target.
     is_apart: bool,
@@ -143,11 +145,12 @@ impl Planner<'_> {
                     continue;
                 }
 
-                let share_of_bytes = weight.bytes as f64 / source.weight.bytes.max(1) as f64;
+                let fair_share = weight.bytes as f64 / source.weight.bytes.max(1) as f64;
+                let mut samples = weight.writes.into_iter().zip(self.total.writes);
                 let drawbacks = Drawbacks {
                     undoes_a_move: !self.earlier_moves(&part, target.name).is_empty(),
                     is_whole: !may_split,
-                    is_busy: weight.all_writes() > (share_of_bytes + 0.1) * self.total.all_writes(),
+                    is_busy: samples.any(|(own, all)| own > (fair_share + BUSY_MARGIN) * all),
                     is_apart: !self.borders(&part, target.name),
                     splits: missing_splits(&self.facts.known, &part).len(),
                     miss_bytes: weight.bytes.abs_diff(wanted),
