@@ -38,6 +38,7 @@ use super::page::{FIRST_PAGE_KEYS, next_page_keys};
 use super::receipt::Receipt;
 use super::router::Router;
 use super::{Error, Result};
+use crate::client::windows::Windows;
 use crate::error::Error::LeaseNotFound;
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::RequestOp;
@@ -405,21 +406,21 @@ impl<K: Keyspace> Transfer<K> {
     }
 
     async fn copy_range(&mut self, mut next: Bytes, end: &Bytes) -> Result<()> {
+        let mut windows = Windows::new(end.clone(), PAGE_KEYS as usize);
         let mut limit = FIRST_PAGE_KEYS;
-        loop {
-            let request = with_values(&next, end, limit as i64);
+        while next < *end
+            && let Some(window) = windows.range_from(&next)
+        {
+            let request = with_values(&window.start, &window.end, limit as i64);
             let page = self.source.group.read(request).await?;
-            let Some(last) = page.kvs.last() else {
-                return Ok(());
-            };
-            next = successor(&last.key);
-            limit = next_page_keys(&page.kvs);
+            next = windows.advance(window, &page);
+            if page.more {
+                limit = next_page_keys(&page.kvs);
+            }
             self.put_all(page.kvs).await?;
             self.heartbeat_if_due().await?;
-            if !page.more {
-                return Ok(());
-            }
         }
+        Ok(())
     }
 
     /// Copies the partition's markers and the floors, so that no write is applied again in the
