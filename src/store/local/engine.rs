@@ -379,8 +379,9 @@ impl Engine {
         self.tree.flushed()
     }
 
-    /// Rewrites all tables without obsolete data while reads and writes continue. The new tables
-    /// need space next to the old ones. Without enough space, this fails and changes nothing.
+    /// Rewrites all tables without obsolete data while reads and writes continue. If the new
+    /// tables do not fit next to the old ones, they are merged in small steps. Fails if the disk
+    /// has no space even for those.
     pub(super) fn reclaim(&self) -> Result<(), StoreError> {
         let refused = |cause: &dyn Display| {
             let message = format!("cannot reclaim disk space ({cause}); the data is intact");
@@ -389,16 +390,19 @@ impl Engine {
 
         // The output of a failed compaction stays on disk until the next start, so check for space
         // first.
-        let spare = self.spare_bytes_to_reclaim();
-        let spare = spare.map_err(|error| refused(&error))?;
-
+        let path = self.dir.path();
+        spare_bytes(path, 0).map_err(|error| refused(&error))?;
         let flush = || {
             self.flush()
                 .map_err(|error| self.store_error("flushing", &error))
         };
         flush()?;
 
-        let merged = self.tree.major_compact(spare);
+        let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
+        let merged = match spare_bytes(path, merged_bytes) {
+            Ok(spare) => self.tree.major_compact(spare),
+            Err(_) => self.tree.shrink_all(&|| self.flush()),
+        };
         merged.map_err(|error| match self.corruption.summary() {
             Some(summary) => {
                 StoreError::Unavailable(format!("cannot reclaim disk space: {summary}").into())
@@ -407,13 +411,6 @@ impl Engine {
         })?;
         // The engine deletes the old tables only when it rotates a memtable.
         flush()
-    }
-
-    /// Returns the free space that [`reclaim`](Self::reclaim) would leave. Fails if there is too
-    /// little.
-    pub(super) fn spare_bytes_to_reclaim(&self) -> std::io::Result<u64> {
-        let merged_bytes = self.tree.major_compaction_bytes().min(self.live_bytes());
-        spare_bytes(self.dir.path(), merged_bytes)
     }
 
     /// Returns whether the disk has space for this many more memtables, plus a reserve for

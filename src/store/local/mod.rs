@@ -270,12 +270,6 @@ impl Shared {
 
     /// Rewrites the tables without obsolete data.
     fn reclaim(&self) -> Result<(), StoreError> {
-        if self.engine()?.spare_bytes_to_reclaim().is_err() {
-            // Small merges need less space, and may free enough for the rewrite.
-            self.measure(Urgency::Urgent);
-            self.shrink();
-        }
-
         let _reclaiming = self.reclaiming.lock();
         self.engine()?.reclaim()
     }

@@ -209,7 +209,7 @@ impl Shared {
 
     /// Removes the dead data that the last measurement has found. Returns whether there was enough
     /// of it to try, even if the attempt then failed.
-    pub(super) fn shrink(&self) -> bool {
+    fn shrink(&self) -> bool {
         let _reclaiming = self.reclaiming.lock();
         let Ok(engine) = self.engine() else {
             return false;

@@ -12,7 +12,7 @@ use crate::client::Dialer;
 use crate::client::errors::error_message;
 use crate::client::survey::Reached;
 use crate::copy::upstream::scope::Scope;
-use crate::output::{bytes, or_dash, round, table};
+use crate::output::{bytes, or_dash, progress, round, table};
 use crate::shard::clusters::Service;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -252,6 +252,9 @@ pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result
         }
     }
 
+    if let (Err(_), Err(error)) = (&outcome, &conversions) {
+        progress::warn(error_message(error));
+    }
     Ok((report, outcome.and(conversions)))
 }
 

@@ -114,9 +114,18 @@ fn tree_with_little_dead_data_is_not_rewritten() {
     assert_eq!(file_bytes(&tree), before);
 }
 
-/// Half of the keys stay, and the disk has no room for a copy of them.
 #[test]
 fn dead_data_is_freed_in_steps_on_a_nearly_full_disk() {
+    assert_frees_nearly_full_disk(|engine| shrink(&engine.tree));
+}
+
+#[test]
+fn defragmentation_frees_dead_data_in_steps_on_a_nearly_full_disk() {
+    assert_frees_nearly_full_disk(|engine| engine.reclaim().unwrap());
+}
+
+/// Half of the keys stay, and the disk has no room for a copy of them.
+fn assert_frees_nearly_full_disk(free: impl Fn(&Engine)) {
     const BYTES: usize = 32 << 20;
     const VALUE_BYTES: usize = 1000;
     /// The smallest reserve, and less than half of the data.
@@ -124,15 +133,17 @@ fn dead_data_is_freed_in_steps_on_a_nearly_full_disk() {
     let Some(disk) = SmallDisk::mount(200) else {
         return;
     };
-    let tree = new_tree(disk.0.path());
-    let count = fill(&tree, BYTES, VALUE_BYTES);
+    let store = Local::open_replica(disk.0.path(), BlockCache::default()).unwrap();
+    let engine = store.shared.engine().unwrap();
+    let tree = &engine.tree;
+    let count = fill(tree, BYTES, VALUE_BYTES);
     tree.major_compact(0).unwrap();
     let stats = rustix::fs::statvfs(disk.0.path()).unwrap();
     let filler = vec![0; (stats.f_bavail * stats.f_frsize - FREE_BYTES) as usize];
     fs::write(disk.0.path().join("filler"), filler).unwrap();
-    thin_out(&tree, count, 2);
-    shrink(&tree);
-    let left = file_bytes(&tree);
+    thin_out(tree, count, 2);
+    free(&engine);
+    let left = file_bytes(tree);
     assert!(left < BYTES as u64 * 6 / 10, "{left}");
-    assert_thinned_out(&tree, count, 2, VALUE_BYTES);
+    assert_thinned_out(tree, count, 2, VALUE_BYTES);
 }

@@ -100,24 +100,29 @@ impl Tree {
         let mut result = Ok(());
         for (tree, measurement) in due_trees {
             // A failure must not keep the other tree from shrinking. The first error is returned.
-            let shrunk = self.shrink_tree(tree, measurement, flush);
+            let live_bytes = measurement.table_bytes + measurement.memtable_bytes;
+            let shrunk = self.shrink_tree(tree, live_bytes, flush);
             result = result.and(shrunk);
         }
         result.map(|()| is_any_due)
     }
 
-    /// Shrinks one tree, in the three steps that the module's comment lists.
-    fn shrink_tree(
-        &self,
-        tree: &AnyTree,
-        measurement: &Measurement,
-        flush: &Flush<'_>,
-    ) -> fjall::Result<()> {
+    /// Shrinks each tree, however little dead data it has. The memtables must have been flushed.
+    pub(in super::super) fn shrink_all(&self, flush: &Flush<'_>) -> fjall::Result<()> {
+        let mut result = Ok(());
+        for tree in self.trees().each() {
+            result = result.and(self.shrink_tree(tree, u64::MAX, flush));
+        }
+        result
+    }
+
+    /// Shrinks one tree, in the three steps that the module's comment lists. At most `live_bytes` of
+    /// its tables are live.
+    fn shrink_tree(&self, tree: &AnyTree, live_bytes: u64, flush: &Flush<'_>) -> fjall::Result<()> {
         let path = &tree.tree_config().path;
         self.drop_dead_blob_files(tree)?;
 
-        let live_tables =
-            tables_bytes(tree).min(measurement.table_bytes + measurement.memtable_bytes);
+        let live_tables = tables_bytes(tree).min(live_bytes);
         match spare_bytes(path, live_tables + rewritten_blob_bytes(tree)) {
             Ok(spare) => self.major_compact_tree(tree, spare)?,
             Err(_) => {
