@@ -267,7 +267,7 @@ impl Demo {
             let configuration = self.operator.configuration(None).await?;
             let partition = configuration.partition_of(start).context("no partitions")?;
             if partition.group != to {
-                self.operator.relocate(partition.id, to).await?;
+                self.operator.place(partition.id, to).await?;
             }
             Ok(())
         });
