@@ -187,14 +187,7 @@ impl Demo {
         let (stop, stopped) = oneshot::channel::<()>();
         let balancing = Box::pin(self.balance(stopped.map(drop)));
         let faults = async {
-            retry(async || {
-                ensure!(
-                    self.balancer.lock().has_rested,
-                    "the balancer has not finished"
-                );
-                Ok(())
-            })
-            .await?;
+            self.wait_for_balancer().await?;
             for round in 1..=rounds {
                 self.round(round, rounds).await?;
             }
@@ -287,6 +280,21 @@ impl Demo {
             Ok(())
         })
         .await
+    }
+
+    /// Waits until the balancer has rested. Each of its steps has its own time limit.
+    async fn wait_for_balancer(&self) -> Result<()> {
+        while !self.balancer.lock().has_rested {
+            let steps = self.balancer.lock().steps;
+            retry(async || {
+                let balancer = self.balancer.lock();
+                let has_advanced = balancer.has_rested || balancer.steps > steps;
+                ensure!(has_advanced, "the balancer makes no progress");
+                Ok(())
+            })
+            .await?;
+        }
+        Ok(())
     }
 
     async fn wait_for_appends(&self) -> Result<()> {
