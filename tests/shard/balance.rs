@@ -5,7 +5,6 @@ use crate::support;
 use crate::support::server::{Program, Server};
 use crate::support::wait::eventually;
 use kvtool::pb::kvtool::data::v1::Pair;
-use rand::distr::{Alphanumeric, SampleString};
 use serde_json::{Value, json};
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -18,6 +17,14 @@ fn key(number: usize) -> String {
     format!("k/{number:03}")
 }
 
+/// Returns a value. A group would compress repeated bytes, which then take none of its quota.
+fn random_letters() -> Vec<u8> {
+    let mut value = vec![0_u8; 9995];
+    rand::fill(&mut value[..]);
+    value.iter_mut().for_each(|byte| *byte = b'a' + *byte % 26);
+    value
+}
+
 /// Starts a service with 6 MB in its first group.
 async fn filled(groups: &[&str]) -> Service {
     let service = Service::start(groups).await;
@@ -25,8 +32,7 @@ async fn filled(groups: &[&str]) -> Service {
     for first in (0..KEYS).step_by(50) {
         let pair = |number| Pair {
             key: key(number).into(),
-            // A group would compress repeated bytes, which then take none of its quota.
-            value: Alphanumeric.sample_string(&mut rand::rng(), 9995).into(),
+            value: random_letters().into(),
         };
         client
             .upsert((first..first + 50).map(pair).collect())

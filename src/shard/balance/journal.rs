@@ -161,8 +161,8 @@ impl Journal {
         self.departures.len() > DEPARTURES_MAX || bytes > BOUNDS_BYTES_MAX
     }
 
-    /// Returns the remembered moves of any keys of `span`, oldest first.
-    pub(super) fn departures_in(&self, span: &Span) -> impl DoubleEndedIterator<Item = &Departure> {
+    /// Returns the remembered moves of any keys of `span`.
+    pub(super) fn departures_in(&self, span: &Span) -> impl Iterator<Item = &Departure> {
         let departures = self.departures.iter();
         departures.filter(move |departure| departure.span.overlaps(span))
     }

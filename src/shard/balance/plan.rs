@@ -360,10 +360,12 @@ impl<'a> Planner<'a> {
             return false;
         }
 
-        // A range that was moved for its writes may only be quiet for the night.
-        let latest = self.facts.journal.departures_in(span).next_back();
-        let is_placed = latest.is_some_and(|latest| {
-            latest.reason.is_placement() && (weight.bytes > 0 || latest.is_held(self.facts.now))
+        // A range that was divided for its writes may only be quiet for the night, so neither the
+        // part that has moved nor its neighbors are merged away.
+        let is_placed = self.facts.journal.departures.iter().any(|earlier| {
+            let is_near = earlier.span.overlaps(span) || earlier.span.joined(span).is_some();
+            let matters = weight.bytes > 0 || earlier.is_held(self.facts.now);
+            earlier.reason.is_placement() && is_near && matters
         });
         if is_placed || (self.rules.goal == Goal::Follow && self.is_held(span, to)) {
             return false;

@@ -9,6 +9,7 @@
 mod world;
 
 use super::journal::Reason;
+use super::plan::{Goal, Obstacle};
 use crate::support::seed;
 use rand::RngExt;
 use std::ops::Range;
@@ -260,6 +261,15 @@ fn hot_range_stays_spread_although_it_is_quiet_at_night() {
         world.spread();
         let first = world.random.random_range(0..KEYS - 60);
         let hot = first..first + world.random.random_range(2..60);
+        // Counters take many writes, but are small enough to be merged away.
+        if world.random.random() {
+            for number in hot.clone() {
+                world.sizes.insert(key(SPACING * number), 100);
+            }
+            world.come_to_rest();
+            world.moves.clear();
+        }
+
         for _ in 0..3 {
             world.write_evenly(hot.clone());
             world.come_to_rest();
@@ -271,6 +281,29 @@ fn hot_range_stays_spread_although_it_is_quiet_at_night() {
             world.assert_even();
         }
         world.assert_no_return();
+    });
+}
+
+#[test]
+fn sizes_are_not_evened_out_by_overloading_a_group() {
+    simulate(|world| {
+        // Half of the keys are idle and must stay whole. Each group takes half of the writes.
+        world.split(&key(SPACING * KEYS / 2));
+        world.declare(&key(0));
+        let last_quarter = key(SPACING * KEYS * 3 / 4);
+        world.split(&last_quarter);
+        world.join("b");
+        world.place(&last_quarter, "b");
+
+        world.write_evenly(KEYS / 2..KEYS);
+        world.come_to_rest();
+        assert!(world.busiest_share() < 0.6);
+        assert!(
+            world
+                .moves
+                .iter()
+                .all(|moved| moved.step.reason != Reason::Writes)
+        );
     });
 }
 
@@ -298,6 +331,30 @@ fn operators_splits_and_moves_are_kept() {
         world.now += DAY_SECONDS;
         world.come_to_rest();
         world.assert_even();
+    });
+}
+
+#[test]
+fn plain_balance_and_leave_end_whatever_the_partitions_are() {
+    simulate(|world| {
+        GROUPS[1..].iter().for_each(|name| world.join(name));
+        for _ in 0..world.random.random_range(0..20) {
+            let at = key(SPACING * world.random.random_range(0..KEYS + 50));
+            world.split(&at);
+            let to = GROUPS[world.random.random_range(0..GROUPS.len())];
+            world.place(&at, to);
+            if world.random.random_ratio(1, 3) {
+                world.declare(&at);
+            }
+        }
+
+        match world.pursue(Goal::Even) {
+            None => world.assert_even(),
+            Some(obstacle) => assert!(matches!(obstacle, Obstacle::Declared { .. })),
+        }
+        world.leave("a");
+        world.sizes.retain(|key, _| key.ends_with(b"7700"));
+        world.pursue(Goal::Even);
     });
 }
 

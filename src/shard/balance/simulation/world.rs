@@ -2,7 +2,7 @@
 
 use crate::shard::balance::facts::{Facts, Measurements, WriteSample};
 use crate::shard::balance::journal::{Departure, Journal, Reason};
-use crate::shard::balance::plan::{Goal, Rules, next_step};
+use crate::shard::balance::plan::{Goal, Obstacle, Rules, next_step, obstacle};
 use crate::shard::balance::round::{BalanceEvent, Pace, instead_of_planning};
 use crate::shard::balance::span::Span;
 use crate::shard::balance::step::{Move, Step};
@@ -178,9 +178,15 @@ impl World {
 
     /// Does what `shard leave` does.
     pub(super) fn leave(&mut self, name: &str) {
+        self.pursue(Goal::Drain(name.to_owned()));
+        self.known = self.known.left(name).unwrap();
+    }
+
+    /// Takes all steps toward a goal, and returns what keeps them from reaching it.
+    pub(super) fn pursue(&mut self, goal: Goal) -> Option<Obstacle> {
         self.finish_change();
         let rules = Rules {
-            goal: Goal::Drain(name.to_owned()),
+            goal,
             move_bytes_max: 256 << 20,
             gap_bytes_min: 0,
         };
@@ -193,13 +199,18 @@ impl World {
         .points();
 
         while let Some(step) = next_step(&facts, &rules) {
+            assert!(
+                facts.known.number < self.known.number + 1000,
+                "no end: {step}"
+            );
             step.predict(&mut facts).unwrap();
             if let Step::Move(step) = step {
                 self.record(step);
             }
         }
-        self.known = facts.known.left(name).unwrap();
-        self.journal = facts.journal;
+        self.known = facts.known.clone();
+        self.journal = facts.journal.clone();
+        obstacle(&facts, &rules)
     }
 
     /// Lets half a minute pass, in which each follower has one round.
