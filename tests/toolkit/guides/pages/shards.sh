@@ -6,6 +6,8 @@ block "Start a service"
 kvtool shard list -o json | grep -q '"group": "b"'
 block "Import and inspect keys" "~ stock/pears"
 block "Change the assignment" users/
+block "Balance the groups" "from a to b"
+block "Balance the groups" "the groups are even"
 
 block "REST API" "apple, pear"
 block "Conditions and retries"
