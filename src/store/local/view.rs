@@ -130,14 +130,7 @@ impl LocalView {
     fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, StoreError> {
         self.read(|engine, snapshot| {
             let _timed = self.shared.reads.begin();
-            // In ascending order, each lookup finds most of its blocks in the CPU's cache.
-            let mut values = vec![None; keys.len()];
-            let mut lookups = Vec::from_iter(keys.iter().zip(&mut values));
-            lookups.sort_unstable_by_key(|(key, _)| *key);
-            for (key, value) in lookups {
-                *value = get(engine, snapshot, key)?;
-            }
-            Ok(values)
+            keys.iter().map(|key| get(engine, snapshot, key)).collect()
         })
     }
 
