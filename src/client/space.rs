@@ -26,7 +26,7 @@ pub(crate) async fn read_space(client: &Client) -> Option<Space> {
     };
     let used = match status {
         Some(status) => status.db_size_in_use.max(0) as u64,
-        // etcd may tell its status only to root.
+        // etcd may report its status only to root.
         None => metrics?.sum("etcd_mvcc_db_total_size_in_use_in_bytes")? as u64,
     };
     (quota > 0).then_some(Space { used, quota })

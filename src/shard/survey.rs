@@ -1,6 +1,6 @@
 //! Measures the partitions of one group, and how their bytes are spread over their keys.
 //!
-//! etcd tells the size of a value only by sending it. So the first part of a partition is read in
+//! etcd reveals the size of a value only by sending it. So the first part of a partition is read in
 //! full. Of the rest, all keys are listed, and one value is read for each *stride* of adjacent keys.
 //! The stride grows with the bytes that have been counted, so each sampled value stands for only a
 //! small share of the total, however the sizes are ordered. ADR 63 derives the error.

@@ -10,7 +10,7 @@ use std::ops::{Add, Sub};
 
 /// The number of samples of the writes that are kept.
 pub(super) const SAMPLES: usize = 6;
-/// A difference in size below this is not worth a change that nobody has asked for.
+/// A difference in size below this is not worth an automatic change.
 pub(super) const GAP_BYTES_MIN: u64 = 1 << 20;
 
 /// The writes per second to some keys, during a short time.

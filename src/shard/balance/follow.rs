@@ -121,7 +121,7 @@ impl<K: Keyspace> Follower<'_, K> {
             return Ok((BalanceEvent::Waiting { reason }, facts));
         }
 
-        // Measuring can take long, and a restore or a `shard leave` may have begun meanwhile.
+        // Measuring can take long, and a restore or a `shard leave` may have begun since.
         let (instead, _) = self.check().await?;
         Ok((instead.unwrap_or(BalanceEvent::Step(step)), facts))
     }

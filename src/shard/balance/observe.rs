@@ -61,7 +61,7 @@ impl<K: Keyspace> Operator<K> {
         Ok(facts)
     }
 
-    /// Tells other processes whether a group is leaving, so that they move nothing to it.
+    /// Records whether a group is leaving, so that other processes move nothing to it.
     pub(super) async fn set_leaving(&self, name: &str, is_leaving: bool) -> Result<()> {
         let key = Bytes::from(format!("{LEAVING_START}{name}"));
         let operation = if is_leaving {

@@ -117,7 +117,7 @@ impl fmt::Display for Step {
             }
         };
 
-        let verb = if step.splits > 0 {
+        let action = if step.splits > 0 {
             "split off and move"
         } else {
             "move"
@@ -130,6 +130,6 @@ impl fmt::Display for Step {
         };
         let (from, to) = (step.from.escape_debug(), step.to.escape_debug());
         let (span, size) = (&step.span, bytes(step.bytes));
-        write!(f, "{verb} {span} ({size}) from {from} to {to}{purpose}")
+        write!(f, "{action} {span} ({size}) from {from} to {to}{purpose}")
     }
 }

@@ -198,6 +198,6 @@ fn print_event(format: Format, event: &BalanceEvent) {
         Format::Json => one_line(&line),
         Format::Yaml => format!("- {}", one_line(&line)),
     };
-    // Balancing goes on if nobody reads its log.
+    // Balancing goes on if its output is closed.
     let _ = writeln!(std::io::stdout(), "{text}");
 }

@@ -14,7 +14,7 @@ const SMALLEST_PART: u64 = 8;
 const BUSY_MARGIN: f64 = 0.1;
 
 /// Keys of one partition that may move to a certain group.
-pub(super) struct Stretch {
+pub(super) struct Segment {
     pub(super) span: Span,
     /// Whether a part of it may move.
     pub(super) may_split: bool,
@@ -91,8 +91,8 @@ impl Planner<'_> {
 
     /// Returns what one group may give to another. Its partitions are divided at the bounds of
     /// earlier moves.
-    pub(super) fn stretches(&self, from: &str, to: &str) -> Vec<Stretch> {
-        let mut stretches = Vec::new();
+    pub(super) fn segments(&self, from: &str, to: &str) -> Vec<Segment> {
+        let mut segments = Vec::new();
         for (partition, mut span) in self.partitions_of(from) {
             let may_split = self.may_split(partition);
             let earlier = self.earlier_moves(&span, to).into_iter();
@@ -101,16 +101,16 @@ impl Planner<'_> {
                 if may_split && span.start < bound && span.ends_after(&bound) {
                     let first = span.before(&bound);
                     span = span.starting_at(&bound);
-                    stretches.push(Stretch {
+                    segments.push(Segment {
                         span: first,
                         may_split,
                     });
                 }
             }
-            stretches.push(Stretch { span, may_split });
+            segments.push(Segment { span, may_split });
         }
-        stretches.retain(|stretch| !self.is_held(&stretch.span, to));
-        stretches
+        segments.retain(|segment| !self.is_held(&segment.span, to));
+        segments
     }
 
     /// Returns the best range of about `wanted` bytes whose weight `helps`. To avoid a split, it
@@ -127,7 +127,7 @@ impl Planner<'_> {
         let wanted = self.rules.move_bytes_max.min(wanted);
 
         let mut candidates = Vec::new();
-        for Stretch { span, may_split } in self.stretches(source.name, target.name) {
+        for Segment { span, may_split } in self.segments(source.name, target.name) {
             let weight = self.facts.weight_of(&span);
             let is_small = weight.bytes <= whole_bytes_max && self.fits(&weight, target.name);
             let parts = if is_small || !may_split {

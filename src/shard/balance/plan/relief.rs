@@ -4,7 +4,7 @@
 //! a short burst, for a single busy key, or for sequential keys, whose writes never stay in one
 //! range.
 
-use super::ranges::Stretch;
+use super::ranges::Segment;
 use super::{Group, Limit, Planner};
 use crate::shard::balance::facts::{SAMPLES, Weight};
 use crate::shard::balance::journal::Reason;
@@ -20,7 +20,7 @@ const GAIN_MIN: f64 = 0.1;
 
 /// A range whose move would help.
 struct Relief {
-    stretch: Stretch,
+    segment: Segment,
     bytes: u64,
     gain: f64,
 }
@@ -75,10 +75,10 @@ impl Planner<'_> {
     fn best_relief(&self, source: &Group, target: &Group) -> Option<Span> {
         let wanted = (source.weight.all_writes() - target.weight.all_writes()) / 2.0;
         let mut reliefs = Vec::new();
-        for stretch in self.stretches(source.name, target.name) {
-            for (span, weight) in self.runs(&stretch, wanted) {
+        for segment in self.segments(source.name, target.name) {
+            for (span, weight) in self.runs(&segment, wanted) {
                 reliefs.push(Relief {
-                    stretch: Stretch { span, ..stretch },
+                    segment: Segment { span, ..segment },
                     bytes: weight.bytes,
                     gain: self.gain(&weight, source, target),
                 });
@@ -89,7 +89,7 @@ impl Planner<'_> {
         reliefs.retain(|relief| relief.gain >= GAIN_MIN.max(0.8 * best_gain));
         let best = reliefs.into_iter().min_by_key(|relief| relief.bytes)?;
 
-        let Stretch { span, may_split } = best.stretch;
+        let Segment { span, may_split } = best.segment;
         if may_split {
             return self.head(&span, self.rules.move_bytes_max, target.name);
         }
@@ -98,9 +98,9 @@ impl Planner<'_> {
     }
 
     /// Returns the ranges that start at a written key and have just under or over `wanted` writes.
-    fn runs(&self, stretch: &Stretch, wanted: f64) -> Vec<(Span, Weight)> {
-        let span = &stretch.span;
-        if !stretch.may_split {
+    fn runs(&self, segment: &Segment, wanted: f64) -> Vec<(Span, Weight)> {
+        let span = &segment.span;
+        if !segment.may_split {
             return vec![(span.clone(), self.facts.weight_of(span))];
         }
 
