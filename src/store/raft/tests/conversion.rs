@@ -85,13 +85,15 @@ async fn leader_hands_over_before_it_installs_its_converted_state() {
         let path = root.path().join(id.to_string());
         fs::create_dir(&path).unwrap();
         write_journaled(&path, 0..10, 100);
+        let members = Members::initial(CLUSTER, &[1, 2, 3].map(member));
+        bootstrap_in_term(&path, id, members, 0).unwrap();
     }
     let trio = Trio::new(root.path().to_owned());
     let (_, leader) = trio.leader().await;
     // The successor must have caught up.
     leader.apply(batch("first", "1")).await.unwrap();
-    for member in trio.all() {
-        member.view(Consistency::Linearizable).await.unwrap();
+    for raft in trio.all() {
+        raft.view(Consistency::Linearizable).await.unwrap();
     }
 
     assert!(leader.has_old_layout());
