@@ -51,6 +51,9 @@ pub(super) struct Moved {
     pub(super) bytes: u64,
 }
 
+/// Chooses the key of the next write.
+type Traffic = Box<dyn FnMut(&mut StdRng) -> u64>;
+
 pub(super) struct World {
     pub(super) random: StdRng,
     /// The size of each key.
@@ -61,7 +64,7 @@ pub(super) struct World {
     /// The bytes up to which moves may fill a group.
     pub(super) quotas: BTreeMap<String, u64>,
     /// Chooses the number of a key to write, or is `None` while no client writes.
-    pub(super) traffic: Option<Box<dyn FnMut(&mut StdRng) -> u64>>,
+    pub(super) traffic: Option<Traffic>,
     /// Whether followers are killed and groups go down.
     pub(super) has_faults: bool,
     outage: Option<Outage>,
