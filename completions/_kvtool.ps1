@@ -676,7 +676,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--sync', '--sync', [CompletionResultType]::ParameterName, 'Make this prefix equal to the input: overwrite, and delete the keys that it lacks')
             [CompletionResult]::new('--max-deletes', '--max-deletes', [CompletionResultType]::ParameterName, 'Most keys that --sync may delete [default: as many as the input has]')
             [CompletionResult]::new('--encryption-config', '--encryption-config', [CompletionResultType]::ParameterName, 'Read encrypted Kubernetes objects with the keys in this file')
-            [CompletionResult]::new('--batch-size', '--batch-size', [CompletionResultType]::ParameterName, 'Maximum number of keys per transaction')
+            [CompletionResult]::new('--batch-size', '--batch-size', [CompletionResultType]::ParameterName, 'Maximum number of keys per transaction [default: 128, or 100 in a sharded service]')
             [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
             [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
@@ -2890,7 +2890,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('join', 'join', [CompletionResultType]::ParameterValue, 'Add a group or update its URLs')
             [CompletionResult]::new('leave', 'leave', [CompletionResultType]::ParameterValue, 'Move all partitions off a group and remove it')
             [CompletionResult]::new('move', 'move', [CompletionResultType]::ParameterValue, 'Move a partition to another group')
-            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Spread the partitions evenly across the groups')
             [CompletionResult]::new('split', 'split', [CompletionResultType]::ParameterValue, 'Split a partition in two')
             [CompletionResult]::new('merge', 'merge', [CompletionResultType]::ParameterValue, 'Merge a partition with the next one')
             [CompletionResult]::new('add-partition', 'add-partition', [CompletionResultType]::ParameterValue, 'Make a key range a partition of its own')
@@ -2904,6 +2903,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('put', 'put', [CompletionResultType]::ParameterValue, 'Set the value of a key')
             [CompletionResult]::new('append', 'append', [CompletionResultType]::ParameterValue, 'Append to the value of a key')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Delete a key if it exists')
+            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Even out the sizes of the groups')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve the sharded keys over gRPC and HTTP')
             [CompletionResult]::new('demo', 'demo', [CompletionResultType]::ParameterValue, 'Run a local service under moves and kills, and verify its data')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -2927,7 +2927,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
-            [CompletionResult]::new('--exact', '--exact', [CompletionResultType]::ParameterName, 'Read all keys instead of extrapolating sizes')
+            [CompletionResult]::new('--exact', '--exact', [CompletionResultType]::ParameterName, 'Read all values instead of estimating sizes')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'etcdctl-env')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -2954,7 +2954,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
             [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Replace a group whose keyspace is lost')
-            [CompletionResult]::new('--rebalance', '--rebalance', [CompletionResultType]::ParameterName, 'Then spread the data evenly, as `balance --split` does')
+            [CompletionResult]::new('--rebalance', '--rebalance', [CompletionResultType]::ParameterName, 'Then spread the data evenly, as `balance` does')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'etcdctl-env')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -3005,33 +3005,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
             [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
             [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
-            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
-            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'etcdctl-env')
-            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
-            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
-            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
-            break
-        }
-        'kvtool;shard;balance' {
-            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
-            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
-            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
-            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
-            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
-            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
-            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
-            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
-            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
-            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
-            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
-            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
-            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
-            [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
-            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
-            [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
-            [CompletionResult]::new('--split', '--split', [CompletionResultType]::ParameterName, 'Even out bytes instead of partition counts, splitting as needed')
-            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Allow splits of partitions from release 0.8.0 or earlier')
             [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
             [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'etcdctl-env')
             [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
@@ -3363,6 +3336,38 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
             break
         }
+        'kvtool;shard;balance' {
+            [CompletionResult]::new('--interval', '--interval', [CompletionResultType]::ParameterName, 'With --follow, the pause between two checks [default: 5s]')
+            [CompletionResult]::new('--max-move', '--max-move', [CompletionResultType]::ParameterName, 'With --follow, the size of one move [default: 64MiB]')
+            [CompletionResult]::new('--max-rate', '--max-rate', [CompletionResultType]::ParameterName, 'With --follow, the mean number of bytes that move in a second [default: 32MiB]')
+            [CompletionResult]::new('-o', '-o', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('-w', '-w', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--output', '--output', [CompletionResultType]::ParameterName, 'Output format')
+            [CompletionResult]::new('--endpoints', '--endpoints', [CompletionResultType]::ParameterName, 'Server endpoints, tried in order')
+            [CompletionResult]::new('--cacert', '--cacert', [CompletionResultType]::ParameterName, 'CA bundle for verifying the server certificate')
+            [CompletionResult]::new('--cert', '--cert', [CompletionResultType]::ParameterName, 'Client certificate file')
+            [CompletionResult]::new('--key', '--key', [CompletionResultType]::ParameterName, 'Private key file for --cert')
+            [CompletionResult]::new('--user', '--user', [CompletionResultType]::ParameterName, 'User to authenticate as')
+            [CompletionResult]::new('--password', '--password', [CompletionResultType]::ParameterName, 'Password for --user [default: KVTOOL_PASSWORD]')
+            [CompletionResult]::new('--dial-timeout', '--dial-timeout', [CompletionResultType]::ParameterName, 'Timeout for establishing a connection')
+            [CompletionResult]::new('--command-timeout', '--command-timeout', [CompletionResultType]::ParameterName, 'Timeout for short requests')
+            [CompletionResult]::new('--keepalive-time', '--keepalive-time', [CompletionResultType]::ParameterName, 'Interval between keepalive pings')
+            [CompletionResult]::new('--keepalive-timeout', '--keepalive-timeout', [CompletionResultType]::ParameterName, 'Timeout for the response to a keepalive ping')
+            [CompletionResult]::new('--node', '--node', [CompletionResultType]::ParameterName, 'Find the endpoint and certificates on this Kubernetes node')
+            [CompletionResult]::new('--password-file', '--password-file', [CompletionResultType]::ParameterName, 'File whose first line is the password for --user')
+            [CompletionResult]::new('--tenant', '--tenant', [CompletionResultType]::ParameterName, 'Use this instance of a server that has tenants')
+            [CompletionResult]::new('--dry-run', '--dry-run', [CompletionResultType]::ParameterName, 'Print the plan and the sizes before and after it, and change nothing')
+            [CompletionResult]::new('--follow', '--follow', [CompletionResultType]::ParameterName, 'Keep balancing until SIGINT or SIGTERM')
+            [CompletionResult]::new('--split', '--split', [CompletionResultType]::ParameterName, 'Split partitions as needed, which is the default')
+            [CompletionResult]::new('--force', '--force', [CompletionResultType]::ParameterName, 'Allow splits of partitions from release 0.8.0 or earlier')
+            [CompletionResult]::new('--insecure-skip-tls-verify', '--insecure-skip-tls-verify', [CompletionResultType]::ParameterName, 'Skip verification of the server certificate')
+            [CompletionResult]::new('--etcdctl-env', '--etcdctl-env', [CompletionResultType]::ParameterName, 'etcdctl-env')
+            [CompletionResult]::new('-h', '-h', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('--help', '--help', [CompletionResultType]::ParameterName, 'Print help (see more with ''--help'')')
+            [CompletionResult]::new('-V', '-V ', [CompletionResultType]::ParameterName, 'Print version')
+            [CompletionResult]::new('--version', '--version', [CompletionResultType]::ParameterName, 'Print version')
+            break
+        }
         'kvtool;shard;serve' {
             [CompletionResult]::new('--listen-url', '--listen-url', [CompletionResultType]::ParameterName, 'URL to listen on')
             [CompletionResult]::new('--control-url', '--control-url', [CompletionResultType]::ParameterName, 'URL to listen on for the control plane')
@@ -3411,7 +3416,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('join', 'join', [CompletionResultType]::ParameterValue, 'Add a group or update its URLs')
             [CompletionResult]::new('leave', 'leave', [CompletionResultType]::ParameterValue, 'Move all partitions off a group and remove it')
             [CompletionResult]::new('move', 'move', [CompletionResultType]::ParameterValue, 'Move a partition to another group')
-            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Spread the partitions evenly across the groups')
             [CompletionResult]::new('split', 'split', [CompletionResultType]::ParameterValue, 'Split a partition in two')
             [CompletionResult]::new('merge', 'merge', [CompletionResultType]::ParameterValue, 'Merge a partition with the next one')
             [CompletionResult]::new('add-partition', 'add-partition', [CompletionResultType]::ParameterValue, 'Make a key range a partition of its own')
@@ -3425,6 +3429,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('put', 'put', [CompletionResultType]::ParameterValue, 'Set the value of a key')
             [CompletionResult]::new('append', 'append', [CompletionResultType]::ParameterValue, 'Append to the value of a key')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Delete a key if it exists')
+            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Even out the sizes of the groups')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve the sharded keys over gRPC and HTTP')
             [CompletionResult]::new('demo', 'demo', [CompletionResultType]::ParameterValue, 'Run a local service under moves and kills, and verify its data')
             [CompletionResult]::new('help', 'help', [CompletionResultType]::ParameterValue, 'Print this message or the help of the given subcommand(s)')
@@ -3440,9 +3445,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;shard;help;move' {
-            break
-        }
-        'kvtool;shard;help;balance' {
             break
         }
         'kvtool;shard;help;split' {
@@ -3482,6 +3484,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;shard;help;remove' {
+            break
+        }
+        'kvtool;shard;help;balance' {
             break
         }
         'kvtool;shard;help;serve' {
@@ -4983,7 +4988,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('join', 'join', [CompletionResultType]::ParameterValue, 'Add a group or update its URLs')
             [CompletionResult]::new('leave', 'leave', [CompletionResultType]::ParameterValue, 'Move all partitions off a group and remove it')
             [CompletionResult]::new('move', 'move', [CompletionResultType]::ParameterValue, 'Move a partition to another group')
-            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Spread the partitions evenly across the groups')
             [CompletionResult]::new('split', 'split', [CompletionResultType]::ParameterValue, 'Split a partition in two')
             [CompletionResult]::new('merge', 'merge', [CompletionResultType]::ParameterValue, 'Merge a partition with the next one')
             [CompletionResult]::new('add-partition', 'add-partition', [CompletionResultType]::ParameterValue, 'Make a key range a partition of its own')
@@ -4997,6 +5001,7 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             [CompletionResult]::new('put', 'put', [CompletionResultType]::ParameterValue, 'Set the value of a key')
             [CompletionResult]::new('append', 'append', [CompletionResultType]::ParameterValue, 'Append to the value of a key')
             [CompletionResult]::new('remove', 'remove', [CompletionResultType]::ParameterValue, 'Delete a key if it exists')
+            [CompletionResult]::new('balance', 'balance', [CompletionResultType]::ParameterValue, 'Even out the sizes of the groups')
             [CompletionResult]::new('serve', 'serve', [CompletionResultType]::ParameterValue, 'Serve the sharded keys over gRPC and HTTP')
             [CompletionResult]::new('demo', 'demo', [CompletionResultType]::ParameterValue, 'Run a local service under moves and kills, and verify its data')
             break
@@ -5011,9 +5016,6 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;shard;move' {
-            break
-        }
-        'kvtool;help;shard;balance' {
             break
         }
         'kvtool;help;shard;split' {
@@ -5053,6 +5055,9 @@ Register-ArgumentCompleter -Native -CommandName 'kvtool' -ScriptBlock {
             break
         }
         'kvtool;help;shard;remove' {
+            break
+        }
+        'kvtool;help;shard;balance' {
             break
         }
         'kvtool;help;shard;serve' {

@@ -9917,7 +9917,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__help__subcmd__shard)
-            opts="list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo"
+            opts="list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -16190,7 +16190,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard)
-            opts="-h -V --help --version list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help"
+            opts="-h -V --help --version list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -16374,12 +16374,24 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__balance)
-            opts="-w -o -h -V --split --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
+            opts="-w -o -h -V --dry-run --follow --interval --max-move --max-rate --split --force --output --endpoints --cacert --cert --key --insecure-skip-tls-verify --user --password --dial-timeout --command-timeout --keepalive-time --keepalive-timeout --node --password-file --etcdctl-env --tenant --help --version"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
+                --interval)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-move)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --max-rate)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
                 --output)
                     COMPREPLY=($(compgen -W "table json yaml" -- "${cur}"))
                     return 0
@@ -16675,7 +16687,7 @@ _kvtool() {
             return 0
             ;;
         kvtool__subcmd__shard__subcmd__help)
-            opts="list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help"
+            opts="list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 3 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -660,7 +660,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --sync 'Make this prefix equal to the input: overwrite, and delete the keys that it lacks'
             cand --max-deletes 'Most keys that --sync may delete [default: as many as the input has]'
             cand --encryption-config 'Read encrypted Kubernetes objects with the keys in this file'
-            cand --batch-size 'Maximum number of keys per transaction'
+            cand --batch-size 'Maximum number of keys per transaction [default: 128, or 100 in a sharded service]'
             cand -o 'Output format'
             cand -w 'Output format'
             cand --output 'Output format'
@@ -2742,7 +2742,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand join 'Add a group or update its URLs'
             cand leave 'Move all partitions off a group and remove it'
             cand move 'Move a partition to another group'
-            cand balance 'Spread the partitions evenly across the groups'
             cand split 'Split a partition in two'
             cand merge 'Merge a partition with the next one'
             cand add-partition 'Make a key range a partition of its own'
@@ -2756,6 +2755,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand put 'Set the value of a key'
             cand append 'Append to the value of a key'
             cand remove 'Delete a key if it exists'
+            cand balance 'Even out the sizes of the groups'
             cand serve 'Serve the sharded keys over gRPC and HTTP'
             cand demo 'Run a local service under moves and kills, and verify its data'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -2778,7 +2778,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --node 'Find the endpoint and certificates on this Kubernetes node'
             cand --password-file 'File whose first line is the password for --user'
             cand --tenant 'Use this instance of a server that has tenants'
-            cand --exact 'Read all keys instead of extrapolating sizes'
+            cand --exact 'Read all values instead of estimating sizes'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'etcdctl-env'
             cand -h 'Print help (see more with ''--help'')'
@@ -2804,7 +2804,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --password-file 'File whose first line is the password for --user'
             cand --tenant 'Use this instance of a server that has tenants'
             cand --force 'Replace a group whose keyspace is lost'
-            cand --rebalance 'Then spread the data evenly, as `balance --split` does'
+            cand --rebalance 'Then spread the data evenly, as `balance` does'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'etcdctl-env'
             cand -h 'Print help (see more with ''--help'')'
@@ -2853,32 +2853,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand --node 'Find the endpoint and certificates on this Kubernetes node'
             cand --password-file 'File whose first line is the password for --user'
             cand --tenant 'Use this instance of a server that has tenants'
-            cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
-            cand --etcdctl-env 'etcdctl-env'
-            cand -h 'Print help (see more with ''--help'')'
-            cand --help 'Print help (see more with ''--help'')'
-            cand -V 'Print version'
-            cand --version 'Print version'
-        }
-        &'kvtool;shard;balance'= {
-            cand -o 'Output format'
-            cand -w 'Output format'
-            cand --output 'Output format'
-            cand --endpoints 'Server endpoints, tried in order'
-            cand --cacert 'CA bundle for verifying the server certificate'
-            cand --cert 'Client certificate file'
-            cand --key 'Private key file for --cert'
-            cand --user 'User to authenticate as'
-            cand --password 'Password for --user [default: KVTOOL_PASSWORD]'
-            cand --dial-timeout 'Timeout for establishing a connection'
-            cand --command-timeout 'Timeout for short requests'
-            cand --keepalive-time 'Interval between keepalive pings'
-            cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
-            cand --node 'Find the endpoint and certificates on this Kubernetes node'
-            cand --password-file 'File whose first line is the password for --user'
-            cand --tenant 'Use this instance of a server that has tenants'
-            cand --split 'Even out bytes instead of partition counts, splitting as needed'
-            cand --force 'Allow splits of partitions from release 0.8.0 or earlier'
             cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
             cand --etcdctl-env 'etcdctl-env'
             cand -h 'Print help (see more with ''--help'')'
@@ -3196,6 +3170,37 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand -V 'Print version'
             cand --version 'Print version'
         }
+        &'kvtool;shard;balance'= {
+            cand --interval 'With --follow, the pause between two checks [default: 5s]'
+            cand --max-move 'With --follow, the size of one move [default: 64MiB]'
+            cand --max-rate 'With --follow, the mean number of bytes that move in a second [default: 32MiB]'
+            cand -o 'Output format'
+            cand -w 'Output format'
+            cand --output 'Output format'
+            cand --endpoints 'Server endpoints, tried in order'
+            cand --cacert 'CA bundle for verifying the server certificate'
+            cand --cert 'Client certificate file'
+            cand --key 'Private key file for --cert'
+            cand --user 'User to authenticate as'
+            cand --password 'Password for --user [default: KVTOOL_PASSWORD]'
+            cand --dial-timeout 'Timeout for establishing a connection'
+            cand --command-timeout 'Timeout for short requests'
+            cand --keepalive-time 'Interval between keepalive pings'
+            cand --keepalive-timeout 'Timeout for the response to a keepalive ping'
+            cand --node 'Find the endpoint and certificates on this Kubernetes node'
+            cand --password-file 'File whose first line is the password for --user'
+            cand --tenant 'Use this instance of a server that has tenants'
+            cand --dry-run 'Print the plan and the sizes before and after it, and change nothing'
+            cand --follow 'Keep balancing until SIGINT or SIGTERM'
+            cand --split 'Split partitions as needed, which is the default'
+            cand --force 'Allow splits of partitions from release 0.8.0 or earlier'
+            cand --insecure-skip-tls-verify 'Skip verification of the server certificate'
+            cand --etcdctl-env 'etcdctl-env'
+            cand -h 'Print help (see more with ''--help'')'
+            cand --help 'Print help (see more with ''--help'')'
+            cand -V 'Print version'
+            cand --version 'Print version'
+        }
         &'kvtool;shard;serve'= {
             cand --listen-url 'URL to listen on'
             cand --control-url 'URL to listen on for the control plane'
@@ -3242,7 +3247,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand join 'Add a group or update its URLs'
             cand leave 'Move all partitions off a group and remove it'
             cand move 'Move a partition to another group'
-            cand balance 'Spread the partitions evenly across the groups'
             cand split 'Split a partition in two'
             cand merge 'Merge a partition with the next one'
             cand add-partition 'Make a key range a partition of its own'
@@ -3256,6 +3260,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand put 'Set the value of a key'
             cand append 'Append to the value of a key'
             cand remove 'Delete a key if it exists'
+            cand balance 'Even out the sizes of the groups'
             cand serve 'Serve the sharded keys over gRPC and HTTP'
             cand demo 'Run a local service under moves and kills, and verify its data'
             cand help 'Print this message or the help of the given subcommand(s)'
@@ -3267,8 +3272,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;shard;help;leave'= {
         }
         &'kvtool;shard;help;move'= {
-        }
-        &'kvtool;shard;help;balance'= {
         }
         &'kvtool;shard;help;split'= {
         }
@@ -3295,6 +3298,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;shard;help;append'= {
         }
         &'kvtool;shard;help;remove'= {
+        }
+        &'kvtool;shard;help;balance'= {
         }
         &'kvtool;shard;help;serve'= {
         }
@@ -4659,7 +4664,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand join 'Add a group or update its URLs'
             cand leave 'Move all partitions off a group and remove it'
             cand move 'Move a partition to another group'
-            cand balance 'Spread the partitions evenly across the groups'
             cand split 'Split a partition in two'
             cand merge 'Merge a partition with the next one'
             cand add-partition 'Make a key range a partition of its own'
@@ -4673,6 +4677,7 @@ set edit:completion:arg-completer[kvtool] = {|@words|
             cand put 'Set the value of a key'
             cand append 'Append to the value of a key'
             cand remove 'Delete a key if it exists'
+            cand balance 'Even out the sizes of the groups'
             cand serve 'Serve the sharded keys over gRPC and HTTP'
             cand demo 'Run a local service under moves and kills, and verify its data'
         }
@@ -4683,8 +4688,6 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;shard;leave'= {
         }
         &'kvtool;help;shard;move'= {
-        }
-        &'kvtool;help;shard;balance'= {
         }
         &'kvtool;help;shard;split'= {
         }
@@ -4711,6 +4714,8 @@ set edit:completion:arg-completer[kvtool] = {|@words|
         &'kvtool;help;shard;append'= {
         }
         &'kvtool;help;shard;remove'= {
+        }
+        &'kvtool;help;shard;balance'= {
         }
         &'kvtool;help;shard;serve'= {
         }

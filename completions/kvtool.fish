@@ -674,7 +674,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l rewrite-prefix -d
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l sync -d 'Make this prefix equal to the input: overwrite, and delete the keys that it lacks' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l max-deletes -d 'Most keys that --sync may delete [default: as many as the input has]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l encryption-config -d 'Read encrypted Kubernetes objects with the keys in this file' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l batch-size -d 'Maximum number of keys per transaction' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand load" -l batch-size -d 'Maximum number of keys per transaction [default: 128, or 100 in a sharded service]' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand load" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -2479,29 +2479,29 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l insecure-skip-t
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand resync" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "list" -d 'List the partitions and groups'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "join" -d 'Add a group or update its URLs'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "leave" -d 'Move all partitions off a group and remove it'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "move" -d 'Move a partition to another group'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "balance" -d 'Spread the partitions evenly across the groups'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "split" -d 'Split a partition in two'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "merge" -d 'Merge a partition with the next one'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "add-partition" -d 'Make a key range a partition of its own'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "snapshot" -d 'Save one partition to a file'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "rebuild" -d 'Rebuild a lost or outdated master from the groups'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "put" -d 'Set the value of a key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "append" -d 'Append to the value of a key'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "remove" -d 'Delete a key if it exists'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move balance split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove serve demo help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "list" -d 'List the partitions and groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "join" -d 'Add a group or update its URLs'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "leave" -d 'Move all partitions off a group and remove it'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "move" -d 'Move a partition to another group'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "split" -d 'Split a partition in two'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "merge" -d 'Merge a partition with the next one'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "add-partition" -d 'Make a key range a partition of its own'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "remove-partition" -d 'Give a partition\'s range and keys to an adjacent partition'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "snapshot" -d 'Save one partition to a file'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "restore" -d 'Replace a key range with the keys of a snapshot'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "rebuild" -d 'Rebuild a lost or outdated master from the groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "resume" -d 'Finish an interrupted change, and clean up after moves'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "cancel" -d 'Cancel the change in progress, or else the unfinished restores'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "get" -d 'Print the value of a key, or nothing if it is missing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "put" -d 'Set the value of a key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "append" -d 'Append to the value of a key'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "remove" -d 'Delete a key if it exists'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "balance" -d 'Even out the sizes of the groups'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and not __fish_seen_subcommand_from list join leave move split merge add-partition remove-partition snapshot restore rebuild resume cancel get put append remove balance serve demo help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l number -d 'Show the configuration with this number' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
@@ -2521,7 +2521,7 @@ k3s\t''
 rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l tenant -d 'Use this instance of a server that has tenants' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l exact -d 'Read all keys instead of extrapolating sizes'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l exact -d 'Read all values instead of estimating sizes'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from list" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2545,7 +2545,7 @@ rke2\t''"
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l password-file -d 'File whose first line is the password for --user' -r -F
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l tenant -d 'Use this instance of a server that has tenants' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l force -d 'Replace a group whose keyspace is lost'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l rebalance -d 'Then spread the data evenly, as `balance --split` does'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l rebalance -d 'Then spread the data evenly, as `balance` does'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from join" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2594,30 +2594,6 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from move" -s V -l version -d 'Print version'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
-json\t'One JSON document'
-yaml\t'One YAML document'"
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l endpoints -d 'Server endpoints, tried in order' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l cert -d 'Client certificate file' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l key -d 'Private key file for --cert' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l user -d 'User to authenticate as' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l dial-timeout -d 'Timeout for establishing a connection' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l command-timeout -d 'Timeout for short requests' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l keepalive-time -d 'Interval between keepalive pings' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
-k3s\t''
-rke2\t''"
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l password-file -d 'File whose first line is the password for --user' -r -F
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l tenant -d 'Use this instance of a server that has tenants' -r
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l split -d 'Even out bytes instead of partition counts, splitting as needed'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l force -d 'Allow splits of partitions from release 0.8.0 or earlier'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from split" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
 json\t'One JSON document'
 yaml\t'One YAML document'"
@@ -2902,6 +2878,35 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -l etcdctl-env
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from remove" -s V -l version -d 'Print version'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l interval -d 'With --follow, the pause between two checks [default: 5s]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l max-move -d 'With --follow, the size of one move [default: 64MiB]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l max-rate -d 'With --follow, the mean number of bytes that move in a second [default: 32MiB]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s o -s w -l output -d 'Output format' -r -f -a "table\t'Aligned columns'
+json\t'One JSON document'
+yaml\t'One YAML document'"
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l endpoints -d 'Server endpoints, tried in order' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l cacert -d 'CA bundle for verifying the server certificate' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l cert -d 'Client certificate file' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l key -d 'Private key file for --cert' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l user -d 'User to authenticate as' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l password -d 'Password for --user [default: KVTOOL_PASSWORD]' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l dial-timeout -d 'Timeout for establishing a connection' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l command-timeout -d 'Timeout for short requests' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l keepalive-time -d 'Interval between keepalive pings' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l keepalive-timeout -d 'Timeout for the response to a keepalive ping' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l node -d 'Find the endpoint and certificates on this Kubernetes node' -r -f -a "kubeadm\t''
+k3s\t''
+rke2\t''"
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l password-file -d 'File whose first line is the password for --user' -r -F
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l tenant -d 'Use this instance of a server that has tenants' -r
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l dry-run -d 'Print the plan and the sizes before and after it, and change nothing'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l follow -d 'Keep balancing until SIGINT or SIGTERM'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l split -d 'Split partitions as needed, which is the default'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l force -d 'Allow splits of partitions from release 0.8.0 or earlier'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l insecure-skip-tls-verify -d 'Skip verification of the server certificate'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -l etcdctl-env
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from balance" -s V -l version -d 'Print version'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l listen-url -d 'URL to listen on' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l control-url -d 'URL to listen on for the control plane' -r
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from serve" -l snapshot-dir -d 'Directory for the control plane\'s snapshot files' -r -F
@@ -2941,7 +2946,6 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "join" -d 'Add a group or update its URLs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "leave" -d 'Move all partitions off a group and remove it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "move" -d 'Move a partition to another group'
-complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "balance" -d 'Spread the partitions evenly across the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "split" -d 'Split a partition in two'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "merge" -d 'Merge a partition with the next one'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "add-partition" -d 'Make a key range a partition of its own'
@@ -2955,6 +2959,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_sub
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "put" -d 'Set the value of a key'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "append" -d 'Append to the value of a key'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "remove" -d 'Delete a key if it exists'
+complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "balance" -d 'Even out the sizes of the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand shard; and __fish_seen_subcommand_from help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
@@ -4103,7 +4108,6 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "join" -d 'Add a group or update its URLs'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "leave" -d 'Move all partitions off a group and remove it'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "move" -d 'Move a partition to another group'
-complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "balance" -d 'Spread the partitions evenly across the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "split" -d 'Split a partition in two'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "merge" -d 'Merge a partition with the next one'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "add-partition" -d 'Make a key range a partition of its own'
@@ -4117,6 +4121,7 @@ complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subc
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "put" -d 'Set the value of a key'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "append" -d 'Append to the value of a key'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "remove" -d 'Delete a key if it exists'
+complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "balance" -d 'Even out the sizes of the groups'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "serve" -d 'Serve the sharded keys over gRPC and HTTP'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from shard" -f -a "demo" -d 'Run a local service under moves and kills, and verify its data'
 complete -c kvtool -n "__fish_kvtool_using_subcommand help; and __fish_seen_subcommand_from bench" -f -a "put" -d 'Measure puts'
