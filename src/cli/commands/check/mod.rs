@@ -362,19 +362,9 @@ fn draw(report: &Report) -> String {
     let counts = counts.map(|(what, count)| format!("{count} {}", what.replace('_', " ")));
     let counts = Vec::from_iter(counts).join(", ");
     match report.revision {
-        Some(revision) => {
-            text += &format!(
-                "checked {counts} at revision {revision}
-"
-            )
-        }
+        Some(revision) => text += &format!("checked {counts} at revision {revision}\n"),
         None if counts.is_empty() => {}
-        None => {
-            text += &format!(
-                "checked {counts}
-"
-            )
-        }
+        None => text += &format!("checked {counts}\n"),
     }
     for what in &report.not_verified {
         text += &format!("not verified: {what}\n");
