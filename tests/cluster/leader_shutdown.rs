@@ -41,7 +41,7 @@ async fn leader_hands_over_before_it_waits_for_its_clients() {
     let log = server.log();
     let (before_end, _) = log.split_once("shutdown grace period expired").expect(&log);
     assert!(
-        before_end.contains("shutting down; transferring leadership"),
+        before_end.contains("about to stop or pause; transferring leadership"),
         "{log}"
     );
     assert_eq!(put(&follower, "key", "after").await, revision + 1);

@@ -169,7 +169,8 @@ fn a_python_client_generated_for_the_sharded_service() {
     let output = output.expect("Python runs");
     assert_eq!(
         String::from_utf8_lossy(&output.stdout),
-        "duplicate: False\nduplicate: True\nb'hello, world'\nscanned: b'greeting'\nfound: False\n",
+        "duplicate: False\nduplicate: True\nb'hello, world'\nscanned: b'greeting'\nfound: False\n\
+         removed below greeting/: 0\n",
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
