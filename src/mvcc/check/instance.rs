@@ -22,10 +22,9 @@ use crate::mvcc::keyspace::{
     identity, lookup, successor,
 };
 use crate::mvcc::reader::{EXPIRED_MAX, KeyspaceReader};
-use crate::runtime::task;
 use crate::store::{Direction, PageLimit, StoreError, View};
 use bytes::{Buf, Bytes};
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::try_join_all;
 use std::collections::BTreeSet;
 
 /// The records that are checked concurrently in one view.
@@ -33,8 +32,6 @@ const PAGE: PageLimit = PageLimit {
     items: 128,
     bytes: 1 << 20,
 };
-/// The records of a page that one task checks. The tasks run in parallel.
-const TASK_RECORDS: usize = 32;
 /// The limit of a scan that needs only the first record.
 const ONE: PageLimit = PageLimit {
     items: 1,
@@ -179,27 +176,19 @@ impl Checker<'_> {
         items: usize,
     ) -> Result<Option<Bytes>> {
         let (view, state) = self.reader.view().await?;
+        let layout = &self.reader.layout;
         let limit = PageLimit { items, ..PAGE };
         let page = view.scan(from, end, limit, Direction::Forward).await?;
 
         let rules = Rules {
-            view,
-            layout: self.reader.layout.clone(),
+            view: &view,
+            layout,
             state,
         };
-        let mut tasks = Vec::new();
-        for records in page.items.chunks(TASK_RECORDS) {
-            tasks.push(task::spawn(
-                rules.clone().check_records(letter, records.to_vec()),
-            ));
-        }
-        // Nothing is noted before all tasks have succeeded, because the page may be checked again.
-        let mut all_found = Vec::new();
-        for checked in join_all(tasks).await {
-            all_found.extend(checked.unwrap_or(Err(Error::Stopped))?);
-        }
-
-        for found in all_found {
+        let records = page.items.iter();
+        let checks =
+            try_join_all(records.map(|(key, value)| rules.check_record(letter, key, value)));
+        for found in checks.await?.into_iter().flatten() {
             match found {
                 Found::Problem(kind, message) => self.findings.add(kind, message),
                 Found::Blob(id) => _ = self.unused_blobs.insert(id),
@@ -220,6 +209,8 @@ impl Checker<'_> {
             .map(|(key, value)| key.len() + value.len());
         (self.progress)(sizes.sum::<usize>() as u64);
 
+        // Reads from a local disk never suspend, so an interrupt would go unnoticed.
+        tokio::task::yield_now().await;
         match page.items.last() {
             Some((key, _)) if page.more => Ok(Some(successor(key))),
             _ => Ok(None),
@@ -243,23 +234,13 @@ impl Checker<'_> {
 }
 
 /// The rules for the records of one view.
-#[derive(Clone)]
-struct Rules {
-    view: View,
-    layout: Layout,
+struct Rules<'a> {
+    view: &'a View,
+    layout: &'a Layout,
     state: State,
 }
 
-impl Rules {
-    async fn check_records(self, letter: u8, records: Vec<(Bytes, Bytes)>) -> Result<Vec<Found>> {
-        let mut checks = Vec::new();
-        for (key, value) in &records {
-            checks.push(self.check_record(letter, key, value));
-        }
-        let found = try_join_all(checks).await?;
-        Ok(found.into_iter().flatten().collect())
-    }
-
+impl Rules<'_> {
     /// Checks one record by the rule of its subspace. A corrupt record is reported as a problem.
     async fn check_record(
         &self,
@@ -348,7 +329,7 @@ impl Rules {
     /// Checks a change in the history against its blob, the key's current version, the index and
     /// the version that it replaces.
     async fn check_change(&self, store_key: &Bytes, value: Bytes) -> Result<Vec<Found>> {
-        let (at, change) = changes::decode(&self.layout, store_key, value)?;
+        let (at, change) = changes::decode(self.layout, store_key, value)?;
         let key = &change.key;
         let blob = change.put.as_ref().and_then(|put| put.value.blob());
         let mut found = Vec::from_iter(blob.map(|blob| Found::BlobReference(blob.id)));
@@ -358,7 +339,7 @@ impl Rules {
         };
 
         if let Some(blob) = blob {
-            match blob::read(&self.view, &self.layout, &blob).await {
+            match blob::read(self.view, self.layout, &blob).await {
                 Err(Error::CorruptRecord { .. }) => {
                     let id = blob.id;
                     problem(
@@ -370,7 +351,7 @@ impl Rules {
             }
         }
 
-        match lookup::current(&self.view, &self.layout, key).await? {
+        match lookup::current(self.view, self.layout, key).await? {
             Some(current) if current.revision() < at => {
                 let older = current.mod_revision;
                 problem(
@@ -446,7 +427,7 @@ impl Rules {
     async fn check_attachment(&self, store_key: &Bytes) -> Result<Vec<Found>> {
         let mut key = store_key.slice(self.layout.head_bytes()..);
         let lease = key.try_get_i64().map_err(|_| malformed('a'))?;
-        let current = lookup::current(&self.view, &self.layout, &key).await?;
+        let current = lookup::current(self.view, self.layout, &key).await?;
         let problem = match current {
             Some(current) if current.lease == lease => return Ok(Vec::new()),
             Some(_) => "does not have that lease",
@@ -464,7 +445,7 @@ impl Rules {
         let lease = self.layout.lease_id(store_key)?;
         let due_ms = LeaseRecord::decode(value)?.due_ms;
         if self.has(self.layout.due(Due { due_ms, lease })).await?
-            || identity::awaits_first_open(&self.view, &self.layout).await?
+            || identity::awaits_first_open(self.view, self.layout).await?
         {
             return Ok(Vec::new());
         }
