@@ -30,7 +30,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: backup
-          image: registry.example/kvtool:0.8.0
+          image: registry.example/kvtool:0.9.0
           args:
             - backup
             - run

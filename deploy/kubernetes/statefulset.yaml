@@ -101,7 +101,7 @@ spec:
         - {"labelSelector":{"matchLabels":{"app.kubernetes.io/name":"kvtool","kvtool/cluster":"kvtool"}},"maxSkew":1,"topologyKey":"kubernetes.io/hostname","whenUnsatisfiable":"ScheduleAnyway"}
       containers:
         - name: kvtool
-          image: "registry.example/kvtool:0.8.0"
+          image: "registry.example/kvtool:0.9.0"
           imagePullPolicy: IfNotPresent
           securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           # The address 0.0.0.0 includes IPv6.
