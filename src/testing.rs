@@ -49,7 +49,7 @@ pub async fn foundationdb(cluster_file: &Path) -> &'static foundationdb::Databas
     Box::leak(Box::new(connection)).database()
 }
 
-/// A stored record of the instance `default`. docs/LAYOUT.md describes them.
+/// A stored record of the instance `default`. docs/reference/layout.md describes them.
 #[derive(Debug, Clone, Copy)]
 pub enum Record {
     /// The keyspace's format.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Repeats the figures of docs/BENCHMARKS.md and docs/TIMINGS.md.
+"""Repeats the figures of docs/reference/benchmarks.md and docs/reference/timings.md.
 
 `measure` saves one JSON file for each workload and store, and `report` writes the tables
 and the plot from those files. Measuring needs root, Python 3.15, nft, strace, OpenSSL,

@@ -12,7 +12,7 @@ use anyhow::{Result, bail};
 use bytes::Bytes;
 use tonic::Status;
 
-/// The key that only a group has. `docs/LAYOUT.md` lists it.
+/// The key that only a group has. `docs/reference/layout.md` lists it.
 const GROUP_KEY: &str = "kvtool/shard/group";
 
 /// A sharded service, which is reached through its master.

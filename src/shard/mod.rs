@@ -73,7 +73,7 @@
 // - `layout`: names the keys in a group's keyspace.
 // - `backend`: the interface to a keyspace.
 //
-// ADR 37 explains the design, and `docs/LAYOUT.md` describes the stored records.
+// ADR 37 explains the design, and `docs/reference/layout.md` describes the stored records.
 
 pub(crate) mod api;
 mod append_queues;

@@ -549,7 +549,7 @@ fn every_metric_is_documented_with_its_type() {
     let flags = ["--quota-backend-bytes=1073741824", "--cluster-size=1"];
     let server = Server::start(&Program::Kvtool, directory.path(), &flags);
     let page = Page::first(([127, 0, 0, 1], server.port()).into());
-    let text = include_str!("../../docs/METRICS.md");
+    let text = include_str!("../../docs/reference/metrics.md");
     let rows = text.lines().filter_map(|line| line.strip_prefix("| `"));
     let documented: BTreeMap<String, String> = rows
         .map(|row| {

@@ -136,7 +136,7 @@ async fn values_come_from_the_cache_or_else_from_the_cluster() {
     assert_eq!(read(&server, address, &value).await, [4.0, 2.0]);
 
     let is_of_cache = |name: &&str| name.starts_with("kvtool_disk_cache");
-    let rows = include_str!("../../docs/METRICS.md").lines();
+    let rows = include_str!("../../docs/reference/metrics.md").lines();
     let documented = rows.filter_map(|row| row.strip_prefix("| `")?.split('`').next());
     let mut documented = Vec::from_iter(documented.filter(is_of_cache));
     documented.sort_unstable();

@@ -13,7 +13,7 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 fn completions_and_man_pages_are_up_to_date() {
     let regenerate = std::env::var_os("KVTOOL_REGENERATE").is_some();
     let mut files = kvtool::testing::generated_files();
-    files.push(("docs/COMMANDS.md".to_owned(), reference().into()));
+    files.push(("docs/reference/commands.md".to_owned(), reference().into()));
     let mut known = BTreeSet::new();
     for (name, content) in files {
         let path = Path::new(ROOT).join(&name);

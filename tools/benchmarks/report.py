@@ -13,7 +13,7 @@ from .plot import plot
 from .rows import HEADLINES, RAW_COMMIT, TABLES, Row, number, rate
 from .workloads import DEGRADED, ON_FOUNDATIONDB, STORES, WORKLOADS
 
-PAGES = ("README.md", "docs/BENCHMARKS.md")
+PAGES = ("README.md", "docs/reference/benchmarks.md")
 PLOT = "docs/failures.svg"
 BLOCK = re.compile(r"(<!-- figures: (\S+) -->\n).*?(<!-- end -->)", re.DOTALL)
 COMPARED = ("kvtool", "etcd")

@@ -1,1 +1,1 @@
-"""Times every command and every kind of request beside its peer, for docs/TIMINGS.md."""
+"""Times every command and every kind of request beside its peer, for docs/reference/timings.md."""

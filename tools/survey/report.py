@@ -1,4 +1,4 @@
-"""Writes the tables of docs/TIMINGS.md."""
+"""Writes the tables of docs/reference/timings.md."""
 
 import re
 import sys
@@ -96,7 +96,7 @@ def summary(sections: dict[str, list[Row]]) -> str:
 
 def untimed() -> str:
     """Names the commands and the gRPC methods that no case has."""
-    manual = (ROOT / "docs/COMMANDS.md").read_text()
+    manual = (ROOT / "docs/reference/commands.md").read_text()
     commands = re.findall(r"^#+ (kvtool .+)$", manual, re.MULTILINE)
     timed = [case.ours.label for case in CASES]
     names = [
@@ -145,4 +145,4 @@ def report_survey(directory: Path, only_print: bool) -> None:
         sys.exit(
             "The results mix programs, machines or seeds. Use --print, or repeat the survey."
         )
-    write_page(ROOT / "docs/TIMINGS.md", blocks)
+    write_page(ROOT / "docs/reference/timings.md", blocks)

@@ -1,8 +1,8 @@
 //! The Prometheus `/metrics` page.
 //!
 //! Metrics use etcd's names where the meaning is the same, so etcd dashboards work.
-//! `docs/METRICS.md` lists them. Each component owns its counters and does not depend on this
-//! module, which renders the page on request.
+//! `docs/reference/metrics.md` lists them. Each component owns its counters and does not depend on
+//! this module, which renders the page on request.
 
 mod disk_cache;
 mod foundationdb;

@@ -2,7 +2,7 @@
 //!
 //! An archive is one numbered log of segments, each of which has the hash of the one before it.
 //! Some segments announce a base, which is a snapshot. A timeline is a part of the log without a
-//! break in the source's history. `docs/LAYOUT.md` has the format.
+//! break in the source's history. `docs/reference/layout.md` has the format.
 //!
 //! Each large buffer is freed by the thread that has allocated it. Otherwise mimalloc reuses it
 //! later, and a backup or a restore holds more memory.

@@ -1,4 +1,4 @@
-//! The snapshot of a whole service, which `docs/LAYOUT.md` describes. All I/O blocks.
+//! The snapshot of a whole service, which `docs/reference/layout.md` describes. All I/O blocks.
 //!
 //! It is a directory with the configuration, and an ordinary snapshot file for each partition. The
 //! configuration is written last, so a directory that has it is complete.

@@ -1,4 +1,5 @@
-//! The format of a partition's snapshot file, which `docs/LAYOUT.md` describes. All I/O blocks.
+//! The format of a partition's snapshot file, which `docs/reference/layout.md` describes. All I/O
+//! blocks.
 //!
 //! A file consists of [`MAGIC`], the format number, the [`Header`], each key followed by its value,
 //! and a SHA-256 hash of all that. The header, keys and values are *fields*: bytes that follow

@@ -356,7 +356,7 @@ async fn tenants_cannot_see_each_other() {
     }
 }
 
-/// Asserts that `docs/METRICS.md` lists exactly the tenant metrics on `page`.
+/// Asserts that `docs/reference/metrics.md` lists exactly the tenant metrics on `page`.
 fn documented(page: &str) {
     let named = |text: &str, begin: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.strip_prefix(begin));
@@ -365,7 +365,7 @@ fn documented(page: &str) {
             .filter(|name| name.starts_with("kvtool_instance"))
             .collect()
     };
-    let manual = named(include_str!("../../../docs/METRICS.md"), "| `");
+    let manual = named(include_str!("../../../docs/reference/metrics.md"), "| `");
     assert_eq!(named(page, "# TYPE "), manual);
 }
 

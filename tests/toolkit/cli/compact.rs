@@ -125,7 +125,7 @@ async fn compact_reports_its_outcome_when_the_server_is_lost_afterwards() {
     );
 }
 
-/// The lease ID of a sample of revision 0, as `docs/LAYOUT.md` gives it.
+/// The lease ID of a sample of revision 0, as `docs/reference/layout.md` gives it.
 const FIRST_SAMPLE: i64 = 0x6b76_0000_0000_0000;
 
 impl Keyspace {

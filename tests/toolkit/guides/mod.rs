@@ -22,7 +22,7 @@ const ISOLATE: [&str; 6] = [
 /// Returns the pages, or only the one whose file name is in `KVTOOL_GUIDE`.
 fn pages(root: &Path) -> Vec<PathBuf> {
     let guides = fs::read_dir(root.join("docs/guides")).expect("the guides");
-    let mut pages = vec![root.join("README.md"), root.join("docs/OPERATIONS.md")];
+    let mut pages = vec![root.join("README.md")];
     pages.extend(guides.map(|entry| entry.expect("a guide").path()));
     // `cli/recipes.sh` runs the blocks of this guide, which need no namespaces.
     pages.retain(|page| !page.ends_with("toolkit.md"));

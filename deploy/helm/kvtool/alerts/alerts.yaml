@@ -1,5 +1,5 @@
 # Prometheus alerting rules for conditions that etcd's own rules miss or detect later. As with
-# those, the name of the scrape job must contain "etcd". docs/METRICS.md explains each metric.
+# those, the name of the scrape job must contain "etcd". docs/reference/metrics.md explains each metric.
 groups:
   - name: kvtool
     rules:

@@ -1,6 +1,6 @@
 //! The file `POSITION` in the log's directory: a copy of an applied position and of the membership
-//! at that position. A member whose state does not open starts from it. `docs/LAYOUT.md` has the
-//! format.
+//! at that position. A member whose state does not open starts from it. `docs/reference/layout.md`
+//! has the format.
 
 use crate::store::raft::protocol::members::Members;
 use crate::store::raft::running::wal::{decode_point, encode_point};

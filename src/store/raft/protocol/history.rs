@@ -3,7 +3,7 @@
 //! Logs fork only where a term begins, because a member that was forced or rolled back must win an
 //! election before it appends anything. A list of the terms therefore shows whether one log contains
 //! another. Each member derives that list from the entries that it applies, so the log's format is
-//! unchanged. `docs/LAYOUT.md` has the format of the record.
+//! unchanged. `docs/reference/layout.md` has the format of the record.
 //!
 //! A [`History`] has two parts:
 //!
