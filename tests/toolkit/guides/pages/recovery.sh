@@ -42,6 +42,24 @@ advises_recovery() {
     [[ $(kvtool status --endpoints 10.0.0.3:2379) == *force-new-cluster* ]]
 }
 
+# The new member's URL has TLS, so this cluster has it too.
+certificate ca
+certificate peer ca
+for host in 5 6 7; do
+    start m$host kvtool serve --name m$host --data-dir m$host --listen-client-urls http://10.0.0.$host:2379 \
+        --listen-peer-urls https://10.0.0.$host:2380 --peer-cert-file peer.crt --peer-key-file peer.key \
+        --peer-trusted-ca-file ca.crt \
+        --initial-cluster m5=https://10.0.0.5:2380,m6=https://10.0.0.6:2380,m7=https://10.0.0.7:2380
+    members+=($!)
+done
+export KVTOOL_ENDPOINTS=10.0.0.5:2379,10.0.0.6:2379,10.0.0.7:2379
+ready $KVTOOL_ENDPOINTS
+accepts_members https://10.0.0.8:2380
+fill ID "$(member_id 10.0.0.7)"
+block "Replace a member" --initial-cluster
+stop "${members[@]:0:2}"
+unset KVTOOL_ENDPOINTS
+
 lose_quorum --cluster-size 3
 eventually advises_recovery
 block "1. Ask what has happened" "only 1 of 3 members is running" "lost for good, on c"
@@ -63,14 +81,14 @@ block "Without \`--cluster-size\`" "(c) is now the only member"
 member c
 eventually has_greeting 10.0.0.3:2379
 
-# The archive is a backup of this cluster, which then loses its last disk.
-start backup kvtool backup run /var/backups/kvtool --endpoints 10.0.0.3:2379
-backup=$!
-eventually kvtool dump --backup /var/backups/kvtool
-stop $backup
-lose c
-terminal "Start from a backup"
-eventually has_greeting 127.0.0.1:2379
-shows "restoring --restore-from" "the revision was raised"
-terminal "Rehearse a restore"
-eventually has_greeting 127.0.0.1:2479
+export KVTOOL_ENDPOINTS=10.0.0.3:2379
+kvtool put /no/longer/needed/key value
+block "Recover from a full disk" "compacted to revision"
+stop "${process[c]}"
+
+log=$(find /var/lib/kvtool -name '*.raftlog' | sort | tail -n 1)
+fill FILE "$log"
+fill OFFSET "$(stat --format %s "$log")"
+block "Recover from a corrupt log"
+member c
+eventually has_greeting 10.0.0.3:2379
