@@ -77,9 +77,11 @@ start apiserver kube-apiserver --etcd-servers http://10.0.0.5:2379 --advertise-a
     --token-auth-file tokens --cert-dir . --tls-cert-file api.crt --tls-private-key-file api.key \
     --service-account-issuer https://kubernetes.default.svc --service-account-key-file api.crt \
     --service-account-signing-key-file api.key --service-cluster-ip-range 10.1.0.0/24
+clients=($!)
 eventually curl --fail --cacert ca.crt --header 'Authorization: Bearer secret' https://127.0.0.1:6443/readyz
 touch acknowledged
 start writer write
+clients+=($!)
 go_back
 
 # The same data moves to three members of kvtool.
@@ -96,3 +98,43 @@ for host in $hosts; do
     ready "10.0.0.$host:2379"
 done
 go_back
+kill -KILL "${clients[@]}"
+stop "${process[@]}"
+
+# single PROGRAM: starts a single etcd, or kvtool under that name.
+single() {
+    start single "$1" --name m5 --data-dir /var/lib/etcd --{listen,advertise}-client-urls=http://10.0.0.5:2379
+    server=$!
+    ready 10.0.0.5:2379
+}
+
+has_greeting() {
+    [ "$(etcdctl --endpoints 10.0.0.5:2379 get greeting --print-value-only)" = "$1" ]
+}
+
+# After a switch through a standby, the snapshot comes from the standby's directory.
+single etcd37
+start standby kvtool serve --data-dir /var/lib/kvtool --listen-client-urls http://10.0.0.5:2479 \
+    --follow http://10.0.0.5:2379
+standby=$!
+ready 10.0.0.5:2479
+kvtool promote --endpoints 10.0.0.5:2479
+kvtool put greeting switched --endpoints 10.0.0.5:2479
+stop $standby $server
+on 5
+number=0 MEMBERS=$NAME=$PEER_URL
+rm back.db
+fill "var/lib/etcd" var/lib/kvtool
+block "Save a snapshot"
+block "Restore it"
+single etcd37
+has_greeting switched
+etcdctl --endpoints 10.0.0.5:2379 put greeting before
+stop $server
+
+single etcd
+etcdctl --endpoints 10.0.0.5:2379 put greeting after
+stop $server
+block "Undo a takeover"
+single etcd37
+has_greeting before

@@ -1,13 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 needs etcd37 "Replace a single etcd" || exit 0
-start_etcd() {
-    start etcd etcd37 --name a --data-dir /var/lib/etcd \
-        --{listen,advertise}-client-urls=http://10.0.0.5:2379
-    server=$!
-    ready 10.0.0.5:2379
-}
-
-start_etcd
+start etcd etcd37 --name a --data-dir /var/lib/etcd --{listen,advertise}-client-urls=http://10.0.0.5:2379
+server=$!
+ready 10.0.0.5:2379
 etcdctl --endpoints 10.0.0.5:2379 put greeting hello
 stop $server
 
@@ -19,7 +14,3 @@ ready unix:///run/etcd.sock
 shows "copied the etcd database" "took over the etcd keyspace"
 block "Replace a single etcd" hello member.before-kvtool
 stop $server
-
-block "Undo a takeover"
-start_etcd
-etcdctl --endpoints 10.0.0.5:2379 get greeting | grep hello

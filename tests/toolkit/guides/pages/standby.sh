@@ -14,7 +14,6 @@ stop "$source" "$trial"
 systemctl() {
     case $* in
     "enable --now kvtool") start_service && members=($!) ;;
-    "disable --now kvtool") stop "${members[@]}" ;;
     *) fail "the test does not imitate systemctl $*" ;;
     esac
 }
@@ -56,13 +55,7 @@ block "$switch"
 block "End the source's quorum" "no quorum any more"
 stop "$etcd"
 ctl "$endpoint" put greeting switched
-
-block "Go back to etcd"
-! command -v etcdutl37 >/dev/null || ln -s "$(command -v etcdutl37)" /run/bin/etcdutl
-if needs etcdutl "Go back to etcd"; then
-    block "Go back to etcd"
-    [ -f /var/lib/etcd/member/snap/db ]
-fi
+stop "${members[@]}"
 unset KVTOOL_ENDPOINTS KVTOOL_CACERT KVTOOL_CERT KVTOOL_KEY
 
 start source kvtool serve --data-dir old --listen-client-urls http://10.0.0.1:2379

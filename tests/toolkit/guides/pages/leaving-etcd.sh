@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+# The page has no shell blocks.
