@@ -164,6 +164,8 @@ impl<L: Log> Node<L> {
         // The current term cannot be lower than the term of a committed entry.
         hard_state.term = hard_state.term.max(point.term);
 
+        // `batch_append` must stay off. It can add entries to a message whose previous index is
+        // later than theirs.
         let config = Config {
             id: settings.id,
             election_tick: settings.election_ticks,
