@@ -50,8 +50,8 @@ done
 kvtool dump --snapshot backup.db.gz | grep -v '^{"key":"[^"]*/shop[/"]' | kvtool load >/dev/null
 
 recipe "Read, write and watch keys" "hello" "PUT" "kind: Namespace"
-recipe "Verify a backup" "no problems found"
 recipe "Find what fills the database" "carts.example.com" "MOST REWRITTEN" "/registry/clusterroles/"
+grep -q 'of history' keyspace.html || fail "the page does not show the history"
 recipe "See the leases and their keys" "/registry/masterleases/"
 recipe "Read an object from a backup" "kind: Deployment" "replicas: 0" "password: \"(redacted)\""
 { kvtool put /app/color blue && kvtool put /app/color green && kvtool del /app/color; } >/dev/null
@@ -73,7 +73,7 @@ recipe "Rename a prefix" "DELETED"
 [ "$(kvtool get /preview/ --prefix --print-value-only)" = $'blue\n1' ] || fail "the copy differs"
 [ -z "$(kvtool get /staging/ --prefix)" ] || fail "the old keys are still there"
 recipe "Load keys from a file" "CREATED" "2 unchanged"
-recipe "Check a cluster or a stopped server" "1 members" "other records"
+recipe "Check a backup or a cluster" "no problems found" "1 members" "other records"
 kvtool put /registry/events/shop/a b >/dev/null
 recipe "Delete millions of keys"
 [ -z "$(kvtool get /registry/events/ --prefix)" ] || fail "the events are still there"

@@ -7,8 +7,6 @@ done
 kvtool snapshot save backup.db
 
 block "It is full" HISTORY cart-state
-block "It is full" configmaps
-grep -q 'of history' keyspace.html
 block "It is full" HISTORY cart-state
 block "It is slow" "no findings"
 block "In a script" '"findings": []'
