@@ -1,5 +1,11 @@
 // Command envtest checks and times controller-runtime's envtest on several stores.
-// See docs/guides/small-clusters.md.
+//
+// It starts envtest on each store in alternating rounds, creates ConfigMaps of 1 KiB, and checks that
+// a watch and a read return each of them. It prints the median times to start and stop each
+// environment, and the rate of one client's writes. With KUBEBUILDER_ASSETS set to an absolute path,
+// run it from the root of the repository:
+//
+//	go -C tests/kubernetes/envtest run . "$KUBEBUILDER_ASSETS/etcd" "$(command -v kvtool)"
 package main
 
 import (
