@@ -1,9 +1,24 @@
 # shellcheck shell=bash disable=SC2154
 # With the default cost, a login to a debug build can time out on a busy machine.
 export KVTOOL_BCRYPT_COST=4
-block "Start with one group"
-block "Start with one group"
-block "Start with one group"
+block "Start a secure service"
+block "Start a secure service"
+block "Start a secure service"
+servers=$output
+eventually curl --fail --cacert server-ca.pem "$host:3390/health"
+block "Start a secure service" hello
+for port in 3379 3401; do
+    etcdctl --endpoints "$host:$port" --cacert server-ca.pem del --prefix "" 2>refused || true
+    grep -q "user name is empty" refused
+done
+for port in 3390 3401; do
+    url=$host:$port/v1/kv/greeting
+    [ "$(curl -s -o /dev/null -w '%{http_code}' --cacert server-ca.pem "$url")" = 401 ]
+done
+if needs grpcurl "The control plane"; then
+    block "The control plane" '"keysTotal": "1"'
+    eventually test -e backups/one.snapshot
+fi
 block "Load the keys"
 
 request() {
@@ -41,8 +56,10 @@ eventually request greeting
 append >acknowledged 2>/run/logs/appends &
 appending=$!
 block "Add groups"
+balancer=$output
 block "Add groups"
 eventually has_even_groups 3
+eventually grep -a "the groups are even" "$balancer"
 block "Add groups" item/
 block "Remove a group"
 eventually has_even_groups 2
@@ -54,3 +71,4 @@ for key in "${logs[@]}"; do
     request "$key"
 done | tr ' ' '\n' | sort -n | cmp - acknowledged || fail "an append is not there exactly once"
 kvtool load keys.jsonl --dry-run -o json | grep -q '"unchanged": 3000' || fail "keys have changed"
+! grep -a "NO AUTHENTICATION" "$servers" || fail "a server has found an open keyspace"
