@@ -195,7 +195,7 @@ fn a_second_signal_ends_a_server_that_waits_for_a_client() {
     assert_eq!(server.exit_code(), Some(i32::from(EXIT_INTERRUPTED)));
 }
 
-/// See docs/reference/limits.md.
+/// ADR 8 gives the reason.
 #[test]
 fn server_disables_transparent_huge_pages() {
     let directory = TempDir::new().unwrap();
