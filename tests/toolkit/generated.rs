@@ -5,9 +5,12 @@
 
 use crate::support;
 use clap::{Arg, Command};
-use std::{collections::BTreeSet, fs, path::Path};
+use std::collections::{BTreeMap, BTreeSet};
+use std::{fs, path::Path};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+/// The reference describes a flag only once if this many commands give it the same meaning.
+const SHARED_BY: usize = 8;
 
 #[test]
 fn completions_and_man_pages_are_up_to_date() {
@@ -61,8 +64,43 @@ fn reference() -> String {
     page += &format!(
         "\n## Connection flags and exit codes\n\n```text\nConnection:\n{flags}\n{scripts}```\n"
     );
-    add_sections("kvtool", &tree, &mut page);
+    let shared = add_shared_flags(&tree, &mut page);
+    add_sections("kvtool", &tree, &shared, &mut page);
     page
+}
+
+/// Adds a table of the shared flags for each heading of the help, and returns their rows.
+fn add_shared_flags(tree: &Command, page: &mut String) -> BTreeSet<String> {
+    let mut uses = BTreeMap::<_, usize>::new();
+    let mut commands = vec![tree];
+    while let Some(command) = commands.pop() {
+        commands.extend(subcommands(command));
+        for flag in flags(command).filter(|it| !is_connection(it) && !it.is_positional()) {
+            let heading = flag.get_help_heading().unwrap_or("General");
+            *uses.entry((heading, row(flag))).or_default() += 1;
+        }
+    }
+    uses.retain(|_, count| *count >= SHARED_BY);
+
+    *page += "\n## Shared flags\n\nEach command's section names those that it takes.\n";
+    let shared = Vec::from_iter(uses.into_keys());
+    for rows in shared.chunk_by(|a, b| a.0 == b.0) {
+        *page += &format!("\n| {} | Meaning |\n|---|---|\n", rows[0].0);
+        page.extend(rows.iter().map(|(_, row)| row.as_str()));
+    }
+    shared.into_iter().map(|(_, row)| row).collect()
+}
+
+fn subcommands(parent: &Command) -> impl Iterator<Item = &Command> {
+    parent.get_subcommands().filter(|it| !it.is_hide_set())
+}
+
+fn flags(command: &Command) -> impl Iterator<Item = &Arg> {
+    command.get_arguments().filter(|it| !it.is_hide_set())
+}
+
+fn is_connection(flag: &Arg) -> bool {
+    flag.get_help_heading() == Some("Connection")
 }
 
 fn help_topic(name: &str) -> String {
@@ -71,8 +109,8 @@ fn help_topic(name: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-fn add_sections(path: &str, parent: &Command, page: &mut String) {
-    for command in parent.get_subcommands().filter(|it| !it.is_hide_set()) {
+fn add_sections(path: &str, parent: &Command, shared: &BTreeSet<String>, page: &mut String) {
+    for command in subcommands(parent) {
         let path = format!("{path} {}", command.get_name());
         let about = escaped(command.get_long_about().or(command.get_about()).unwrap());
         *page += &format!(
@@ -82,17 +120,31 @@ fn add_sections(path: &str, parent: &Command, page: &mut String) {
         if let Some(notes) = command.get_after_long_help().or(command.get_after_help()) {
             *page += &format!("\n```text\n{notes}\n```\n");
         }
-        let flags = command.get_arguments().filter(|it| !it.is_hide_set());
-        let (shared, own): (Vec<_>, _) =
-            flags.partition(|it| it.get_help_heading() == Some("Connection"));
-        if !own.is_empty() {
-            *page += "\n| Argument | Meaning |\n|---|---|\n";
-            page.extend(own.into_iter().map(row));
-        }
-        if !shared.is_empty() {
-            *page += "\nIt also takes the [connection flags](#connection-flags-and-exit-codes).\n";
-        }
-        add_sections(&path, command, page);
+        add_flags(command, shared, page);
+        add_sections(&path, command, shared, page);
+    }
+}
+
+/// Adds a table of a command's own flags, and names the others.
+fn add_flags(command: &Command, shared: &BTreeSet<String>, page: &mut String) {
+    let (named, own): (Vec<_>, _) = flags(command)
+        .filter(|it| !is_connection(it))
+        .partition(|it| shared.contains(&row(it)));
+    if !own.is_empty() {
+        *page += "\n| Argument | Meaning |\n|---|---|\n";
+        page.extend(own.into_iter().map(row));
+    }
+
+    let mut names = Vec::from_iter(named.iter().map(|it| match it.get_long().unwrap() {
+        name if name.starts_with("fdb-") => "`--fdb-*`".to_owned(),
+        name => format!("`--{name}`"),
+    }));
+    names.dedup();
+    if flags(command).any(is_connection) {
+        names.push("the [connection flags](#connection-flags-and-exit-codes)".to_owned());
+    }
+    if !names.is_empty() {
+        *page += &format!("\n[Shared flags](#shared-flags): {}.\n", names.join(", "));
     }
 }
 
