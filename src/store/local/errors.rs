@@ -144,7 +144,7 @@ pub(super) fn corrupted(directory: &Path, cause: impl std::fmt::Display) -> Stor
     .offer(replace_member("If they are, but it does not", None))
     .note(
         "Without other members, restore a backup to a new directory, or see \"Recover from \
-             corrupt data\" in docs/guides/operations.md",
+             corrupt data\" in docs/guides/recovery.md",
     );
     StoreError::Unreadable(advice.into())
 }

@@ -130,7 +130,7 @@ pub(in crate::store) fn refusal(problem: impl Display) -> StoreError {
         ))
         .note(
             "Otherwise restore a backup to a new directory, or see \"Recover from a corrupt log\" \
-             in docs/guides/operations.md",
+             in docs/guides/recovery.md",
         );
     StoreError::Unreadable(advice.into())
 }

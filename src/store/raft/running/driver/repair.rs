@@ -63,7 +63,7 @@ impl Driver {
         let message = format!(
             "the data in {} is corrupt, and no other member has sent a snapshot to repair it: \
              check the logs of the other members and restart kvtool, or see \"Recover from corrupt \
-             data\" in docs/guides/operations.md",
+             data\" in docs/guides/recovery.md",
             self.path.display()
         );
         Err(StoreError::Unreadable(message.into()))
