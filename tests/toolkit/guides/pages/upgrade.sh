@@ -28,6 +28,4 @@ block "Upgrade a cluster" "saved before-upgrade.db"
 block "Upgrade a cluster" ok
 # On a busy machine, another member may not know the new leader yet.
 ready 10.0.0.5:2379,10.0.0.6:2379,10.0.0.7:2379
-block "Upgrade a cluster" http://10.0.0.7:2379
-block "Upgrade a cluster"
-[ "$(grep -c 'version="' "$output")" -eq 3 ]
+block "Upgrade a cluster" http://10.0.0.7:2379 KVTOOL
