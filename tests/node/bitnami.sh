@@ -3,10 +3,10 @@
 # and for an application's.
 : "${work:?}"
 
-# step HEADING NUMBER: runs a block of the guide, with the variables in the machine's file /variables.
+# step HEADING NUMBER: runs a block of that guide or of back-to-etcd.md, with the variables in the machine's file /variables.
 step() {
     local commands
-    commands=$(block bitnami "$1" "$2")
+    commands=$(block bitnami "$1" "$2" || block back-to-etcd "$1" "$2")
     on a "source /variables
 $commands"
 }
