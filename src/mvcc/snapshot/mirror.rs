@@ -1,8 +1,11 @@
 //! Keeps a restored keyspace up to date with the changes of its source cluster.
 //!
 //! The restored keyspace is called the *copy*. A [`Mirror`] writes the source's watch events into
-//! it, with their original revisions. Leases, alarms, users and roles do not appear in watch
-//! events, so the caller fetches them separately.
+//! it, with their original revisions. Leases, users and roles do not appear in watch events, so the
+//! caller fetches them separately.
+//!
+//! A copy has no alarms. They describe the source's own storage, or are a *fence* that stops writes
+//! to the source on purpose. Neither should stop writes to the copy.
 //!
 //! A copy is *complete* if it ends with a whole revision. The mirror commits between revisions, so
 //! that an interrupted run can resume. If a revision is too large for one batch, the copy is marked
@@ -25,7 +28,6 @@ use crate::mvcc::lease::{self, UNKNOWN_LEASE_SECONDS};
 use crate::mvcc::maintenance::hash::KvHasher;
 use crate::mvcc::tenant::limits::Overrides;
 use crate::mvcc::write::apply::alarm;
-use crate::pb::etcdserverpb::{AlarmMember, AlarmType};
 use crate::pb::mvccpb::Event;
 use crate::pb::mvccpb::event::EventType;
 use crate::store::{Consistency, Op, Store, StoreError, View};
@@ -183,7 +185,6 @@ impl<'a> Mirror<'a> {
         let key = layout.meta(identity::META_SOURCE);
         let source = Bytes::copy_from_slice(&source.to_be_bytes());
         let leases = lease::all(&view, layout).await?;
-        let alarms = alarm::decode(view.get(&layout.meta(alarm::META)).await?)?;
         let mut mirror = Self {
             store,
             layout,
@@ -192,11 +193,15 @@ impl<'a> Mirror<'a> {
             leases: leases.into_iter().map(|(id, _)| id).collect(),
         };
 
-        // Record the source, so that a later run cannot add the changes of another cluster. The
-        // stored alarms are written back through the filter for corrupt members, and the same call
-        // commits both records.
+        // Record the source, so that a later run cannot add the changes of another cluster.
         mirror.loader.set(key, source).await?;
-        mirror.commit_alarms(&alarms).await?;
+        // Clear the alarms that came with the snapshot.
+        mirror
+            .loader
+            .set(layout.meta(alarm::META), alarm::encode(&[]))
+            .await?;
+        alarm::set_flags(&mut mirror.state, &[]);
+        mirror.commit_through(mirror.state.revision).await?;
         Ok(mirror)
     }
 
@@ -338,17 +343,12 @@ impl<'a> Mirror<'a> {
         Ok(())
     }
 
-    /// Replaces all leases and alarms with the source's current ones, and commits them. Watch
-    /// events carry neither.
-    ///
-    /// If a member of the source has a CORRUPT alarm, none of its alarms are copied. Such an alarm
-    /// either reports damage to that member's own data, or is a *fence*: an alarm that was raised
-    /// on purpose to stop writes to the source. Neither should stop writes to the copy.
+    /// Replaces all leases with the source's current ones, and commits them.
     ///
     /// # Errors
     ///
     /// Fails if the store cannot be written or another process has taken over the keyspace.
-    pub async fn set_present(&mut self, leases: &[Lease], alarms: &[AlarmMember]) -> Result<()> {
+    pub async fn replace_leases(&mut self, leases: &[Lease]) -> Result<()> {
         let ids: HashSet<_> = leases.iter().map(|lease| lease.id).collect();
         let old_ids = std::mem::take(&mut self.leases);
         for id in old_ids.difference(&ids) {
@@ -356,33 +356,13 @@ impl<'a> Mirror<'a> {
             self.commit_if_full().await?;
         }
         self.set_leases(leases).await?;
-        self.commit_alarms(alarms).await
+        self.commit_through(self.state.revision).await
     }
 
     /// Turns the copy into a standby, which a server can open without ending the copying.
     pub(crate) async fn make_standby(mut self, record: StandbyRecord) -> Result<()> {
         let key = self.layout.meta(standby::META);
         self.loader.set(key, record.encode_to_vec().into()).await?;
-        self.commit_alarms(&[]).await
-    }
-
-    /// Replaces the alarms, and commits the pending operations. The alarms of corrupt members are
-    /// left out, for the reason given at [`set_present`](Self::set_present).
-    async fn commit_alarms(&mut self, alarms: &[AlarmMember]) -> Result<()> {
-        let is_corrupt = |id| {
-            let mut member_alarms = alarms.iter().filter(|alarm| alarm.member_id == id);
-            member_alarms.any(|alarm| alarm.alarm() == AlarmType::Corrupt)
-        };
-        let alarms = Vec::from_iter(
-            alarms
-                .iter()
-                .filter(|alarm| !is_corrupt(alarm.member_id))
-                .copied(),
-        );
-
-        let key = self.layout.meta(alarm::META);
-        self.loader.set(key, alarm::encode(&alarms)).await?;
-        alarm::set_flags(&mut self.state, &alarms);
         self.commit_through(self.state.revision).await
     }
 

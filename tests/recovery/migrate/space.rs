@@ -11,7 +11,8 @@ use crate::support::mount::Mount;
 use crate::support::random::Random;
 use crate::support::server::{Program, Server};
 use crate::support::wait::eventually;
-use kvtool::pb::etcdserverpb::StatusRequest;
+use kvtool::pb::etcdserverpb::alarm_request::AlarmAction;
+use kvtool::pb::etcdserverpb::{AlarmRequest, AlarmType, StatusRequest};
 use kvtool::pb::mvccpb::KeyValue;
 use prost::Message;
 use std::path::Path;
@@ -143,4 +144,37 @@ async fn dry_run_counts_the_snapshot_and_the_copy() {
         let (done, output) = migrate(&source.endpoint(), &flags);
         assert!(!done && output.contains("disk space"), "{output}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn copy_of_a_full_source_accepts_puts() {
+    let Some(mount) = Mount::new("a migration off a full disk", "size=256m") else {
+        return;
+    };
+    let source = source_with(&mount.data(), 1).await;
+    let mut client = Client::connect(&source.endpoint()).await.unwrap();
+    let assert_copy_is_writable = async || {
+        let directory = tempfile::tempdir().unwrap();
+        let backend = ["--data-dir", text(directory.path())];
+        migrated(&source.endpoint(), &backend);
+        let copy = serve(&backend);
+        let mut client = Client::connect(&copy.endpoint()).await.unwrap();
+        client.kv.put(put_request("a", "1")).await.unwrap();
+    };
+
+    mount.fill(24 * MIB);
+    eventually("a full disk", async || {
+        client.kv.put(put_request("a", "0")).await.is_err()
+    })
+    .await;
+    assert_copy_is_writable().await;
+
+    // Unlike the alarm of a full disk, this one is in the snapshot too.
+    let alarm = AlarmRequest {
+        action: AlarmAction::Activate.into(),
+        member_id: 7,
+        alarm: AlarmType::Nospace.into(),
+    };
+    client.maintenance.alarm(alarm).await.unwrap();
+    assert_copy_is_writable().await;
 }

@@ -6,7 +6,7 @@
 //! is the moment at which the operator has stopped the writers and wants the final comparison.
 //!
 //! - `catch_up` applies the source's changes to the copy, and `follow` does so until the cut-over.
-//! - `unversioned` copies leases, alarms, users and roles.
+//! - `unversioned` copies leases, users and roles.
 //! - `verify` compares both sides, and `plan` is the dry run.
 //! - `coverage` refuses a source that is more than one keyspace, unless `tenants` can copy it.
 

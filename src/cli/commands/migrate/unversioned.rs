@@ -1,4 +1,4 @@
-//! Copies what watch events do not carry: leases, alarms, users and roles.
+//! Copies what watch events do not carry: leases, users and roles.
 
 use crate::cli::commands::restore_target::Target;
 use crate::client::ServerKind;
@@ -18,8 +18,8 @@ pub struct Leases {
     pub is_corrupt: bool,
 }
 
-/// Replaces the copy's leases and alarms. The caller must catch up afterwards, to copy the
-/// deletions caused by leases that have expired in the meantime.
+/// Replaces the copy's leases. The caller must catch up afterwards, to copy the deletions
+/// caused by leases that have expired in the meantime.
 pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> Result<Leases> {
     // Every lease is read again, because the copy records the time that each has left.
     let changes = source.lease_changes(&HashMap::new()).await?;
@@ -31,7 +31,7 @@ pub async fn copy_leases(source: &mut Upstream<'_>, mirror: &mut Mirror<'_>) -> 
     };
 
     let alarms = source.alarms().await?;
-    mirror.set_present(&leases, &alarms).await?;
+    mirror.replace_leases(&leases).await?;
     Ok(Leases {
         is_corrupt: check_not_fenced(&alarms).is_err(),
         count: leases.len(),
