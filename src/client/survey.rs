@@ -92,6 +92,11 @@ impl Identity {
     }
 }
 
+/// Returns the name of the alarm if an error of a status is one, as `memberID:1 alarm:NOSPACE` is.
+pub(crate) fn alarm_in(error: &str) -> Option<&str> {
+    Some(error.rsplit_once("alarm:")?.1.trim())
+}
+
 /// A server that has reported its status.
 #[derive(Debug, Clone)]
 pub(crate) struct Reached {
@@ -117,10 +122,18 @@ impl Reached {
         self.status.header.unwrap_or_default().revision
     }
 
-    /// Returns the names of the alarms, which a status lists as `memberID:1 alarm:NOSPACE`.
+    /// Returns the names of the stored alarms.
     pub(crate) fn alarms(&self) -> impl Iterator<Item = &str> {
         let entries = self.status.errors.iter();
-        entries.filter_map(|entry| Some(entry.rsplit_once("alarm:")?.1.trim()))
+        entries.filter_map(|entry| alarm_in(entry))
+    }
+
+    /// Returns the errors of the status, without those that only report a lack of space.
+    pub(crate) fn errors_beyond_space(&self) -> impl Iterator<Item = &str> {
+        let entries = self.status.errors.iter().map(String::as_str);
+        entries.filter(|entry| {
+            alarm_in(entry) != Some("NOSPACE") && self.details.full_store.as_deref() != Some(*entry)
+        })
     }
 
     pub(crate) fn role(&self) -> Role {

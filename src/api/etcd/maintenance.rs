@@ -225,6 +225,7 @@ impl maintenance_server::Maintenance for Maintenance {
             details.full_store = Some(FDB_IS_FULL.to_owned());
         } else if instance.store().is_full() {
             errors.push(DISK_IS_FULL.to_owned());
+            details.full_store = Some(DISK_IS_FULL.to_owned());
         }
         if is_disk_hung {
             errors.push("this member has a stalled disk".to_owned());

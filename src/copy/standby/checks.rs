@@ -134,6 +134,10 @@ async fn check_standby(instance: &Instance) -> Result<()> {
     if let Some(error) = instance.standby_quota_error(&status) {
         bail!(error);
     }
+    ensure!(
+        !instance.store().is_full(),
+        "the standby is out of space, so it would reject puts: free some first"
+    );
     if let Some(alarm) = status.alarms.first() {
         let alarm = alarm.alarm().as_str_name();
         bail!("the standby has a {alarm} alarm: remove its cause and disarm it");
@@ -195,10 +199,11 @@ fn problems_of(dialer: &Dialer, survey: &Survey, reached_all_members: bool) -> V
         .iter()
         .filter(|(endpoint, _)| !reached_all_members && dialer.is_given(endpoint.url()));
     let failures = failures.map(|(endpoint, error)| (endpoint, describe(error).to_string()));
-    let errors = survey
-        .reached
-        .values()
-        .map(|member| (member.client.endpoint(), member.status.errors.join(", ")));
+    // A source that is out of space has lost nothing, and is one more reason to switch.
+    let errors = survey.reached.values().map(|member| {
+        let errors = Vec::from_iter(member.errors_beyond_space());
+        (member.client.endpoint(), errors.join(", "))
+    });
     let problems = failures
         .chain(errors)
         .filter(|(_, error)| !error.is_empty());

@@ -281,3 +281,27 @@ async fn frozen_source_is_lost_but_one_that_closes_connections_is_not() {
     tokio::spawn(async move { while listener.accept().await.is_ok() {} });
     standby.refuses(&["--force"], "still responds");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn full_disk_prevents_a_switch_only_on_the_standby() {
+    let mount = || support::mount::Mount::new("a switch with full disks", "size=256m");
+    let (Some(source_disk), Some(standby_disk)) = (mount(), mount()) else {
+        return;
+    };
+    let source = Server::start(&Program::Kvtool, &source_disk.data(), &[]);
+    let follow = ["--follow", &source.endpoint()];
+    let standby = Server::start(&Program::Kvtool, &standby_disk.data(), &follow);
+    let promote = || command("promote", &standby.endpoint(), &[]);
+    let is_full = async |server: &Server| get(server.port(), "/health").await.contains("NOSPACE");
+
+    source_disk.fill(24 << 20);
+    eventually("a full source", async || is_full(&source).await).await;
+    let filler = standby_disk.fill(24 << 20);
+    eventually("a full standby", async || is_full(&standby).await).await;
+    fails(promote(), 4, "the standby is out of space");
+
+    std::fs::remove_file(filler).unwrap();
+    eventually("space on the standby", async || !is_full(&standby).await).await;
+    report(promote().output().unwrap());
+    assert!(is_fenced(&Client::connect(&source.endpoint()).await.unwrap()).await);
+}

@@ -74,8 +74,7 @@ async fn full_source_makes_the_proxy_unhealthy_but_can_be_left() {
     };
     eventually("/health", is_unhealthy).await;
     assert!(proxy.status()["errors"].to_string().contains("NOSPACE"));
-    proxy.refuses(&[], "--allow-unhealthy");
-    proxy.promote(&["--allow-unhealthy"]);
+    proxy.promote(&[]);
     put(&proxy.client, "a", 0).await.unwrap();
     assert!(get(proxy.server.port(), "/health").await.contains("200 OK"));
 }
