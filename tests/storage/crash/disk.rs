@@ -278,6 +278,19 @@ async fn nearly_full_disk_rejects_writes() {
     assert_eq!(passing_checks(&server, &mut client).await, [false; 3]);
     let liveness = "/health?exclude=NOSPACE&serializable=true";
     assert!(is_ok(&server, liveness).await, "a restart would not help");
+    let mut compact = support::kvtool();
+    compact.args([
+        "compact",
+        "--keep-last=0",
+        "--endpoints",
+        &server.endpoint(),
+    ]);
+    let compacted = compact.output().expect("runs");
+    let advises_defrag = String::from_utf8_lossy(&compacted.stderr).contains("defrag");
+    assert!(
+        compacted.status.success() && !advises_defrag,
+        "{compacted:?}"
+    );
 
     std::fs::remove_file(filler).expect("removes");
     let taken = async { while put(&mut client, 0).await.is_err() {} };

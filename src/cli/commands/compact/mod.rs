@@ -9,7 +9,6 @@
 mod estimate;
 mod samples;
 
-use super::alarm;
 use super::all_groups::{self, Cluster};
 use super::all_tenants;
 use super::defrag::{self, Mode};
@@ -19,6 +18,7 @@ use crate::cli::commands::waiting::waiting;
 use crate::client::endpoint::ClientArgs;
 use crate::client::errors::error_message;
 use crate::client::kine::{self, Kine};
+use crate::client::survey::alarm_in;
 use crate::client::{Client, Dialer, is_compacted};
 use crate::copy::upstream::scope::Scope;
 use crate::error::{Error, UsageError};
@@ -27,7 +27,7 @@ use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::snapshot::BUMP_MAX;
 use crate::mvcc::watch::JUMP_MIN;
 use crate::output::{OutputArgs, bytes, or_dash, progress, round, table};
-use crate::pb::etcdserverpb::{AlarmType, CompactionRequest, StatusRequest};
+use crate::pb::etcdserverpb::{CompactionRequest, StatusRequest};
 use crate::pb::kvtool::admin::v1::BumpRevisionRequest;
 use crate::pb::kvtool::admin::v1::backend_client::BackendClient;
 use crate::shard::clusters::Service;
@@ -187,8 +187,8 @@ impl Defragmented {
 struct ServerState {
     revision: i64,
     size: Size,
-    /// Whether the status lists any error. An active alarm is listed as one.
-    has_errors: bool,
+    /// Whether a NOSPACE alarm is stored. That of a full disk or FoundationDB ends by itself.
+    has_nospace_alarm: bool,
 }
 
 pub(crate) async fn run(args: CompactArgs) -> Result<()> {
@@ -307,8 +307,11 @@ async fn run_on(
             Ok((report, outcome)) => (defrag, later_steps) = (Some(report), outcome),
             Err(error) => later_steps = Err(error.context("cannot defragment")),
         }
-    } else if initial.has_errors {
-        warn_of_nospace(&client).await;
+    } else if initial.has_nospace_alarm {
+        progress::warn(
+            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
+             flags>`",
+        );
     }
 
     let after = size_after(&client).await;
@@ -358,20 +361,6 @@ async fn try_estimate(dialer: &Dialer, target: i64, initial: &ServerState) -> Op
             ));
             None
         }
-    }
-}
-
-/// Warns if a NOSPACE alarm is active. This is only advice, so errors are ignored.
-async fn warn_of_nospace(client: &Client) {
-    if let Ok(alarms) = alarm::list(client).await
-        && alarms
-            .iter()
-            .any(|alarm| alarm.alarm() == AlarmType::Nospace)
-    {
-        progress::warn(
-            "writes fail until the NOSPACE alarm is cleared: run `kvtool defrag <connection \
-             flags>`",
-        );
     }
 }
 
@@ -427,7 +416,10 @@ async fn server_state(client: &mut Client) -> Result<ServerState> {
     let header = status.header.unwrap_or_default();
     Ok(ServerState {
         revision: header.revision,
-        has_errors: !status.errors.is_empty(),
+        has_nospace_alarm: status
+            .errors
+            .iter()
+            .any(|error| alarm_in(error) == Some("NOSPACE")),
         size: Size {
             db_size_bytes: status.db_size.max(0) as u64,
             db_size_in_use_bytes: status.db_size_in_use.max(0) as u64,
