@@ -32,7 +32,7 @@ pub(crate) mod temporary;
 mod tenancy_record;
 
 pub use embedded::{EmbeddedError, EmbeddedServer};
-pub(crate) use storage::{open_for_restore, open_store};
+pub(crate) use storage::{open_for_restore, open_store, open_to_inspect};
 
 use crate::net::shutdown::SHUTDOWN_GRACE;
 use crate::store::fdb;

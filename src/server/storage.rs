@@ -45,24 +45,29 @@ fn cannot_open(path: &Path) -> String {
     format!("cannot open the data directory {}", path.display())
 }
 
+/// Opens the store in `path` for reading, which keeps the format that an earlier release has left.
+///
+/// Returns `None` if that fails. Usually there is no store yet, and any other cause is reported when
+/// the store is opened for writing.
+pub(crate) async fn open_to_inspect(path: &Path) -> Result<Option<Store>> {
+    let directory = path.to_owned();
+    let opened = crate::runtime::task::spawn_blocking(move || {
+        Standalone::recover(&directory).map(|()| Local::open_read_only(&directory).ok())
+    });
+    let opened = opened.await?.map_err(Error::from);
+    Ok(opened.with_context(|| cannot_open(path))?.map(Store::Local))
+}
+
 /// Fails if the store in `path`, which is no Raft member yet, has only a part of `instance`.
 ///
 /// The server would refuse that instance later too. But the directory would be a member by then,
 /// and no restore writes to a member, so the interrupted one could not be run again.
 pub(super) async fn check_restore_finished(path: &Path, instance: &str) -> Result<()> {
-    let directory = path.to_owned();
-    let recovered = crate::runtime::task::spawn_blocking(move || Standalone::recover(&directory));
-    let recovered = recovered.await?.map_err(Error::from);
-    recovered.with_context(|| cannot_open(path))?;
-
-    let directory = path.to_owned();
-    let opened = crate::runtime::task::spawn_blocking(move || Local::open_read_only(&directory));
-    // Usually there is no store yet. Any other cause is reported when the member opens the store.
-    let Ok(local) = opened.await? else {
+    let Some(store) = open_to_inspect(path).await? else {
         return Ok(());
     };
 
-    let found = is_unfinished(&Store::Local(local), instance).await;
+    let found = is_unfinished(&store, instance).await;
     if matches!(found, Ok(true)) {
         let message = format!(
             "a restore or migration of the instance {instance} into {} was interrupted: run that \

@@ -115,6 +115,17 @@ pub fn check_target(backend: &Backend) -> Result<()> {
         .with_context(|| format!("cannot write in {}", directory.display()))
 }
 
+/// Opens the store that the data directory of `backend` already has, only for reading.
+///
+/// [`Target::open`] raises the directory's format, after which an earlier release may refuse it. So a
+/// command first checks on this store whether it would be refused.
+pub async fn inspect(backend: &Backend) -> Result<Option<Store>> {
+    match backend.directory() {
+        Some(path) => server::open_to_inspect(path).await,
+        None => Ok(None),
+    }
+}
+
 fn cannot_open(path: &Path) -> String {
     format!("cannot open the data directory {}", path.display())
 }

@@ -435,18 +435,24 @@ impl<'a> Mirror<'a> {
 /// Returns the revision of the copy named `name`, or `None` if there is no complete copy. It writes
 /// nothing, and fails if [`Mirror::open`] would refuse the copy.
 pub(crate) async fn copied_revision(store: &Store, name: &str, source: u64) -> Result<Option<i64>> {
+    let Some((view, layout)) = complete_keyspace(store, name).await? else {
+        return Ok(None);
+    };
+    check_resumable(&view, &layout, source).await?;
+    let state = view.get(&layout.state()).await?;
+    Ok(Some(lookup::decode_state(state)?.revision))
+}
+
+/// Returns a view of the keyspace `name` and its layout, unless it is missing or incomplete.
+pub(super) async fn complete_keyspace(store: &Store, name: &str) -> Result<Option<(View, Layout)>> {
     let Some(prefix) = store.find_instance(name).await? else {
         return Ok(None);
     };
     let layout = Layout::new(prefix);
     let view = store.view(Consistency::Linearizable).await?;
-    let state = view.get(&layout.state()).await?;
-    if state.is_none() || identity::is_unfinished(&view, &layout).await? {
-        return Ok(None);
-    }
-
-    check_resumable(&view, &layout, source).await?;
-    Ok(Some(lookup::decode_state(state)?.revision))
+    let has_state = view.get(&layout.state()).await?.is_some();
+    let is_complete = has_state && !identity::is_unfinished(&view, &layout).await?;
+    Ok(is_complete.then_some((view, layout)))
 }
 
 /// Fails unless the keyspace may receive more changes from the cluster `source`.

@@ -25,7 +25,9 @@ pub(crate) use floor::{raise_revision, set_floor, set_pending_bump};
 pub(crate) use listing::Listing;
 pub use mirror::{Lease, Mirror, has_copy};
 pub(crate) use mirror::{copied_revision, has_copy_or_reserve};
-pub(crate) use restore::{BUMP_MAX, check_key, read_rules, restore_with_progress};
+pub(crate) use restore::{
+    BUMP_MAX, check_key, check_restorable, read_rules, restore_with_progress,
+};
 pub use restore::{Bump, Restored, restore};
 pub use save::SnapshotMeta;
 pub(crate) use save::{

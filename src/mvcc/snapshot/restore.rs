@@ -3,7 +3,7 @@
 use super::loader::{KeyspaceLoader, blob_chunks};
 use super::*;
 use crate::bolt::Database;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::identity::{META_FORMAT, META_PENDING_BUMP, UNFINISHED};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};
@@ -108,12 +108,7 @@ pub(crate) async fn restore_with_progress(
 
     let layout = Layout::new(store.instance_prefix(name).await?);
     if !is_empty(store, &layout).await? {
-        let message = format!(
-            "cannot restore into keyspace {name}: it is not empty. Use a new data directory or \
-             another --instance. To discard all its data instead, save a snapshot of it, and then \
-             use `kvtool instance delete` through a server that runs another instance"
-        );
-        return Err(StoreError::Fatal(message.into()).into());
+        return Err(not_empty(name));
     }
 
     let total_bytes = check_limits(store, &layout, &database).await?;
@@ -407,6 +402,23 @@ pub fn check_key(key: &[u8], layout: &Layout, key_bytes_max: usize) -> Result<()
         key_bytes_max - layout.longest_bytes(&[]),
     );
     Err(StoreError::Fatal(message.into()).into())
+}
+
+/// Fails if `name` is a complete keyspace, which no restore replaces. This changes nothing.
+pub(crate) async fn check_restorable(store: &Store, name: &str) -> Result<()> {
+    match super::mirror::complete_keyspace(store, name).await? {
+        Some(_) => Err(not_empty(name)),
+        None => Ok(()),
+    }
+}
+
+fn not_empty(name: &str) -> Error {
+    let message = format!(
+        "cannot restore into keyspace {name}: it is not empty. Use a new data directory or \
+         another --instance. To discard all its data instead, save a snapshot of it, and then \
+         use `kvtool instance delete` through a server that runs another instance"
+    );
+    StoreError::Fatal(message.into()).into()
 }
 
 /// Returns whether the instance has no records, apart from its limits and a reservation.

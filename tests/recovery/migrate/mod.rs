@@ -189,3 +189,45 @@ async fn auth_is_migrated_and_other_clusters_are_refused() {
     };
     assert_eq!([status("secret"), status("wrong")], [true, false]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn refused_target_keeps_its_format() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let [source, used, file] = ["source", "used", "s.db"].map(|name| directory.path().join(name));
+    let source = Server::start(&Program::Kvtool, &source, &[]);
+    let endpoint = format!("--endpoints={}", source.endpoint());
+    assert!(
+        run(
+            support::KVTOOL,
+            &["snapshot", "save", text(&file), &endpoint]
+        )
+        .0
+    );
+
+    let target = ["--data-dir", text(&used)];
+    serve(&[&target[..], &["--store=local"]].concat()).terminate();
+    // 0.8.0 with `--store local` refuses a later format than this.
+    let old_format = "kvtool data format 1\n";
+    std::fs::write(used.join("FORMAT"), old_format).expect("a format");
+
+    let restore = ["snapshot", "restore", text(&file)];
+    let member = [
+        &restore[..],
+        &["--initial-cluster=default=http://localhost:2380"],
+    ]
+    .concat();
+    for (command, reason) in [
+        (&restore[..], "it is not empty"),
+        (&member[..], "all members of a cluster"),
+        (&["migrate", &endpoint][..], "a server has opened"),
+        (
+            &["migrate", &endpoint, "--dry-run"][..],
+            "a server has opened",
+        ),
+    ] {
+        let (done, output) = run(support::KVTOOL, &[command, &target[..]].concat());
+        assert!(!done && output.contains(reason), "{command:?}: {output}");
+        let format = std::fs::read_to_string(used.join("FORMAT")).expect("a format");
+        assert_eq!(format, old_format, "{command:?}");
+    }
+}

@@ -18,7 +18,7 @@ mod tenants;
 mod unversioned;
 mod verify;
 
-use super::restore_target::{NewDirectory, Target, TargetArgs};
+use super::restore_target::{NewDirectory, Target, TargetArgs, inspect};
 use super::scope::ScopeArgs;
 use super::snapshot::REMOVAL_GRACE;
 use crate::cli::{interrupted, interruptible};
@@ -31,7 +31,9 @@ use crate::copy::upstream::{Snapshot, SourceError, Upstream};
 use crate::error::Error;
 use crate::mvcc::keyspace::Layout;
 use crate::mvcc::snapshot::tenant_restore::Settings;
-use crate::mvcc::snapshot::{Bump, Mirror, UNKNOWN_LEASE_SECONDS, has_copy_or_reserve};
+use crate::mvcc::snapshot::{
+    Bump, Mirror, UNKNOWN_LEASE_SECONDS, copied_revision, has_copy_or_reserve,
+};
 use crate::output::{OutputArgs, progress};
 use crate::server::settings::Backend;
 use crate::server::takeover::check_space_in;
@@ -290,6 +292,13 @@ impl<'a> Run<'a> {
     ) -> Result<Report> {
         let mut source = connect(dialer).await?;
         let cluster = source.cluster;
+        // A round of all tenants has already opened the store for writing.
+        if matches!(part, Part::Whole | Part::OwnKeyspace)
+            && let Some(store) = inspect(&backend).await?
+        {
+            copied_revision(&store, &instance, cluster).await?;
+        }
+
         let interruption = &mut self.interruption;
         let filling = fill_new_directory(&mut source, backend.clone(), &instance, interruption);
         let filled = filling.await.map_err(with_remedy)?;

@@ -2,7 +2,7 @@
 
 use super::catch_up::with_remedy;
 use super::{MigrateArgs, connect};
-use crate::cli::commands::restore_target::{Target, check_target};
+use crate::cli::commands::restore_target::{Target, check_target, inspect};
 use crate::client::{Dialer, ServerKind};
 use crate::copy::upstream::continuity::check_not_ahead;
 use crate::copy::upstream::{SourceError, Upstream};
@@ -176,6 +176,13 @@ async fn inspect_target(
         .is_some_and(|path| !path.join(FORMAT).exists())
     {
         return Ok(Existing::default());
+    }
+
+    if let Some(store) = inspect(&backend).await? {
+        return Ok(Existing {
+            revision: copied_revision(&store, &instance, source.cluster).await?,
+            remote_room_bytes: None,
+        });
     }
 
     let target = Target::open(backend, instance).await?;

@@ -2,14 +2,14 @@
 
 use super::remote::RemoteArgs;
 use crate::cli::commands::restore_target::{
-    NewDirectory, Target, TargetArgs, warn_if_copied_database,
+    NewDirectory, Target, TargetArgs, inspect, warn_if_copied_database,
 };
 use crate::copy::upstream::snapshot::open;
 use crate::error::{Error, UsageError};
 use crate::mvcc::keyspace::bump::{clock_warning, recovery_term, revision_at_least};
 use crate::mvcc::keyspace::clock::now_ms;
 use crate::mvcc::keyspace::{BLOB_THRESHOLD_BYTES, FORMAT};
-use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, has_copy_or_reserve};
+use crate::mvcc::snapshot::{BUMP_MAX, Bump, Restored, check_restorable, has_copy_or_reserve};
 use crate::output::{OutputArgs, progress};
 use crate::server::membership::member;
 use crate::server::settings::{Backend, InitialMembers, InitialMembersArgs};
@@ -178,20 +178,27 @@ pub(super) async fn restore_file(
     }
 
     let new_directory = NewDirectory::begin(&mut backend)?;
+    if new_directory.is_none()
+        && let Some(path) = backend.directory()
+    {
+        ensure!(
+            members.is_none(),
+            UsageError::new(format!(
+                "{} is not empty, but all members of a cluster must start with the same data: \
+                 use a new data directory",
+                path.display()
+            ))
+        );
+    }
+    if let Some(store) = inspect(&backend).await? {
+        let checked = check_restorable(&store, &instance).await;
+        checked.context("nothing was restored")?;
+    }
+
     let target = Target::open(backend, instance.clone()).await?;
     let cluster = members
         .zip(target.directory.clone())
         .map(|(members, directory)| NewCluster { members, directory });
-    if let Some(cluster) = &cluster
-        && !target.is_new
-    {
-        return Err(UsageError::new(format!(
-            "{} is not empty, but all members of a cluster must start with the same data: \
-             use a new data directory",
-            cluster.directory.display()
-        ))
-        .into());
-    }
 
     let bump = Bump {
         by: args.bump_revision,
