@@ -20,10 +20,7 @@ use serde::{Deserialize, Serialize};
 /// The step to take before a server gives up its own history and joins a running cluster. Its
 /// clients may have seen higher revisions than that cluster has, and must not see them a second
 /// time.
-pub(crate) const BUMP_ADVICE: &str = concat!(
-    raise_revision!(),
-    " (add --all-tenants to both if it has tenants)"
-);
+pub(crate) const BUMP_ADVICE: &str = raise_revision!();
 
 /// A history that the operator could keep.
 #[derive(Debug, Serialize, Deserialize)]
@@ -33,8 +30,6 @@ pub(crate) struct Choice {
     pub(crate) has: String,
     pub(crate) loses: String,
 }
-
-const BUMP_TENANTS: &str = "If the cluster has tenants, add --all-tenants to steps 1 and 2";
 
 fn force(peer: Peer<'_>, flags: &str) -> String {
     let directory = quoted(&peer.report.data_dir);
@@ -72,7 +67,6 @@ fn with_snapshot_notes(advice: Advice, peer: Peer<'_>) -> Advice {
         return advice;
     }
     advice
-        .note("If the cluster has tenants, add --all-tenants to step 1")
         .note(MAY_NEED_CREDENTIALS)
         .note("If no snapshot can be saved, copy the data directory instead")
 }
@@ -112,9 +106,8 @@ fn without_leader(survey: &Survey<'_>) -> Option<Advice> {
          this cluster lacks",
         own.report.data_dir,
     ));
-    let advice = advice.offer(join).note(BUMP_TENANTS);
     Some(offer_keep_own(
-        advice,
+        advice.offer(join),
         own,
         "To keep this server's data instead",
     ))
