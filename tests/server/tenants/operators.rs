@@ -470,3 +470,16 @@ async fn library_client_selects_a_tenant_with_an_operators_certificate() {
     let found = operator.kv.range(read).await.unwrap().into_inner();
     assert_eq!(found.kvs[0].value, "one");
 }
+
+#[tokio::test]
+async fn operator_enables_the_authentication_of_a_tenant_without_a_user() {
+    let site = TenantServer::on(vec!["--store=memory".to_owned()]);
+    let mut one = site.client("one").await;
+    one.kv.put(put_request("a", "1")).await.unwrap();
+
+    let tenant = format!("--tenant={}", site.name("one"));
+    site.operate(&["user", "add", "root:secret", &tenant], 0);
+    site.operate(&["auth", "enable", &tenant], 0);
+    one.kv.put(put_request("a", "2")).await.unwrap_err();
+    site.operate(&["put", "a", "3", &tenant], 0);
+}

@@ -37,6 +37,15 @@ pub(super) async fn run(dialer: &Dialer, mut client: Client, is_forced: bool) ->
 /// Fails unless the caller's user and password will be those of an administrator.
 async fn refuse_lockout(dialer: &Dialer, client: &mut Client) -> Result<()> {
     let Some((name, password)) = &dialer.credentials else {
+        // An instance's users do not apply to the operators of a server with tenants.
+        if client
+            .selection()
+            .await?
+            .is_some_and(|selection| selection.is_operator)
+        {
+            return Ok(());
+        }
+
         let mut message = "you would be locked out, because this command has no user: add \
                            `--user root`, whose password is then checked"
             .to_owned();
