@@ -437,6 +437,8 @@ impl Instance {
         } else {
             reclaimed?;
         }
+        // The caller asks for a tenant's size next, to see whether its NOSPACE alarm can end.
+        self.inner.publisher.size.allow_measurement();
         Ok(DefragmentResponse::default())
     }
 

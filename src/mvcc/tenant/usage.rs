@@ -64,7 +64,7 @@ struct Sum {
 #[derive(Debug, Clone, Copy)]
 struct Known {
     bytes: u64,
-    /// When the size was measured and how long that took, or `None` if it was loaded from a record.
+    /// When the size was measured and how long that took, or `None` if it may be measured at once.
     measured: Option<Timing>,
     /// Whether `bytes` is a measurement with nothing added since.
     is_exact: bool,
@@ -134,6 +134,13 @@ impl Size {
             if bytes > 0 {
                 known.is_exact = false;
             }
+        }
+    }
+
+    /// Lets the next query measure the size, however recent the last measurement is.
+    pub fn allow_measurement(&self) {
+        if let Some(known) = &mut self.sum.lock().known {
+            known.measured = None;
         }
     }
 

@@ -483,3 +483,30 @@ async fn operator_enables_the_authentication_of_a_tenant_without_a_user() {
     one.kv.put(put_request("a", "2")).await.unwrap_err();
     site.operate(&["put", "a", "3", &tenant], 0);
 }
+
+#[tokio::test]
+async fn operator_finds_and_frees_the_history_with_which_a_tenant_fills_the_server() {
+    let flags = ["--store=local", "--quota-backend-bytes=8000000"];
+    let site = TenantServer::on(Vec::from(flags.map(str::to_owned)));
+    let name = site.name("one");
+    site.run_json(&["create", &name, "--size=none"]);
+    let mut one = site.client("one").await;
+    eventually("a full server", async || {
+        fill(&mut one, 100).await.1.is_some()
+    })
+    .await;
+
+    let (found, _) = site.operate(&["doctor", "--interval=100ms"], 1);
+    assert!(
+        found.contains("quota:") && !found.contains("kvtool compact"),
+        "{found}"
+    );
+
+    // This measures the tenant's size, so that the next measurement is not due yet.
+    site.operate(&["status", "--tenant", &name], 0);
+    site.operate(
+        &["compact", "--keep-last=0", "--defrag", "--tenant", &name],
+        0,
+    );
+    one.kv.put(put_request("a", "1")).await.unwrap();
+}

@@ -109,6 +109,9 @@ struct Report {
     service: shards::ServiceFacts,
     #[serde(skip)]
     tenant_problems: Vec<String>,
+    /// Whether `database` includes tenants, whose keys `space` leaves out.
+    #[serde(skip)]
+    has_tenants: bool,
     /// Whether the source is a snapshot that does not match the hash at its end.
     #[serde(skip)]
     fails_hash: bool,
@@ -250,6 +253,7 @@ async fn observe_scope(
     match scope {
         Scope::Service => report.service = shards::observe(dialer, args).await?,
         Scope::Tenants => {
+            report.has_tenants = true;
             report.tenant_problems = tenants::observe(client).await?;
             if !args.no_keys {
                 let unchecked = "the keys of the tenants: choose one with --tenant";

@@ -8,7 +8,7 @@ use crate::copy::upstream::tenants::{list_with_reserved, some_of};
 use crate::pb::kvtool::admin::v1::Tenant;
 use anyhow::Result;
 
-const EXAMINE_TENANT: Remedy<'_> = (
+pub const EXAMINE_TENANT: Remedy<'_> = (
     "For more about a tenant, run `kvtool doctor` with --tenant. This command shows their limits.",
     "kvtool instance list",
 );

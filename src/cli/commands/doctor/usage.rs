@@ -4,6 +4,7 @@ use super::Report;
 use super::findings::{Finding, Kind, Remedy};
 use super::members::Member;
 use super::space::{Leases, Row, Space};
+use super::tenants::EXAMINE_TENANT;
 use crate::advice::{Procedure, save_snapshot};
 use crate::output::bytes;
 
@@ -83,6 +84,8 @@ struct Usage<'a> {
     /// The revision at which the keys were read, if they were.
     revision: Option<i64>,
     members: &'a [Member],
+    /// Whether the keys that were read are only the operators', and a small part of the database.
+    is_mostly_tenants: bool,
 }
 
 impl<'a> Usage<'a> {
@@ -105,6 +108,7 @@ impl<'a> Usage<'a> {
             history,
             leases: space.map(|space| space.leases).unwrap_or_default(),
             members: &report.members,
+            is_mostly_tenants: report.has_tenants && live + history < size / 4,
             quota: database.quota_bytes,
             quota_percent: database.quota_percent(),
             hot_key: space.and_then(|space| space.keys.iter().find(is_hot)),
@@ -149,10 +153,11 @@ impl<'a> Usage<'a> {
     /// 2. If the disk is full before the quota is, free the disk.
     /// 3. If unused pages are a third of the database, or most of what can be freed, defragment.
     /// 4. If the database is well below its quota, clear the alarm that is left over.
-    /// 5. If the keys were not read, estimate their history.
-    /// 6. If discarding the history would free enough, compact.
-    /// 7. If leases take more than the keys, find their client.
-    /// 8. Otherwise, raise the quota or delete keys.
+    /// 5. If tenants fill it, examine them.
+    /// 6. If the keys were not read, estimate their history.
+    /// 7. If discarding the history would free enough, compact.
+    /// 8. If leases take more than the keys, find their client.
+    /// 9. Otherwise, raise the quota or delete keys.
     fn remedy(&self, kind: Kind, evidence: &mut Vec<String>) -> (&'static str, String) {
         let owned = |(advice, command): Remedy<'_>| (advice, command.to_owned());
 
@@ -201,6 +206,12 @@ impl<'a> Usage<'a> {
         }
 
         let in_use = bytes(self.size - self.reclaimable);
+        if self.is_mostly_tenants {
+            evidence.push(format!(
+                "{in_use} are in use, but the tenants' keys were not read."
+            ));
+            return owned(EXAMINE_TENANT);
+        }
         let Some(revision) = self.revision else {
             evidence.push(format!("{in_use} are in use, but the keys were not read."));
             return owned(ESTIMATE_HISTORY);
