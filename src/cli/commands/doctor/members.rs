@@ -15,7 +15,7 @@ use crate::client::errors::advice_of;
 use crate::client::errors::error_message;
 use crate::client::metrics::Metrics;
 use crate::client::split::{self, Split};
-use crate::client::survey::{Problem, Reached, Role, Survey, Target};
+use crate::client::survey::{Problem, Reached, Role, Survey, Target, alarm_in};
 use crate::client::{Client, Dialer, ServerKind};
 use crate::error::UsageError;
 use crate::error::retry::broken_connection;
@@ -421,7 +421,7 @@ impl Member {
 
         let errors = &server.status.errors;
         for error in errors.iter().chain(&self.probes.standby_errors) {
-            match error.rsplit_once("alarm:").map(|(_, alarm)| alarm.trim()) {
+            match alarm_in(error) {
                 Some(alarm @ ("NOSPACE" | "CORRUPT")) => {
                     report.alarms.insert(alarm.to_owned());
                 }
