@@ -121,8 +121,9 @@ pub fn check_target(backend: &Backend) -> Result<()> {
 /// command first checks on this store whether it would be refused.
 pub async fn inspect(backend: &Backend) -> Result<Option<Store>> {
     match backend.directory() {
-        Some(path) => server::open_to_inspect(path).await,
-        None => Ok(None),
+        // A member's directory is refused before anything is written.
+        Some(path) if !Raft::is_member(path) => server::open_to_inspect(path).await,
+        _ => Ok(None),
     }
 }
 

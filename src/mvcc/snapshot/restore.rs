@@ -3,7 +3,7 @@
 use super::loader::{KeyspaceLoader, blob_chunks};
 use super::*;
 use crate::bolt::Database;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::mvcc::auth::Rules;
 use crate::mvcc::keyspace::identity::{META_FORMAT, META_PENDING_BUMP, UNFINISHED};
 use crate::mvcc::keyspace::{AuthState, Layout, Revision, State};

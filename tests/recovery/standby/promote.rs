@@ -1,9 +1,9 @@
 //! The outcomes of `kvtool promote`, and the way back.
 
-use super::{Node, command, grant, put, report, ttl};
+use super::{Node, command, fails, grant, is_fenced, put, report, ttl};
 use crate::recovery::migrate::listing::{ApiServer, objects};
 use crate::recovery::snapshots::text;
-use crate::support::client::Client;
+use crate::support::client::{Client, get};
 use crate::support::keyspace::{everything, revision, watch};
 use crate::support::server::{Etcd, Program, Server};
 use crate::support::timers::Timers;
