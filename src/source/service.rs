@@ -14,7 +14,10 @@ use crate::pb::mvccpb::KeyValue;
 use crate::shard::clusters::Service;
 use crate::shard::snapshot::{Contents, DirectoryWriter, Piece, Pinned, SavedKeys};
 use anyhow::{Context, Result};
+use parking_lot::Mutex;
+use std::collections::HashMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// How long a partition may stay unserved before the read fails. A move pauses it far more briefly.
@@ -24,6 +27,8 @@ const CHANGE_PATIENCE: Duration = Duration::from_secs(10);
 pub(crate) struct Groups {
     service: Service,
     pinned: Pinned,
+    /// The dialers of the groups that have been read. Each logs in once for all partitions.
+    dialers: Mutex<HashMap<String, Arc<Dialer>>>,
 }
 
 impl Groups {
@@ -31,7 +36,11 @@ impl Groups {
     pub(crate) async fn open(args: &ClientArgs) -> Result<Self> {
         let service = Service::connect(args).await?;
         let pinned = service.router.pin(CHANGE_PATIENCE).await;
-        Ok(Self { service, pinned })
+        Ok(Self {
+            service,
+            pinned,
+            dialers: Mutex::default(),
+        })
     }
 
     /// Returns the endpoints of the master.
@@ -103,10 +112,18 @@ impl Groups {
         Ok(directory.add(file).map_err(Error::from)?)
     }
 
-    fn dialer(&self, piece: &Piece) -> Result<Dialer> {
+    fn dialer(&self, piece: &Piece) -> Result<Arc<Dialer>> {
+        let mut dialers = self.dialers.lock();
+        if let Some(dialer) = dialers.get(&piece.group) {
+            return Ok(dialer.clone());
+        }
+
         let urls = self.pinned.configuration.endpoints(&piece.group);
         let urls = urls.map_err(Error::from)?;
-        Dialer::new(&self.service.master.args_beside(urls)?)
+        let dialer = Dialer::new(&self.service.master.args_beside(urls)?)?;
+        let dialer = Arc::new(dialer.sharing_logins());
+        dialers.insert(piece.group.clone(), dialer.clone());
+        Ok(dialer)
     }
 }
 

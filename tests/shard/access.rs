@@ -2,6 +2,7 @@
 
 use super::Plane;
 use super::nodes::stub;
+use crate::server::metrics::Page;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
 use crate::support::json::Http;
@@ -270,4 +271,23 @@ async fn rejected_uploads_over_http2_are_read_to_their_end() {
         let refused = client.compare_and_swap(swap).await.unwrap_err();
         assert_eq!(refused.code(), Code::PermissionDenied);
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn dump_does_not_log_in_for_each_partition() {
+    const LOGINS: &str = r#"grpc_server_started_total{grpc_method="Authenticate",grpc_service="etcdserverpb.Auth",grpc_type="unary"}"#;
+    let directory = tempfile::tempdir().unwrap();
+    let server = Server::start(&Program::Kvtool, directory.path(), &[]);
+    let plane = Plane(server.endpoint());
+    plane.changed(&["join", "a", &plane.0]);
+    for key in 1..10 {
+        plane.changed(&["split", &key.to_string()]);
+    }
+    enable_authentication(&server).await;
+
+    let dump = ["dump", "--user=root:secret", "--endpoints", &plane.0];
+    let (done, output) = super::run(crate::support::KVTOOL, &dump);
+    assert!(done, "{output}");
+    let logins = Page::of(([127, 0, 0, 1], server.port()).into()).sample(LOGINS);
+    assert!(logins < 10.0, "{logins} logins for 10 partitions");
 }
