@@ -127,3 +127,23 @@ async fn diff_shows_the_changed_lines_of_a_long_text_but_not_of_a_secret() {
     assert!(diff("wide").contains("line 29éline 31"));
     assert!(!diff("/secrets/").contains("line"));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_inserted_or_removed_element_is_one_difference() {
+    let mut keyspace = Keyspace::new(&Program::Kvtool).await;
+    keyspace.put("list", "[1, 2, 2, 3]").await;
+    for (value, field) in [
+        ("[0, 1, 2, 2, 3]", json!({"path": ".[0]", "b": 0})),
+        ("[1, 2, 2, 2, 3]", json!({"path": ".[3]", "b": 2})),
+        ("[2, 2, 3]", json!({"path": ".[0]", "a": 1})),
+    ] {
+        keyspace.put("list", value).await;
+        let report = keyspace.fail(&["diff", "@2", "-o=json"]).1;
+        let report: Value = serde_json::from_str(&report).unwrap();
+        assert_eq!(
+            report["differences"][0]["fields"],
+            json!([field]),
+            "{value}"
+        );
+    }
+}

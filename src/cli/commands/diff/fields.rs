@@ -7,6 +7,7 @@ use crate::pb::mvccpb::KeyValue;
 use serde::Serialize;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::iter::zip;
 
 /// A field that differs.
 #[derive(Debug, Serialize)]
@@ -20,7 +21,7 @@ pub(super) struct Field {
 }
 
 /// A part of a document. The real value is compared, and the redacted one is shown.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 struct Part<'a> {
     real: Option<&'a Value>,
     shown: Option<&'a Value>,
@@ -31,6 +32,15 @@ impl Part<'_> {
         Self {
             real: self.real.and_then(|value| value.get(&index)),
             shown: self.shown.and_then(|value| value.get(&index)),
+        }
+    }
+
+    /// Returns an element of an array that is taken to end at `len`.
+    fn element(self, index: usize, len: usize) -> Self {
+        if index < len {
+            self.get(index)
+        } else {
+            Self::default()
         }
     }
 }
@@ -83,11 +93,15 @@ fn walk(path: &str, a: Part<'_>, b: Part<'_>, fields: &mut Vec<Field>) {
             }
         }
         (Some(Value::Array(old)), Some(Value::Array(new))) => {
-            for index in 0..old.len().max(new.len()) {
+            // Without their common end, an insertion or a removal shifts no later element.
+            let end = common_end(old, new);
+            let (old_len, new_len) = (old.len() - end, new.len() - end);
+            for index in 0..old_len.max(new_len) {
+                let path = format!("{parent}[{index}]");
                 walk(
-                    &format!("{parent}[{index}]"),
-                    a.get(index),
-                    b.get(index),
+                    &path,
+                    a.element(index, old_len),
+                    b.element(index, new_len),
                     fields,
                 );
             }
@@ -98,4 +112,11 @@ fn walk(path: &str, a: Part<'_>, b: Part<'_>, fields: &mut Vec<Field>) {
             b: b.shown.cloned(),
         }),
     }
+}
+
+/// Returns how many elements are equal at the end of two arrays, after those at the start.
+fn common_end(old: &[Value], new: &[Value]) -> usize {
+    let start = zip(old, new).take_while(|(old, new)| old == new).count();
+    let from_end = zip(old[start..].iter().rev(), new[start..].iter().rev());
+    from_end.take_while(|(old, new)| old == new).count()
 }
