@@ -216,7 +216,6 @@ pub(in crate::server) fn explain(survey: &Survey<'_>, refusal: Refusal<'_>) -> E
                 .step("repeat this command");
             Advice::new("this server's clients may have seen higher revisions than the cluster has")
                 .offer(procedure)
-                .note(BUMP_TENANTS)
         }
         ArchiveForked => {
             let own = survey.own;
