@@ -119,11 +119,24 @@ async fn balance_stops_before_the_quota_of_a_group() {
     let small = Server::start(&Program::Kvtool, disk.path(), &quota);
     service.plane.done(&["join", "b", &small.endpoint()]);
 
-    let problem = "group b is too close to its quota";
+    let problem = "group b has too little room";
     assert_fails(&service.run(&["shard", "balance", "--dry-run"]), 4, problem);
     assert_fails(&service.run(&["shard", "leave", "a"]), 4, problem);
     let listed = report(&service.run(&["shard", "list", "-o", "json"]));
     assert_eq!(listed["problems"], Value::Null);
+}
+
+#[tokio::test]
+async fn group_leaves_for_one_that_its_atomic_partition_fills_by_half() {
+    let service = filled(&["a"]).await;
+    service.plane.done(&["add-partition", "k/", "k0"]);
+    let disk = tempfile::tempdir().unwrap();
+    let quota = ["--quota-backend-bytes", &(2 * BYTES).to_string()];
+    let other = Server::start(&Program::Kvtool, disk.path(), &quota);
+    service.plane.done(&["join", "b", &other.endpoint()]);
+
+    service.plane.done(&["leave", "a"]);
+    assert_eq!(sizes(&service), Some([("b".to_owned(), BYTES)].into()));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

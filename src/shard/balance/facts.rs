@@ -2,6 +2,7 @@
 
 use super::journal::Journal;
 use super::span::Span;
+use crate::client::space::Space;
 use crate::shard::config::Configuration;
 use crate::shard::survey::Slice;
 use bytes::Bytes;
@@ -12,6 +13,11 @@ use std::ops::{Add, Sub};
 pub(super) const SAMPLES: usize = 6;
 /// A difference in size below this is not worth an automatic change.
 pub(super) const GAP_BYTES_MIN: u64 = 1 << 20;
+
+/// The share of its quota up to which moves fill a group.
+const FILL_PERCENT_MAX: u64 = 80;
+/// The same for the keys of a leaving group that fit nowhere else.
+const TIGHT_FILL_PERCENT_MAX: u64 = 95;
 
 /// The writes per second to some keys, during a short time.
 pub(super) type WriteSample = Vec<(Bytes, f64)>;
@@ -117,6 +123,30 @@ impl Measurements {
     }
 }
 
+/// The bytes that moves may still store in a group.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Room {
+    /// What leaves the group a reserve for its clients.
+    pub(super) bytes: u64,
+    /// What leaves it only enough to go on taking writes.
+    pub(super) tight_bytes: u64,
+}
+
+impl Room {
+    pub(super) fn of(space: &Space) -> Self {
+        let below = |percent| (space.quota / 100 * percent).saturating_sub(space.used);
+        Self {
+            bytes: below(FILL_PERCENT_MAX),
+            tight_bytes: below(TIGHT_FILL_PERCENT_MAX),
+        }
+    }
+
+    pub(super) fn take(&mut self, bytes: u64) {
+        self.bytes = self.bytes.saturating_sub(bytes);
+        self.tight_bytes = self.tight_bytes.saturating_sub(bytes);
+    }
+}
+
 /// The state of a service at one time.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Facts {
@@ -128,8 +158,8 @@ pub(super) struct Facts {
     pub(super) now: u64,
     /// The weights of all keys, in key order.
     pub(super) points: Vec<Point>,
-    /// The bytes of its quota that moves may still use, for each group that has one.
-    pub(super) room: BTreeMap<String, u64>,
+    /// The room of each group whose space is limited.
+    pub(super) room: BTreeMap<String, Room>,
 }
 
 impl Facts {

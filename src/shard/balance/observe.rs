@@ -1,6 +1,6 @@
 //! Gathers the facts from the master and the groups.
 
-use super::facts::{Facts, WriteSample};
+use super::facts::{Facts, Room, WriteSample};
 use super::journal::{JOURNAL_KEY, Journal};
 use super::span::Span;
 use crate::shard::backend::{Keyspace, PAGE_KEYS, delete, put, when, with_values};
@@ -23,9 +23,6 @@ const SAMPLE_TIME: Duration = Duration::from_secs(1);
 /// The writes and bytes after which the rest of a group's sample is extrapolated.
 const SAMPLE_WRITES_MAX: usize = 2000;
 const SAMPLE_BYTES_MAX: usize = 8 << 20;
-
-/// The share of its quota up to which moves may fill a group.
-const FILL_PERCENT_MAX: u64 = 80;
 
 /// The range of the master's keys that name the groups that are leaving.
 const LEAVING_START: &str = "kvtool/shard/balance/leaving/";
@@ -134,17 +131,16 @@ impl<K: Keyspace> Operator<K> {
         Ok(revisions)
     }
 
-    /// Returns the bytes that moves may still store in each group that has a quota.
+    /// Returns the room of each group whose space is limited.
     pub(super) async fn measure_room(
         &self,
         known: &Configuration,
-    ) -> Result<BTreeMap<String, u64>> {
+    ) -> Result<BTreeMap<String, Room>> {
         let mut room = BTreeMap::new();
         for name in known.groups.keys() {
             let group = self.0.group(known, name)?;
             if let Some(space) = group.keyspace.space().await {
-                let limit = space.quota / 100 * FILL_PERCENT_MAX;
-                room.insert(name.clone(), limit.saturating_sub(space.used));
+                room.insert(name.clone(), Room::of(&space));
             }
         }
         Ok(room)

@@ -55,6 +55,8 @@ enum Limit {
     Nothing,
     /// A range does not soon return to a group, or make its new group take most of the writes.
     Earlier,
+    /// A group keeps a reserve below its quota.
+    Reserve,
     Quota,
     Undeclared,
     Declared,
@@ -93,8 +95,8 @@ impl fmt::Display for Obstacle {
             ),
             Self::Quota { group } => write!(
                 f,
-                "group {group} is too close to its quota to take more: compact it, raise its \
-                 quota, or add a group"
+                "group {group} has too little room below its quota or in its store: compact it, \
+                 give it more space, or add a group"
             ),
             Self::Undeclared { partition } => write!(
                 f,
@@ -129,7 +131,10 @@ pub(super) fn next_step(facts: &Facts, rules: &Rules) -> Option<Step> {
     let first_choice = match &rules.goal {
         Goal::Even => planner.even_out().or_else(|| insisting().even_out()),
         Goal::Follow => planner.even_out().or_else(|| planner.relieve()),
-        Goal::Drain(name) => insisting().drain(name),
+        Goal::Drain(name) => insisting().drain(name).or_else(|| {
+            let tight = Planner::new(facts, rules, Limit::Reserve);
+            tight.drain(name).filter(|_| tight.others_can_hold(name))
+        }),
     };
     if let Some(step) = first_choice.map(Step::Move).or(merges.into_iter().next()) {
         return Some(step);
@@ -275,11 +280,27 @@ impl<'a> Planner<'a> {
         targets
     }
 
+    /// Returns the groups that may get the keys of the group `name`.
+    fn others(&self, name: &str) -> Vec<Group<'a>> {
+        let mut others = self.groups.clone();
+        others.retain(|group| group.name != name && !self.facts.leaving.contains(group.name));
+        others
+    }
+
+    /// Returns whether all keys of the group `name` fit into the others together. If they do not,
+    /// using up the reserves of those groups would gain nothing.
+    fn others_can_hold(&self, name: &str) -> bool {
+        let room = |group: &Group| self.facts.room.get(group.name).map(|room| room.tight_bytes);
+        let total: Option<u64> = self.others(name).iter().map(room).sum();
+        let source = self.groups.iter().find(|group| group.name == name);
+        let needed = source.map_or(0, |source| source.weight.stored_bytes());
+        total.is_none_or(|total| needed <= total)
+    }
+
     /// Returns a move that takes a range off the group `name`, and leaves the others even.
     fn drain(&self, name: &str) -> Option<Move> {
         let source = self.groups.iter().find(|group| group.name == name)?;
-        let mut others = self.groups.clone();
-        others.retain(|group| group.name != name && !self.facts.leaving.contains(group.name));
+        let others = self.others(name);
 
         // Whole partitions go first and the largest of them first, because the others can then be
         // divided to make up for them.

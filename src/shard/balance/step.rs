@@ -75,7 +75,7 @@ impl Step {
         if let Self::Move(step) = self {
             let stored_bytes = facts.weight_of(&step.span).stored_bytes();
             if let Some(room) = facts.room.get_mut(&step.to) {
-                *room = room.saturating_sub(stored_bytes);
+                room.take(stored_bytes);
             }
         }
         Ok(())

@@ -53,11 +53,18 @@ impl Planner<'_> {
         }
     }
 
-    /// Returns whether a group has room for twice this weight. Stores differ in their overhead, and
-    /// a move also stores the writes that it replays.
+    /// Returns whether a group has room for this weight.
     pub(super) fn fits(&self, weight: &Weight, group: &str) -> bool {
-        let room = self.facts.room.get(group);
-        self.lifted >= Limit::Quota || room.is_none_or(|room| 2 * weight.stored_bytes() <= *room)
+        let bytes = weight.stored_bytes();
+        self.facts
+            .room
+            .get(group)
+            .is_none_or(|room| match self.lifted {
+                // Stores differ in their overhead, and a move also stores the writes that it replays.
+                Limit::Nothing | Limit::Earlier => 2 * bytes <= room.bytes,
+                Limit::Reserve => bytes <= room.tight_bytes,
+                Limit::Quota | Limit::Undeclared | Limit::Declared => true,
+            })
     }
 
     /// Returns whether some keys of `span` must not return to a group yet.

@@ -361,7 +361,7 @@ fn plain_balance_and_leave_end_whatever_the_partitions_are() {
 #[test]
 fn small_quota_is_not_filled() {
     simulate(|world| {
-        let quota = world.random.random_range(20 << 20..100 << 20);
+        let quota = world.random.random_range(25 << 20..125 << 20);
         world.join("b");
         world.join("c");
         world.quotas.insert("b".to_owned(), quota);
@@ -373,5 +373,52 @@ fn small_quota_is_not_filled() {
             100 * sizes["a"].abs_diff(sizes["c"]) < 15 * sizes["c"],
             "{sizes:?}"
         );
+    });
+}
+
+#[test]
+fn group_leaves_if_its_keys_fit_and_otherwise_spares_the_reserves() {
+    simulate(|world| {
+        let total: u64 = world.sizes.values().sum();
+        // One group takes a whole partition, or several share the keys.
+        let others = &GROUPS[1..world.random.random_range(2..=GROUPS.len())];
+        others.iter().for_each(|name| world.join(name));
+        if others.len() == 1 && world.random.random() {
+            world.declare(&key(0));
+        }
+        let set_quotas = |world: &mut World, percent: u64| {
+            let quota = total * percent / 100 / others.len() as u64;
+            for name in others {
+                world.quotas.insert((*name).to_owned(), quota);
+            }
+            quota
+        };
+
+        let percent = world.random.random_range(30..100);
+        let quota = set_quotas(world, percent);
+        let obstacle = world.pursue(Goal::Drain("a".to_owned()));
+        assert!(matches!(obstacle, Some(Obstacle::Quota { .. })));
+        let sizes = world.group_bytes();
+        let has_reserve = |name: &&str| sizes[*name] <= quota / 100 * 82;
+        assert!(others.iter().all(has_reserve), "{sizes:?}");
+
+        let percent = world.random.random_range(112..240);
+        let quota = set_quotas(world, percent);
+        world.leave("a");
+        let sizes = world.group_bytes();
+        assert!(sizes.values().all(|bytes| *bytes < quota), "{sizes:?}");
+    });
+}
+
+#[test]
+fn leaving_group_takes_no_reserve_while_another_group_has_room() {
+    simulate(|world| {
+        let total: u64 = world.sizes.values().sum();
+        world.declare(&key(0));
+        world.join("b");
+        world.join("c");
+        world.quotas.insert("b".to_owned(), 2 * total);
+        world.leave("a");
+        assert_eq!(world.group_bytes()["b"], 0);
     });
 }

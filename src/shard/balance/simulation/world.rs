@@ -1,6 +1,7 @@
 //! A model of a service and its followers, which checks every change that they make.
 
-use crate::shard::balance::facts::{Facts, Measurements, WriteSample};
+use crate::client::space::Space;
+use crate::shard::balance::facts::{Facts, Measurements, Room, WriteSample};
 use crate::shard::balance::journal::{Departure, Journal, Reason};
 use crate::shard::balance::plan::{Goal, Obstacle, Rules, next_step, obstacle};
 use crate::shard::balance::round::{BalanceEvent, Pace, instead_of_planning};
@@ -61,7 +62,6 @@ pub(super) struct World {
     pub(super) known: Configuration,
     journal: Journal,
     pub(super) now: u64,
-    /// The bytes up to which moves may fill a group.
     pub(super) quotas: BTreeMap<String, u64>,
     /// Chooses the number of a key to write, or is `None` while no client writes.
     pub(super) traffic: Option<Traffic>,
@@ -181,7 +181,7 @@ impl World {
 
     /// Does what `shard leave` does.
     pub(super) fn leave(&mut self, name: &str) {
-        self.pursue(Goal::Drain(name.to_owned()));
+        assert_eq!(self.pursue(Goal::Drain(name.to_owned())), None);
         self.known = self.known.left(name).unwrap();
     }
 
@@ -194,6 +194,7 @@ impl World {
             gap_bytes_min: 0,
         };
         let mut facts = self.recorded_facts();
+        facts.room = self.room();
         let slices = self.survey();
         facts.points = Measurements {
             slices,
@@ -250,6 +251,16 @@ impl World {
         }
     }
 
+    fn room(&self) -> BTreeMap<String, Room> {
+        let mut room = BTreeMap::new();
+        for (name, used) in self.group_bytes() {
+            if let Some(&quota) = self.quotas.get(&name) {
+                room.insert(name, Room::of(&Space { used, quota }));
+            }
+        }
+        room
+    }
+
     fn health(&self) -> ServiceHealth {
         let mut health = ServiceHealth {
             // Only a killed process leaves a change unfinished here.
@@ -304,12 +315,7 @@ impl World {
             follower.survey_due = self.now + self.random.random_range(1..=4) * TICK_SECONDS;
         }
         facts.points = follower.measurements.points();
-        let used = self.group_bytes();
-        for (name, quota) in &self.quotas {
-            facts
-                .room
-                .insert(name.clone(), quota.saturating_sub(used[name]));
-        }
+        facts.room = self.room();
 
         let step = next_step(&facts, &Pace::default().rules())?;
         Some((step, facts))
@@ -364,7 +370,7 @@ impl World {
         moved.time = time;
 
         if let Some(quota) = self.quotas.get(&step.to) {
-            assert!(used + moved.bytes <= *quota, "{step:?}");
+            assert!(used + moved.bytes <= quota / 100 * 80, "{step:?}");
         }
         for earlier in earlier {
             let is_return = earlier.step.from == step.to && earlier.step.span.overlaps(&step.span);
