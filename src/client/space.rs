@@ -31,3 +31,19 @@ pub(crate) async fn read_space(client: &Client) -> Option<Space> {
     };
     (quota > 0).then_some(Space { used, quota })
 }
+
+/// Like [`read_space`], but the quota is at most what the keyspace can reach in a store that it
+/// shares with others.
+pub(crate) async fn read_usable_space(client: &Client) -> Option<Space> {
+    let (own, shared) = tokio::join!(read_space(client), read_shared_space(client));
+    own.into_iter()
+        .chain(shared)
+        .min_by_key(|space| space.quota)
+}
+
+async fn read_shared_space(client: &Client) -> Option<Space> {
+    let (status, metadata) = client.status().await.ok()?;
+    let used = status.db_size_in_use.max(0) as u64;
+    let quota = used.saturating_add(metadata.details.shared_room_bytes?);
+    Some(Space { used, quota })
+}

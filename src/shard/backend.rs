@@ -86,7 +86,7 @@ pub(crate) trait Keyspace: Clone + Send + Sync + 'static {
     /// Returns the whole seconds that a lease has left, or -1 if it has expired.
     fn time_to_live(&self, lease: i64) -> impl Future<Output = Result<i64, Fault>> + Send;
 
-    /// Returns the size and the quota of the keyspace, or `None` if it reports no quota.
+    /// Returns the size of the keyspace and what it can grow to, or `None` if it reports no limit.
     fn space(&self) -> impl Future<Output = Option<Space>> + Send;
 
     /// Reads a range.

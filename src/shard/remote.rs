@@ -11,7 +11,7 @@ use super::page::{PAGE_BYTES_MAX, receive_page};
 use crate::api::version::EtcdVersion;
 use crate::client::endpoint::{ClientArgs, Endpoint};
 use crate::client::errors::{error_message, status_message};
-use crate::client::space::{Space, read_space};
+use crate::client::space::{Space, read_usable_space};
 use crate::client::{Client, ConnectError, Dialer, Token, Transport, any_stale_read};
 use crate::error::Error;
 use crate::error::retry::{is_transient, needs_reauthentication};
@@ -277,7 +277,7 @@ impl Keyspace for Remote {
     }
 
     async fn space(&self) -> Option<Space> {
-        read_space(&self.client().await.ok()?).await
+        read_usable_space(&self.client().await.ok()?).await
     }
 
     async fn responds(&self) -> bool {

@@ -444,6 +444,14 @@ impl Store {
         }
     }
 
+    /// Returns how much more data a store on other machines takes, if it has reported that.
+    pub(crate) fn remote_room_bytes(&self) -> Option<u64> {
+        match self {
+            Store::Fdb(store) => store.space().room_bytes(),
+            _ => None,
+        }
+    }
+
     /// Describes the corruption that this server has found in its own files, if any. The text is fit
     /// for clients.
     pub(crate) fn corruption(&self) -> Option<String> {

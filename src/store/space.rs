@@ -101,6 +101,8 @@ pub(crate) struct Written(u64);
 #[derive(Default)]
 struct Ledger {
     figures: Option<Figures>,
+    /// How much more data all processes together took at the time of the figures.
+    room_bytes: Option<u64>,
     reported_at: Option<Instant>,
     written: Written,
     /// The part of `written` that the figures include.
@@ -144,6 +146,20 @@ impl Space {
     /// Returns whether writes that add data must be rejected.
     pub(crate) fn is_full(&self) -> bool {
         self.is_full.load(Ordering::Relaxed)
+    }
+
+    /// Returns how much more data the store takes, if it has reported that.
+    pub(super) fn room_bytes(&self) -> Option<u64> {
+        if self.is_full() {
+            return Some(0);
+        }
+        let ledger = self.ledger.lock();
+        Some(ledger.room_bytes?.saturating_sub(ledger.unreported_bytes()))
+    }
+
+    /// Records the room that follows from the next figures.
+    pub(super) fn report_room(&self, bytes: u64) {
+        self.ledger.lock().room_bytes = Some(bytes);
     }
 
     /// Returns whether transactions must bypass throttling.

@@ -2,7 +2,8 @@
 
 use super::toolkit::{Service, assert_fails, report};
 use crate::support;
-use crate::support::server::{Program, Server};
+use crate::support::cluster::Cluster;
+use crate::support::server::{Program, Server, free_port};
 use crate::support::wait::eventually;
 use kvtool::pb::kvtool::data::v1::Pair;
 use serde_json::{Value, json};
@@ -124,6 +125,24 @@ async fn balance_stops_before_the_quota_of_a_group() {
     assert_fails(&service.run(&["shard", "leave", "a"]), 4, problem);
     let listed = report(&service.run(&["shard", "list", "-o", "json"]));
     assert_eq!(listed["problems"], Value::Null);
+}
+
+#[tokio::test]
+async fn balance_stops_before_foundationdb_is_full() {
+    let Some(cluster) = Cluster::in_memory("a group that fills FoundationDB", "115MiB") else {
+        return;
+    };
+    let service = filled(&["a"]).await;
+    let group = Server::spawn_on(&cluster, "b", "b", free_port());
+    assert!(group.ready(), "{}", group.log());
+    service.plane.done(&["join", "b", &group.endpoint()]);
+
+    // A new cluster needs some seconds for its first figures.
+    eventually("the refusal of the dry run", async || {
+        let (done, output) = service.plane.run(&["balance", "--dry-run"]);
+        !done && output.contains("group b has too little room")
+    })
+    .await;
 }
 
 #[tokio::test]

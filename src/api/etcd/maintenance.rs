@@ -207,6 +207,7 @@ impl maintenance_server::Maintenance for Maintenance {
             release: Some(env!("CARGO_PKG_VERSION").to_owned()),
             has_old_layout: instance.store().has_old_layout(),
             is_usage_outdated,
+            shared_room_bytes: instance.store().remote_room_bytes(),
             ..Details::default()
         };
         if lacks_vote_or_leader && let Some(problem) = problem {

@@ -89,6 +89,9 @@ impl Fdb {
             {
                 let document = store.read_status().await;
                 drop(store);
+                if let Some(bytes) = document.as_ref().and_then(parse_room) {
+                    space.report_room(bytes);
+                }
                 space.report(document.as_ref().and_then(parse_space), included);
                 if let Some(reported) = reported.take() {
                     let _ = reported.send(());
