@@ -7,9 +7,21 @@ use bytes::Bytes;
 
 /// The prefix of all keys that the sharded plane stores.
 const PREFIX: &str = "kvtool/shard/";
+/// The first key after those.
+const PREFIX_END: &str = "kvtool/shard0";
 
 /// A range of storage keys: the first key, and the first key after the range.
 pub(super) type Range = (Bytes, Bytes);
+
+/// Returns the two ranges of all keys that the sharded plane does not store.
+pub(super) fn foreign_ranges() -> [Range; 2] {
+    // As a start, a zero byte is the lowest key. As an end, it means no upper bound.
+    let unbounded = || Bytes::from_static(b"\0");
+    [
+        (unbounded(), PREFIX.into()),
+        (PREFIX_END.into(), unbounded()),
+    ]
+}
 
 /// Returns the user key of a storage key in a [`data_range`].
 pub(super) fn user_key(key: &Bytes) -> Bytes {

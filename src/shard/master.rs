@@ -7,11 +7,13 @@
 mod prune;
 
 use super::backend::{
-    Keyspace, delete, get, get_results, mod_revision_equals, put, when, with_values,
+    Keyspace, delete, get, get_results, keys_only, mod_revision_equals, put, when, with_values,
 };
 use super::config::Configuration;
 use super::group::Group;
+use super::layout::foreign_ranges;
 use super::{Error, Result};
+use crate::error::Error::PermissionDenied;
 use crate::mvcc::keyspace::successor;
 use crate::pb::etcdserverpb::{RequestOp, TxnRequest};
 use crate::pb::mvccpb::KeyValue;
@@ -203,6 +205,22 @@ impl<K: Keyspace> Master<K> {
                 if earlier.groups.contains_key(group) {
                     return Ok(true);
                 }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns whether this keyspace has keys of others that this process may read.
+    pub(super) async fn has_foreign_keys(&self) -> Result<bool> {
+        for (start, end) in foreign_ranges() {
+            match self.0.read(keys_only(&start, &end, 1)).await {
+                Ok(response) if !response.kvs.is_empty() => return Ok(true),
+                Ok(_)
+                | Err(Error::Keyspace {
+                    error: PermissionDenied,
+                    ..
+                }) => {}
+                Err(error) => return Err(error),
             }
         }
         Ok(false)

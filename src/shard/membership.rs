@@ -96,14 +96,9 @@ impl<K: Keyspace> Operator<K> {
         force: bool,
         operations: Vec<RequestOp>,
     ) -> Result<()> {
-        // The first join gives the plane its random ID, which the keyspace is about to store.
         let known = self.configuration(None).await?;
         self.0.fail_if_master_is_only_a_group(&known).await?;
         self.0.fail_if_master_is_copy().await?;
-        if known.plane.is_empty() {
-            let plane = number_text(rand::random());
-            self.run_change(|known| known.named(&plane)).await?;
-        }
 
         // A keyspace that rejects writes, such as a standby, would stop the group once it is listed.
         let group = self.0.group_at(name, &endpoints)?;
@@ -112,6 +107,12 @@ impl<K: Keyspace> Operator<K> {
             && !error.is_full()
         {
             return Err(error);
+        }
+
+        // The first join gives the plane its random ID, which the keyspace is about to store.
+        if known.plane.is_empty() {
+            let plane = number_text(rand::random());
+            self.run_change(|known| known.named(&plane)).await?;
         }
 
         // A keyspace may be claimed without `force` if its group owns no partitions. If the group
@@ -188,7 +189,7 @@ impl<K: Keyspace> Operator<K> {
         } else if master.has_listed(name, known.number).await? {
             return Err(Error::NoSuchGroup(name.to_owned()));
         } else if known.groups.is_empty() {
-            self.wait_for_survivors().await?;
+            self.prepare_founding(known, own_urls).await?;
         }
 
         urls.extend_from_slice(own_urls);
@@ -238,13 +239,25 @@ impl<K: Keyspace> Operator<K> {
         Err(IS_COPY)
     }
 
-    /// Delays the founding of a service by a node that is its own master.
+    /// Returns once this node may found a service.
     ///
-    /// If such a node loses its disk, neither it nor the master remembers the service. The other
-    /// nodes and the gateways do, and need a moment to record the loss in the master.
-    async fn wait_for_survivors(&self) -> Result<()> {
+    /// A node does not by itself make a master of another cluster that is in use, because the
+    /// toolkit would take that address for the service from then on.
+    ///
+    /// If a node that is its own master loses its disk, nothing there remembers the service. The
+    /// other nodes and the gateways do, and need a moment to record the loss in the master.
+    async fn prepare_founding(&self, known: &Configuration, own_urls: &[String]) -> Result<()> {
         if self.is_own_master().await? {
             sleep(FOUNDING_DELAY).await;
+        } else if known.plane.is_empty() && self.0.master().has_foreign_keys().await? {
+            let problem = format!(
+                "it has other keys, and no sharded service: correct --shard-master. To share that \
+                 cluster on purpose, run `kvtool shard join {} {} <connection flags>` there once",
+                self.0.home().unwrap_or_default(),
+                own_urls.join(",")
+            );
+            let subject = "the cluster that was given as the master";
+            return Err(Error::rejected(subject, Code::FailedPrecondition, problem));
         }
         Ok(())
     }

@@ -1,4 +1,5 @@
-//! Atomic partitions stay whole, and a copy of a master changes nothing.
+//! Atomic partitions stay whole, a copy of a master changes nothing, and no cluster becomes a master
+//! by mistake.
 
 use super::Plane;
 use super::toolkit::{Service, assert_fails, fruit, kvtool, path_in, stderr};
@@ -154,4 +155,36 @@ async fn balance_and_resume_fail_where_there_is_no_service() {
         let (done, output) = service.plane.run(&[command]);
         assert!(!done && output.contains("no groups"), "{output}");
     }
+}
+
+#[tokio::test]
+async fn cluster_with_other_keys_becomes_a_master_only_on_request() {
+    let service = Service::start(&[]).await;
+    let plane = &service.plane;
+    let value = || {
+        service
+            .run(&["get", "/app/key", "--print-value-only"])
+            .stdout
+    };
+    service.run(&["put", "/app/key", "own"]);
+
+    let disk = TempDir::new().unwrap();
+    let flags = ["--shard-group=a", "--shard-master", &plane.0];
+    let mut node = Server::start(&Program::Kvtool, disk.path(), &flags);
+    assert!(node.wait_for_log("it has other keys"), "{}", node.log());
+    assert_eq!(value(), b"own\n");
+
+    plane.done(&["join", "a", &node.endpoint()]);
+    assert!(node.wait_for_log("is registered"), "{}", node.log());
+    assert_eq!(value(), b"");
+
+    assert_fails(&service.run(&["shard", "leave", "a"]), 4, "kvtool del");
+    node.kill();
+    let deleted = service.run(&["del", "kvtool/shard/", "--prefix", "--own-keyspace"]);
+    assert!(deleted.status.success(), "{}", stderr(&deleted));
+    assert_eq!(value(), b"own\n");
+
+    // A group that does not respond starts no service.
+    assert!(!plane.run(&["join", "a", &node.endpoint()]).0);
+    assert_eq!(value(), b"own\n");
 }

@@ -258,7 +258,9 @@ impl<K: Keyspace> Operator<K> {
             let facts = self.recorded_facts(known).await?;
             if facts.leaving.len() == facts.known.groups.len() {
                 return Err(Error::Refused(
-                    "no other group can take its partitions: the last group cannot leave",
+                    "no other group can take its partitions: the last group cannot leave. To give \
+                     up the service and all its keys, stop its nodes and gateways, and run `kvtool \
+                     del kvtool/shard/ --prefix --own-keyspace` at each of its clusters",
                 ));
             }
             return Ok(facts);
