@@ -2,6 +2,7 @@
 
 use super::Plane;
 use super::nodes::stub;
+use super::toolkit::{Service, assert_fails, kvtool, stderr};
 use crate::server::metrics::Page;
 use crate::support::ca::CertificateAuthority;
 use crate::support::client::Client;
@@ -290,4 +291,40 @@ async fn dump_does_not_log_in_for_each_partition() {
     assert!(done, "{output}");
     let logins = Page::of(([127, 0, 0, 1], server.port()).into()).sample(LOGINS);
     assert!(logins < 10.0, "{logins} logins for 10 partitions");
+}
+
+#[tokio::test]
+async fn users_of_a_master_are_not_taken_for_those_of_the_service() {
+    let service = Service::start(&["a"]).await;
+    let group = service.nodes["a"].endpoint();
+    let run = |line: &str, url: &str| {
+        let words = line.split(' ').chain(["--endpoints", url]);
+        kvtool(&Vec::from_iter(words))
+    };
+    let assert_done = |line: &str, url: &str| {
+        let output = run(line, url);
+        assert!(output.status.success(), "{line}: {}", stderr(&output));
+    };
+
+    let master = &service.plane.0;
+    for url in [master, &group] {
+        assert_done("user add root:secret", url);
+        assert_done("role add readers", url);
+        assert_done(
+            "user ensure shard --no-password --prefix kvtool/shard/",
+            url,
+        );
+    }
+    for line in [
+        "user ensure shop --no-password --prefix shop/",
+        "role grant-permission readers read shop/ --prefix",
+        "auth permissions shop/card",
+        "auth status",
+        "auth enable --user root:secret",
+        "auth disable --user root:secret",
+    ] {
+        assert_fails(&run(line, master), 2, "is the master of a sharded service");
+        assert_done(&format!("{line} --own-keyspace"), master);
+        assert_done(line, &group);
+    }
 }

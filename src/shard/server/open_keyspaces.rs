@@ -44,7 +44,8 @@ pub(super) async fn warn_forever(router: Router<Remote>, master: ClientArgs) {
                 tracing::warn!(
                     "NO AUTHENTICATION on {name} at {url}: anyone who can reach that URL can read, \
                      overwrite and delete its part of the sharded service; run `kvtool auth \
-                     enable --user root <connection flags>` there, or require client certificates"
+                     enable --own-keyspace --user root <connection flags>` there, or require \
+                     client certificates"
                 );
             }
 

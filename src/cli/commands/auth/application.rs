@@ -4,6 +4,7 @@
 //! that was interrupted. That also spares clients new logins: a changed password ends the user's
 //! tokens, and any change ends all signed tokens.
 
+use super::master::MasterArgs;
 use super::password::{CANNOT_GET_PASSWORD, OptionalPasswordArgs};
 use super::permissions::describe_keys;
 use super::requests::{self, Login, unless};
@@ -35,6 +36,8 @@ pub(super) struct EnsureArgs {
     read_only: bool,
     #[command(flatten)]
     password: OptionalPasswordArgs,
+    #[command(flatten)]
+    master: MasterArgs,
 }
 
 #[derive(Serialize)]
@@ -69,6 +72,9 @@ pub(super) async fn ensure(dialer: &Dialer, args: &EnsureArgs) -> Result<Reply> 
     let wanted = access.to(range.start, range.end);
 
     let client = dialer.connect().await?;
+    args.master
+        .check_permission(dialer, &client, &wanted)
+        .await?;
     let existing = Existing::read(&client, name).await?;
     existing.refuse_other_keys(name, &wanted)?;
     refuse_shared_role(&client, name).await?;

@@ -4,11 +4,13 @@
 //! - `application`: `user ensure`.
 //! - `enable`: `auth enable`, and its check of the caller's password.
 //! - `permissions`: `auth permissions`.
+//! - `master`: the checks at the master of a sharded service.
 //! - `password`: the ways to give a new password.
 //! - `requests`: the requests that several commands send.
 
 mod application;
 mod enable;
+mod master;
 mod password;
 mod permissions;
 mod requests;
@@ -21,6 +23,7 @@ use crate::client::Dialer;
 use crate::pb::etcdserverpb::AuthDisableRequest;
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use master::MasterArgs;
 use serde_json::json;
 use std::ffi::OsString;
 use std::os::unix::ffi::OsStrExt;
@@ -61,6 +64,8 @@ JSON and YAML fields:
         #[arg(long)]
         force: bool,
         #[command(flatten)]
+        master: MasterArgs,
+        #[command(flatten)]
         common: Common,
     },
     /// Let every client do everything; the users and roles are kept
@@ -72,6 +77,8 @@ JSON and YAML fields:
   header")]
     Disable {
         #[command(flatten)]
+        master: MasterArgs,
+        #[command(flatten)]
         common: Common,
     },
     /// Show whether authentication is enabled
@@ -82,6 +89,8 @@ Examples:
 JSON and YAML fields:
   header, enabled (absent if false), authRevision (absent on etcd 3.4)")]
     Status {
+        #[command(flatten)]
+        master: MasterArgs,
         #[command(flatten)]
         common: Common,
     },
@@ -103,17 +112,20 @@ JSON and YAML fields:
         #[arg(value_name = "KEY")]
         covered: Option<OsString>,
         #[command(flatten)]
+        master: MasterArgs,
+        #[command(flatten)]
         common: Common,
     },
 }
 
 pub(crate) async fn run(AuthArgs { action }: AuthArgs) -> Result<()> {
-    let (Action::Enable { common, .. }
-    | Action::Disable { common }
-    | Action::Status { common }
-    | Action::Permissions { common, .. }) = &action;
+    let (Action::Enable { master, common, .. }
+    | Action::Disable { master, common }
+    | Action::Status { master, common }
+    | Action::Permissions { master, common, .. }) = &action;
     let dialer = Dialer::new(&common.client)?;
     let mut client = dialer.connect().await?;
+    master.check(&dialer, &client).await?;
 
     let reply = match &action {
         Action::Enable { force, .. } => enable::run(&dialer, client, *force).await?,

@@ -1,11 +1,12 @@
 //! `kvtool role`: manages roles and their permissions.
 
+use super::master::MasterArgs;
 use super::requests;
 use crate::cli::commands::keys::RangeArgs;
 use crate::cli::commands::keys::print::without_defaults;
 use crate::cli::commands::member::Common;
 use crate::cli::commands::reply::{Reply, lines, shown};
-use crate::client::Client;
+use crate::client::{Client, Dialer};
 use crate::mvcc::auth::ROOT;
 use crate::mvcc::keyspace::prefix_end;
 use crate::pb::authpb::Permission;
@@ -96,6 +97,8 @@ JSON and YAML fields:
         #[command(flatten)]
         keys: RangeArgs,
         #[command(flatten)]
+        master: MasterArgs,
+        #[command(flatten)]
         common: Common,
     },
     /// Take a permission from a role
@@ -165,7 +168,8 @@ pub(crate) async fn run(RoleArgs { action }: RoleArgs) -> Result<()> {
     | Action::List { common }
     | Action::GrantPermission { common, .. }
     | Action::RevokePermission { common, .. }) = &action;
-    let mut client = Client::connect(&common.client).await?;
+    let dialer = Dialer::new(&common.client)?;
+    let mut client = dialer.connect().await?;
 
     let reply = match &action {
         Action::Add { role, .. } => {
@@ -192,10 +196,17 @@ pub(crate) async fn run(RoleArgs { action }: RoleArgs) -> Result<()> {
             Reply::with_fields(lines(&list.roles), list.header, fields)
         }
         Action::GrantPermission {
-            role, access, keys, ..
+            role,
+            access,
+            keys,
+            master,
+            ..
         } => {
             let range = keys.request()?;
             let permission = access.to(range.key, range.range_end);
+            master
+                .check_permission(&dialer, &client, &permission)
+                .await?;
             let header = requests::grant_permission(&client, role, permission).await?;
             Reply::done(format!("Role {} updated", shown(role)), header)
         }
