@@ -143,3 +143,33 @@ async fn deleting_and_compacting_gets_a_server_out_of_a_full_disk() {
         eventually(store, async || write(&mut client, 1).await.is_ok()).await;
     }
 }
+
+/// Sizes another file on the disk so that `mebibytes` stay free.
+fn leave_free(mount: &Mount, mebibytes: u64) {
+    let path = mount.data().with_file_name("filler");
+    let mut file = std::fs::File::options();
+    let file = file.create(true).append(true).open(path).expect("opens");
+    let disk = rustix::fs::statvfs(mount.data()).expect("has statistics");
+    let filled = file.metadata().expect("has a size").len();
+    let size = filled + disk.f_bavail * disk.f_frsize - mebibytes * MIB;
+
+    file.set_len(size).expect("resizes");
+    let flags = rustix::fs::FallocateFlags::empty();
+    rustix::fs::fallocate(&file, flags, 0, size).expect("allocates");
+}
+
+async fn takes_puts(client: &mut Client) -> bool {
+    client.kv.put(put_request("small", "1")).await.is_ok()
+}
+
+#[tokio::test]
+async fn puts_resume_with_the_free_space_that_a_restart_would_accept() {
+    let Some(mount) = Mount::new("a disk just above its reserve", "size=400m") else {
+        return;
+    };
+    let (_server, mut client) = start("raft", &mount.data(), &[]).await;
+    leave_free(&mount, 90);
+    eventually("a full disk", async || !takes_puts(&mut client).await).await;
+    leave_free(&mount, 115);
+    eventually("a put", async || takes_puts(&mut client).await).await;
+}

@@ -39,7 +39,7 @@ mod tree;
 mod view;
 
 use super::apply::ChangeSet;
-use super::disk::Disk;
+use super::disk::{Disk, Needs};
 use super::{ChangeNotifier, Limits, StoreError, Usage};
 use crate::stats::Distribution;
 pub(super) use acknowledged::{ACKNOWLEDGED, Acknowledged, read_back};
@@ -245,9 +245,19 @@ impl Shared {
     /// Checks whether the disk is nearly full, and keeps the result for [`Self::was_nearly_full`].
     pub(super) fn is_nearly_full(&self) -> bool {
         let mut disk = self.disk.lock();
-        disk.refresh(|| self.table_bytes());
+        disk.refresh(|| self.disk_needs());
         self.was_nearly_full.store(disk.is_full, Ordering::Relaxed);
         disk.is_full
+    }
+
+    fn disk_needs(&self) -> Needs {
+        let is_rewriting = self.is_converting.load(Ordering::SeqCst)
+            || self.last_reclaim_start.try_lock().is_err();
+        let engine = self.engine.read();
+        engine.as_ref().map_or(Needs::default(), |engine| Needs {
+            table_bytes: engine.tree.table_bytes(),
+            rewrite_reserve_bytes: is_rewriting.then(|| tree::reserve_bytes(engine.live_bytes())),
+        })
     }
 
     /// Returns the result of the last check, without a lock or disk access.
@@ -258,14 +268,6 @@ impl Shared {
     /// Returns whether the disk has space for this many more memtables.
     pub(super) fn has_disk_for(&self, memtables: usize) -> bool {
         self.read(|engine| Ok(engine.has_disk_for(memtables))) == Ok(true)
-    }
-
-    /// Returns the size of the tables, or 0 if the store has stopped.
-    pub(super) fn table_bytes(&self) -> u64 {
-        let engine = self.engine.read();
-        engine
-            .as_ref()
-            .map_or(0, |engine| engine.tree.table_bytes())
     }
 
     /// Rewrites the tables without obsolete data.

@@ -101,8 +101,12 @@ pub(super) fn tables_bytes(tree: &AnyTree) -> u64 {
 /// Returns the free space that remains after writing `merged_bytes` of new tables and keeping a
 /// reserve, or an error if there is too little. Always succeeds if the file system reports no size.
 pub(in super::super) fn spare_bytes(path: &Path, merged_bytes: u64) -> io::Result<u64> {
-    let reserve = merged_bytes.clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX);
-    free_after(path, merged_bytes + reserve)
+    free_after(path, merged_bytes + reserve_bytes(merged_bytes))
+}
+
+/// Returns the space that must stay free while `merged_bytes` of new tables are written.
+pub(in super::super) fn reserve_bytes(merged_bytes: u64) -> u64 {
+    merged_bytes.clamp(RESERVE_BYTES_MIN, RESERVE_BYTES_MAX)
 }
 
 /// Like [`spare_bytes`], but with the smallest reserve.

@@ -36,8 +36,8 @@ use fjall::{AbstractTree, AnyTree, SeqNo};
 pub(super) use journaled::open_journaled;
 pub(super) use journaled::{flush_journal, has_journal};
 pub(super) use layout::Layout;
-pub(super) use major_compaction::spare_bytes;
 use major_compaction::{major_compaction_bytes, tables_bytes};
+pub(super) use major_compaction::{reserve_bytes, spare_bytes};
 pub(super) use measurement::{Measurement, entry_bytes};
 use merged::Contents;
 pub(crate) use process_limits::{
