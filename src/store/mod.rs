@@ -186,7 +186,7 @@ pub(crate) const FDB_IS_FULL: &str = "FoundationDB is out of space, so puts fail
 /// The error in a server's status while it rejects puts because its disk is nearly full, or those of
 /// too many members.
 pub(crate) const DISK_IS_FULL: &str = "there is too little free disk space, so puts fail: grow the \
-    disk, or delete keys and run `kvtool compact`";
+    disk, or ask `kvtool doctor` what takes the space";
 
 const READ_ONLY: &str = "the store is open only for reading";
 

@@ -173,3 +173,34 @@ async fn puts_resume_with_the_free_space_that_a_restart_would_accept() {
     leave_free(&mount, 115);
     eventually("a put", async || takes_puts(&mut client).await).await;
 }
+
+/// Runs a command of the toolkit, and returns its exit code and all that it has printed.
+fn run(server: &Server, words: &str) -> (Option<i32>, String) {
+    let mut command = support::kvtool();
+    command.args(words.split(' ')).arg("--endpoints");
+    let output = command.arg(server.endpoint()).output().expect("runs");
+    let printed = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), printed.expect("is text"))
+}
+
+#[tokio::test]
+async fn alarm_of_a_full_disk_is_not_reported_as_cleared() {
+    let Some(mount) = Mount::new("the alarm of a full disk", "size=400m") else {
+        return;
+    };
+    let (server, mut client) = start("raft", &mount.data(), &[]).await;
+    leave_free(&mount, 90);
+    eventually("a full disk", async || !takes_puts(&mut client).await).await;
+
+    for words in ["alarm disarm", "defrag"] {
+        let (code, printed) = run(&server, words);
+        assert_eq!(code, Some(4), "{printed}");
+        assert!(printed.contains("too little free disk space"), "{printed}");
+        assert!(!printed.contains("alarm:NOSPACE") && !printed.contains("cleared"));
+    }
+
+    leave_free(&mount, 115);
+    let (code, printed) = run(&server, "defrag");
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(takes_puts(&mut client).await);
+}

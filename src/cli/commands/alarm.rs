@@ -1,17 +1,19 @@
 //! `kvtool alarm`: lists and clears alarms.
 
-use super::each::Repetition;
+use super::each::{Repetition, Reported};
 use super::member::Common;
 use super::scope::ScopeArgs;
 use super::{all_groups, all_tenants, refusal};
-use crate::client::foundationdb::State;
 use crate::client::{Client, Dialer};
 use crate::copy::upstream::scope::Scope;
 use crate::copy::upstream::tenants::some_of;
-use crate::output::{Format, OutputArgs, progress};
+use crate::output::{Format, OutputArgs};
 use crate::pb::etcdserverpb::alarm_request::AlarmAction;
-use crate::pb::etcdserverpb::{AlarmMember, AlarmRequest, AlarmType, Member, MemberListRequest};
+use crate::pb::etcdserverpb::{
+    AlarmMember, AlarmRequest, AlarmType, Member, MemberListRequest, StatusResponse,
+};
 use crate::shard::clusters::Service;
+use crate::store::{DISK_IS_FULL, FDB_IS_FULL};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -24,11 +26,6 @@ Examples:
 JSON and YAML fields:
   alarms (memberID, and alarm, which is 1 for NOSPACE and 2 for CORRUPT; also tenant or group, unless
   the alarm is the server's own)";
-
-/// A full FoundationDB makes puts fail with the error of the NOSPACE alarm, but raises no alarm. So
-/// etcd's remedies for that error would succeed and change nothing.
-const FULL_FOUNDATIONDB: &str = "FoundationDB is out of space, and neither `alarm disarm` nor \
-                                 `defrag` frees any: see `kvtool doctor <connection flags>`";
 
 /// List and clear alarms
 ///
@@ -54,6 +51,7 @@ enum Action {
     /// Clear all alarms, and list those that were cleared
     ///
     /// NOSPACE returns with the next write unless space has been freed, which `kvtool defrag` does.
+    /// The exit code is 4 if an alarm stays, as NOSPACE does while a disk or FoundationDB is full.
     #[command(after_help = EXAMPLES)]
     Disarm {
         /// Also clear the fence that `kvtool promote` has raised
@@ -80,9 +78,9 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
 
     let mut found: Vec<Found> = Vec::new();
     let mut run_on = async |client: &Client, owner: Option<(&'static str, String)>| {
-        let alarms = args.action.apply(client).await?;
+        let (alarms, outcome) = args.action.apply(client).await?;
         found.extend(alarms.into_iter().map(|alarm| (alarm, owner.clone())));
-        anyhow::Ok(((), anyhow::Ok(())))
+        anyhow::Ok(((), outcome))
     };
     let outcome = match scope {
         Scope::Keyspace | Scope::Group(_) => run_on(&client, None).await?.1,
@@ -114,19 +112,14 @@ pub(crate) async fn run(args: AlarmArgs) -> Result<()> {
             repetition.finish()
         }
     };
-    let printed = print(&found, &common.output);
-
-    match (require_space_in_foundationdb(&client).await, &args.action) {
-        (Err(error), Action::List { .. }) => progress::warn(error),
-        (space, _) => space?,
-    }
-    outcome.and(printed)
+    outcome.and(print(&found, &common.output))
 }
 
 impl Action {
-    /// Returns the alarms of one keyspace, after clearing them if that is the action.
-    async fn apply(&self, client: &Client) -> Result<Vec<AlarmMember>> {
-        let alarms = list(client).await?;
+    /// Returns the active alarms of one keyspace, or those that have been cleared.
+    async fn apply(&self, client: &Client) -> Result<Reported<Vec<AlarmMember>>> {
+        let mut alarms = list(client).await?;
+        let mut outcome = Ok(());
         if let Self::Disarm { force, .. } = *self {
             let members = members(client).await?;
             if !force && alarms.iter().any(|alarm| may_be_fence(alarm, &members)) {
@@ -137,8 +130,12 @@ impl Action {
                 ));
             }
             disarm(client, &alarms).await?;
+
+            let left = list(client).await?;
+            alarms.retain(|alarm| left.iter().all(|active| active.alarm != alarm.alarm));
+            outcome = require_none(client, &left).await;
         }
-        Ok(alarms)
+        Ok((alarms, outcome))
     }
 }
 
@@ -163,12 +160,26 @@ fn print(found: &[Found], output: &OutputArgs) -> Result<()> {
     output.print(&json!({"alarms": list}), |_| text)
 }
 
-/// Fails if the server's FoundationDB is full.
-pub(super) async fn require_space_in_foundationdb(client: &Client) -> Result<()> {
-    if State::ask(client.transport.clone()).await == Some(State::Full) {
-        bail!(refusal(FULL_FOUNDATIONDB));
-    }
-    Ok(())
+/// Returns the error with which a server says that its disk or its FoundationDB is full. It lists
+/// NOSPACE for as long as that lasts, whether or not the alarm is disarmed.
+pub(super) fn full_store(status: &StatusResponse) -> Option<&'static str> {
+    let is_reported = |text: &&str| status.errors.iter().any(|error| error == text);
+    [DISK_IS_FULL, FDB_IS_FULL].into_iter().find(is_reported)
+}
+
+/// Fails with the reason if any alarm is `left` after all were disarmed.
+pub(super) async fn require_none(client: &Client, left: &[AlarmMember]) -> Result<()> {
+    let Some(left) = left.first() else {
+        return Ok(());
+    };
+
+    let (status, _) = client.status().await?;
+    let reason = match (left.alarm(), full_store(&status)) {
+        (AlarmType::Nospace, Some(reason)) => reason,
+        _ => "a member has raised it again: see `kvtool doctor <connection flags>`",
+    };
+    let name = left.alarm().as_str_name();
+    bail!(refusal(&format!("{name} stays, because {reason}")));
 }
 
 /// Returns whether `kvtool promote` may have raised the alarm, to keep a replaced cluster from

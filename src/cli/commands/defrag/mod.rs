@@ -14,13 +14,17 @@ use crate::client::survey::Reached;
 use crate::copy::upstream::scope::Scope;
 use crate::output::{bytes, or_dash, progress, round, table};
 use crate::shard::clusters::Service;
+use crate::store::FDB_IS_FULL;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use plan::{Cluster, Member, Step};
 use serde::Serialize;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 use survey::survey;
 use tonic::Code;
+
+/// How long the members may take to notice that their disks have space again.
+const SPACE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Defragment all members, one at a time, and clear NOSPACE
 ///
@@ -167,8 +171,11 @@ pub(crate) async fn run(args: DefragArgs) -> Result<()> {
 /// Defragments one cluster.
 pub(super) async fn run_on(rules: &Rules, mode: Mode, dialer: &Dialer) -> Result<Reported<Report>> {
     let (mut cluster, mut clients) = survey(dialer).await?;
-    if let Some(server) = clients.values().next() {
-        alarm::require_space_in_foundationdb(&server.client).await?;
+    if cluster.full_store() == Some(FDB_IS_FULL) {
+        bail!(refusal(&format!(
+            "{FDB_IS_FULL}, and a defragmentation frees none there: see `kvtool doctor <connection \
+             flags>`"
+        )));
     }
 
     let is_dry_run = matches!(mode, Mode::DryRun { .. });
@@ -321,6 +328,19 @@ async fn clear_alarms(
     mut cluster: Cluster,
     size_at_alarm: Option<u64>,
 ) -> Result<()> {
+    // The alarm of a full disk cannot be disarmed, and ends by itself.
+    let deadline = Instant::now() + SPACE_TIMEOUT;
+    while let Some(reason) = cluster.full_store() {
+        if Instant::now() > deadline {
+            bail!(refusal(&format!("NOSPACE stays, because {reason}")));
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        (cluster, _) = survey(dialer).await?;
+    }
+    if cluster.alarms.is_empty() {
+        return Ok(());
+    }
+
     // etcd before 3.6 has its quota only in its metrics, which may be out of reach. The size at
     // the alarm then stands in for the quota: a member that was full at 2,000 MB has space if it
     // has shrunk to 1,900 MB. If it has not, its quota stays unknown, and so the alarm stays.
@@ -336,7 +356,8 @@ async fn clear_alarms(
         bail!(refusal(&format!("NOSPACE stays, because {reason}")));
     }
 
-    alarm::disarm(&dialer.connect().await?, &cluster.alarms).await?;
+    let client = dialer.connect().await?;
+    alarm::disarm(&client, &cluster.alarms).await?;
     if is_estimate {
         // The estimate may be wrong, so test it with a write. `refresh_sizes` grants a lease, and
         // etcd raises the alarm again if it has no space for that.
@@ -348,7 +369,7 @@ async fn clear_alarms(
             ))
         })?;
     }
-    Ok(())
+    alarm::require_none(&client, &alarm::list(&client).await?).await
 }
 
 pub(super) fn draw(report: &Report) -> String {

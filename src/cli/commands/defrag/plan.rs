@@ -32,6 +32,8 @@ pub(super) struct Member {
     pub(super) has_old_layout: bool,
     /// The quota in bytes, if it is known.
     pub(super) quota: Option<u64>,
+    /// Its error while its disk or its FoundationDB is full.
+    pub(super) full_store: Option<&'static str>,
 }
 
 /// Whether a member's size in use leaves out what compactions have deleted.
@@ -89,6 +91,11 @@ impl Cluster {
             .iter()
             .filter(|member| self.alarms.iter().any(|alarm| alarm.member_id == member.id));
         alarmed.map(|member| member.size).min()
+    }
+
+    /// Returns the error of a member whose disk or FoundationDB is full.
+    pub(super) fn full_store(&self) -> Option<&'static str> {
+        self.members.iter().find_map(|member| member.full_store)
     }
 
     /// Returns whether a voter is known to report its current size in use. One is enough, because

@@ -60,6 +60,14 @@ pub(super) async fn survey(dialer: &Dialer) -> Result<(Cluster, HashMap<u64, Rea
     }
 
     let (list, alarms) = tokio::try_join!(survey::list(&client), alarm::list(&client))?;
+    // etcd's gRPC proxy lists itself in place of the members, without an ID.
+    ensure!(
+        list.members.iter().all(|member| member.id != 0),
+        refusal(
+            "the endpoint is a proxy, which hides the members and their health: name a member in \
+             --endpoints"
+        )
+    );
     let surveyed = Survey::take(dialer, list, Duration::MAX).await.members;
     let probes = join_all(surveyed.iter().map(|member| probe(dialer, member))).await;
 
@@ -140,6 +148,7 @@ async fn probe(dialer: &Dialer, member: &survey::Member) -> Result<Member> {
     Ok(Member {
         accuracy,
         has_old_layout: details.has_old_layout,
+        full_store: alarm::full_store(status),
         is_leader: server.role() == Role::Leader && client.lacks_kvtool_services().await,
         size: status.db_size.max(0) as u64,
         in_use: status.db_size_in_use.max(0) as u64,
