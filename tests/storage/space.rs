@@ -204,3 +204,26 @@ async fn alarm_of_a_full_disk_is_not_reported_as_cleared() {
     assert_eq!(code, Some(0), "{printed}");
     assert!(takes_puts(&mut client).await);
 }
+
+#[tokio::test]
+async fn doctor_proposes_a_compaction_only_if_history_fills_the_disk() {
+    let Some(mount) = Mount::new("history on a full disk", "size=640m") else {
+        return;
+    };
+    let quota = "--quota-backend-bytes=8GiB";
+    let (server, mut client) = start("raft", &mount.data(), &[quota]).await;
+    for (rounds, remedy) in [(1, "Enlarge that disk"), (20, "kvtool compact")] {
+        for _ in 0..rounds {
+            write(&mut client, 4).await.expect("has space");
+        }
+        leave_free(&mount, 70);
+        eventually("a full disk", async || !takes_puts(&mut client).await).await;
+
+        let (_, printed) = run(&server, "doctor --interval=1s");
+        assert!(printed.contains("nospace:"), "{printed}");
+        assert!(printed.contains(remedy), "{printed}");
+
+        std::fs::remove_file(mount.data().with_file_name("filler")).expect("removes");
+        eventually("a put", async || takes_puts(&mut client).await).await;
+    }
+}

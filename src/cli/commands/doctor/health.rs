@@ -13,6 +13,7 @@ use super::{Report, causes, risks, symptoms};
 use crate::advice::save_snapshot;
 use crate::client::foundationdb::State::Full;
 use crate::error::Error;
+use crate::store::DISK_IS_FULL;
 
 /// A rolling restart or defragmentation can cause this many.
 const LEADER_CHANGES_MAX: u64 = 3;
@@ -189,8 +190,9 @@ fn reports(member: &Member) -> Vec<Finding> {
     let name = &member.name;
     let mut findings = Vec::new();
     for error in &member.errors {
-        // These two errors repeat what other findings say.
+        // These errors repeat what other findings say.
         let is_repetition = (member.state == LEADERLESS && *error == Error::NoLeader.to_string())
+            || error == DISK_IS_FULL
             || (member.probes.foundationdb == Some(Full)
                 && member.details.full_store.as_ref() == Some(error));
         if matches!(member.state, State::Up(_)) && !is_repetition {

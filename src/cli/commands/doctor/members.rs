@@ -23,6 +23,7 @@ use crate::files::pem;
 use crate::net::tls;
 use crate::output::{progress, round};
 use crate::source::server::Server;
+use crate::store::DISK_IS_FULL;
 use anyhow::{Result, ensure};
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -428,6 +429,15 @@ impl Member {
                 _ => self.errors.push(error.clone()),
             }
         }
+
+        // A full disk has an error in place of the alarm that the server lists for it.
+        if self.reports_full_disk() {
+            report.alarms.insert("NOSPACE".to_owned());
+        }
+    }
+
+    pub(super) fn reports_full_disk(&self) -> bool {
+        self.errors.iter().any(|error| error == DISK_IS_FULL)
     }
 }
 

@@ -16,6 +16,8 @@ const WASTE_BYTES_MIN: u64 = 128 << 20;
 const KEY_HISTORY_BYTES_MIN: u64 = 32 << 20;
 /// A disk with less space than this is full, however small the database is.
 const DISK_BYTES_MIN: u64 = 16 << 20;
+/// Less history than this is not what has filled a disk.
+const DISK_HISTORY_BYTES_MIN: u64 = 64 << 20;
 
 const INSPECT: &str = "kvtool inspect-keyspace --versions --depth 3";
 const FIND_WRITER: Remedy<'_> = (
@@ -150,7 +152,7 @@ impl<'a> Usage<'a> {
     /// first remedy that applies is chosen, so that those that discard data come last:
     ///
     /// 1. If there is only much history, find its writer.
-    /// 2. If the disk is full before the quota is, free the disk.
+    /// 2. If the disk is full before the quota is, and the database can free little, free the disk.
     /// 3. If unused pages are a third of the database, or most of what can be freed, defragment.
     /// 4. If the database is well below its quota, clear the alarm that is left over.
     /// 5. If tenants fill it, examine them.
@@ -169,9 +171,21 @@ impl<'a> Usage<'a> {
             return owned(FIND_WRITER);
         }
 
-        if let Some(full_disk) = self.describe_full_disk() {
-            evidence.push(full_disk);
-            return owned(FREE_DISK);
+        // More than a third of the live data is more than a quarter of the whole. With 1,500 MB
+        // live and over 500 MB to free, a full database drops below 75% of its quota, and keeps all
+        // keys.
+        let kept = self.live + self.leases.bytes;
+        let freeable = self.history + self.reclaimable;
+        let can_free_enough = freeable > kept / 3;
+
+        let full_disk = self.describe_full_disk();
+        let is_disk_full = full_disk.is_some();
+        evidence.extend(full_disk);
+        if is_disk_full {
+            if !can_free_enough || freeable < DISK_HISTORY_BYTES_MIN {
+                return owned(FREE_DISK);
+            }
+            evidence.push("A larger disk would also do. A snapshot needs another disk.".to_owned());
         }
 
         let is_mostly_leases = self.leases.bytes > self.live + self.history;
@@ -180,11 +194,6 @@ impl<'a> Usage<'a> {
             evidence.push(format!("{count} leases take {}.", bytes(size)));
         }
 
-        // More than a third of the live data is more than a quarter of the whole. With 1,500 MB
-        // live and over 500 MB to free, a full database drops below 75% of its quota, and keeps all
-        // keys.
-        let kept = self.live + self.leases.bytes;
-        let can_free_enough = self.history + self.reclaimable > kept / 3;
         let can_compact = self.revision.is_some() && can_free_enough;
         let has_little_history = self.history < self.reclaimable / 4;
         if self.reclaimable > self.size / 3 || (can_compact && has_little_history) {
@@ -200,7 +209,7 @@ impl<'a> Usage<'a> {
             return owned(DEFRAGMENT);
         }
 
-        if let Some(..ROOM_PERCENT_MAX) = self.quota_percent {
+        if !is_disk_full && let Some(..ROOM_PERCENT_MAX) = self.quota_percent {
             evidence.push("The database is well below its quota now.".to_owned());
             return owned(DISARM);
         }
@@ -235,8 +244,9 @@ impl<'a> Usage<'a> {
     }
 
     /// Names a member whose disk has little space left, and no more than the quota allows anyway.
+    /// Without the metrics for that, it passes on what a member reports.
     fn describe_full_disk(&self) -> Option<String> {
-        self.members.iter().find_map(|member| {
+        let measured = self.members.iter().find_map(|member| {
             let available = member.measures.disk_available_bytes?;
             let is_little = available <= DISK_BYTES_MIN.max(self.size / 4);
             // Without a configured quota, the reported one is this sum at a slightly different time.
@@ -254,6 +264,14 @@ impl<'a> Usage<'a> {
                 bytes(available),
                 bytes(self.size)
             ))
+        });
+        measured.or_else(|| {
+            let name = &self
+                .members
+                .iter()
+                .find(|member| member.reports_full_disk())?
+                .name;
+            Some(format!("{name} reports too little free disk space."))
         })
     }
 
